@@ -78,6 +78,7 @@ internal static partial class Rows
             a.Create(s.P("e"), 1, "x").Err(0);
             foreach (var i in new[] { 1, 2, 0 })
             {
+                s.Ensemble[i].WaitUntilItHas(a.Seen); // ZooKeeper hangs up on a client that has seen more than it has applied
                 var b = a.Again(s.Ensemble[i], lastZxid: a.Seen);
                 b.Connected!.Has("timeOut", 20000);
                 b.GetData(s.P("e")).Err(0).Has("data", "'x'").Has("stat.ephemeralOwner", "session a");

@@ -105,6 +105,17 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
         }
     }
 
+    /// <summary>A follower applies a write a moment after another member has answered it.</summary>
+    public void WaitUntilItHas(long zxid)
+    {
+        for (var end = DateTime.UtcNow.AddSeconds(30); ; Thread.Sleep(10))
+        {
+            string said = Word("srvr");
+            if (said.Split("Zxid: 0x") is [_, var rest] && Convert.ToInt64(rest.Split('\n')[0], 16) >= zxid) return;
+            if (DateTime.UtcNow > end) throw new InvalidOperationException($"member {Id} does not come to 0x{zxid:x}:\n{said}");
+        }
+    }
+
     public void WaitUntilServing(double seconds)
     {
         var end = DateTime.UtcNow.AddSeconds(seconds);
