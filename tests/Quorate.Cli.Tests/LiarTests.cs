@@ -1,7 +1,6 @@
 #if MUTANTS
 using System.Buffers.Binary;
 using System.Globalization;
-using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -31,8 +30,8 @@ public sealed class LiarTests : IDisposable
     public async Task Clients_of_the_others_see_none_of_what_a_liar_says(params string[] rules)
     {
         string keys = Path.Join(_root, "group.keys");
-        var peers = FreePorts();
-        LocalKeys.Make(keys, Members, "disk", i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)), i => new Address("127.0.0.1", peers[i]), rules);
+        int peer = LocalCluster.FreePorts(Members).Peer;
+        LocalKeys.Make(keys, Members, "disk", i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)), i => new Address("127.0.0.1", peer + i), rules);
         var members = Enumerable.Range(0, Members).Select(i => new QuorateMember(new QuorateOptions
         {
             Id = i + 1, Data = Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)), Keys = keys, Protocol = "pbft", ZooKeeper = "127.0.0.1:0", SegmentBytes = 32 * 1024 * 1024,
@@ -133,15 +132,6 @@ public sealed class LiarTests : IDisposable
         while (Wire.FrameLength(reply.AsSpan(0, have)) == 0) have += client.Socket.Receive(reply.AsSpan(have));
         int length = BinaryPrimitives.ReadInt32BigEndian(reply.AsSpan(20));
         return Encoding.UTF8.GetString(reply, 24, length);
-    }
-
-    private static int[] FreePorts()
-    {
-        var listeners = Enumerable.Range(0, Members).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        foreach (var l in listeners) l.Start();
-        int[] ports = [.. listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port)];
-        foreach (var l in listeners) l.Stop();
-        return ports;
     }
 }
 #endif

@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Signatures;
 
@@ -24,17 +22,9 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
 
     public string DataOf(int index) => Path.Combine(directory, (index + 1).ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>
-    /// Three runs of free ports next to one another for so many members; a moment later they may be taken. They lie below the range from which the system picks the ports of outgoing connections:
-    /// one of those could sit on a killed member's port when it wants it back.
-    /// </summary>
-    public static (int ZooKeeper, int Peer, int Http) FreePorts(int count)
-    {
-        int at = 10_000 + Random.Shared.Next(20_000);
-        for (int tries = 0; tries < 1000; tries++, at = at > 32_000 ? 10_000 : at + (3 * count))
-            if (Enumerable.Range(at, 3 * count).All(IsFree)) return (at, at + count, at + (2 * count));
-        throw new CommandException("no free ports were found on 127.0.0.1", 1);
-    }
+    /// <summary>Three runs of free ports next to one another, for so many members.</summary>
+    public static (int ZooKeeper, int Peer, int Http) FreePorts(int count) => PortClaims.Claim(3 * count) is { } at
+        ? (at, at + count, at + (2 * count)) : throw new CommandException("no free ports were found on 127.0.0.1", 1);
 
     /// <summary>The common keys file of a pbft cluster.</summary>
     public string KeysFile => Path.Combine(directory, "group.keys");
@@ -118,18 +108,4 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
 
     private static bool IsOfOneMember(string variable) =>
         EnvironmentSettings.Of([new(variable, "")]).Any(g => s_ofOneMember.Contains(Settings.Find(g.Name)?.Name));
-
-    private static bool IsFree(int port)
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Cli.Dev;
 using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Hosting;
@@ -9,7 +8,7 @@ namespace Quorate.Client.Tests.Hosting;
 /// <summary>A member on a port of its own, which can be stopped and started again. Without a disk: the next one is a new cluster.</summary>
 internal sealed class OneMemberForAWhile
 {
-    private readonly int _port = FreePort();
+    private readonly int _port = PortClaims.Claim(1)!.Value;
     private QuorateMember? _member;
 
     public async Task<string> StartAsync()
@@ -22,11 +21,4 @@ internal sealed class OneMemberForAWhile
     }
 
     public async Task StopAsync() => await _member!.DisposeAsync();
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 }

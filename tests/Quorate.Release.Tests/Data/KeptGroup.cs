@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Cli.Dev;
 using Quorate.Shell;
 
 namespace Quorate.Release.Tests.Data;
@@ -131,7 +132,7 @@ internal sealed partial class KeptGroup : IAsyncDisposable
 
     /// <summary>The members move to other ports, as any group may.</summary>
     public static string Addresses(int count) =>
-        string.Join(',', Ports.Free(count).Select((port, i) => string.Create(CultureInfo.InvariantCulture, $"{i + 1}=127.0.0.1:{port}")));
+        string.Join(',', Enumerable.Range(1, count).Select(static id => $"{id}={LocalCluster.Loopback(PortClaims.Claim(1)!.Value)}"));
 
     /// <summary>A journal is mostly room that was never written: tar leaves it out on the disk too.</summary>
     public static async Task UnpackAsync(string archive, DirectoryInfo into)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Quorate.Cli.Dev;
 
 namespace Quorate.Release.Tests.Offered;
 
@@ -38,7 +39,7 @@ internal static class HttpLines
     /// <summary>Of members that <paramref name="command"/> starts.</summary>
     public static async Task<IReadOnlyList<string>> OfAsync(string command)
     {
-        string peers = string.Create(CultureInfo.InvariantCulture, $"1=127.0.0.1:{Ports.Free(1)[0]}");
+        string peers = string.Create(CultureInfo.InvariantCulture, $"1=127.0.0.1:{PortClaims.Claim(1)}");
         var tree = OfAsync(command, "raft", s_ofTheTree, "--members", peers);
         var registers = OfAsync(command, "caspaxos", s_ofRegisters);
         var ring = OfAsync(command, "totem", s_ofTheRing, "--totem", "agreed");
