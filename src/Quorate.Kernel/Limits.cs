@@ -48,6 +48,9 @@ internal static class Limits
     /// <summary>Microseconds after which a member that could not store a snapshot that it had received says so to its sender, who sends again.</summary>
     public const long ReceiveRetryMicros = 1_000_000;
 
+    /// <summary>Turns in a row at a member's link that partitions with clients have before one without (partitions.md §5).</summary>
+    public const int PressingInARow = 4;
+
     /// <summary>Microseconds of a gap between two pumps that count for judging others (DESIGN §3, Time).</summary>
     public const long MaxJudgedGapMicros = 200_000;
 

@@ -40,6 +40,9 @@ internal sealed record AgreementOptions
 
     internal long ElectionSpreadMicros => Limits.ElectionSpreadMicros * ElectionTimeoutMicros / Limits.ElectionTimeoutMicros;
 
+    /// <summary>The partition's number: it says who stands first for a leader that is gone (partitions.md §6).</summary>
+    public int Rotation { get; init; }
+
     /// <summary>What was durable is there after a restart. Not at storage level memory.</summary>
     public bool Keeps { get; init; } = true;
 
@@ -78,13 +81,13 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         o => Raft(new RaftOptions
         {
             HeartbeatMicros = o.HeartbeatMicros, ElectionTimeoutMicros = o.ElectionTimeoutMicros,
-                ElectionSpreadMicros = o.ElectionSpreadMicros,
+            ElectionSpreadMicros = o.ElectionSpreadMicros, Rotation = o.Rotation,
             ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
         }),
         o => MultiPaxos(new MultiPaxosOptions
         {
             HeartbeatMicros = o.HeartbeatMicros, ElectionTimeoutMicros = o.ElectionTimeoutMicros,
-                ElectionSpreadMicros = o.ElectionSpreadMicros,
+            ElectionSpreadMicros = o.ElectionSpreadMicros, Rotation = o.Rotation,
             FetchMicros = o.ElectionTimeoutMicros,
             ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
         }),

@@ -18,6 +18,7 @@ internal sealed class BulkSender
     private readonly List<IBulkSource> _waiting = [];
     private IBulkSource? _current;
     private uint _number;
+    private int _passed; // so often the first in line was passed
     private long _offset, _confirmed;
     private bool _ended;
 
@@ -29,10 +30,12 @@ internal sealed class BulkSender
     public long Pump(OutgoingLink link)
     {
         var connection = link.Connection!;
-        if (_current == null)
+        while (_current == null)
         {
             if (_waiting.Count == 0) return Instant.Never;
-            Begin(link);
+            _current = TakeNext();
+            if (_current.TryBegin()) Begin(link);
+            else Finish(false);
         }
         if (_ended) return Instant.Never;
         if (connection.Unsent >= LinkLimits.BulkBelowBytes || link.Pace.IsFull) return LinkLimits.BulkRetryMicros;
@@ -80,14 +83,23 @@ internal sealed class BulkSender
         }
     }
 
+    /// <summary>What clients wait for goes first, and the others do not starve (partitions.md §5).</summary>
+    private IBulkSource TakeNext()
+    {
+        int at = _passed < Limits.PressingInARow ? Math.Max(0, _waiting.FindIndex(static source => source.IsPressing)) : 0;
+        Mutants.Swap(Mutant.SnapshotsAsTheyCame, ref at, 0);
+        _passed = at == 0 ? 0 : _passed + 1;
+        var next = _waiting[at];
+        _waiting.RemoveAt(at);
+        return next;
+    }
+
     private void Begin(OutgoingLink link)
     {
-        _current = _waiting[0];
-        _waiting.RemoveAt(0);
         _number++;
         _offset = _confirmed = 0;
         _ended = false;
-        Invariant.That(_current.Header.Length <= 64 * 1024, "BulkHeaderFits");
+        Invariant.That(_current!.Header.Length <= 64 * 1024, "BulkHeaderFits");
         var output = link.Connection!.Output;
         int start = Start(output, BulkStep.Begin);
         output.Int64(_current.Length);

@@ -57,6 +57,12 @@ internal interface IBulkSource
 
     long Length { get; }
 
+    /// <summary>Clients wait for it: it goes before bodies that nobody waits for.</summary>
+    bool IsPressing => false;
+
+    /// <summary>Its turn has come, and header and length are asked for next. False: there is nothing to send any more.</summary>
+    bool TryBegin() => true;
+
     /// <summary>Reads up to the span's length. 0: they are not here yet, and it is asked again, at the latest after a while, at once when the owner's pump comes. Less before the end breaks the body off.</summary>
     int Read(long offset, Span<byte> into);
 

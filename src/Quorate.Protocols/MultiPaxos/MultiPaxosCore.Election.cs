@@ -253,9 +253,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>A hint, never a proof: it opens the way to a pre-prepare, by rank, and no ballot is raised on it.</summary>
     private void SuspectLeader()
     {
-        int rank = 0;
-        foreach (var m in S.Configuration.Members)
-            if (m.Voter && m.Id < S.Self && m.Id != S.Leader) rank++;
+        int rank = Succession.RankOf(S.Self, S.Configuration, S.Leader, _options.Rotation);
         if (!S.LeaderSuspected) S.HintedTries = 0;
         S.LeaderSuspected = true;
         if (S.SelfVotes && S.Mark.Count == 0) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.Judged + (1 + rank) * _options.HintStaggerMicros);

@@ -19,6 +19,9 @@ internal sealed record MultiPaxosOptions
     /// <summary>After a reset link to the leader: the pre-prepare starts after (1 + rank) times this, so that candidates do not meet.</summary>
     public long HintStaggerMicros { get; init; } = 3_000;
 
+    /// <summary>Turns the ranks. The partitions of a member have different ones, so that the others share what it led.</summary>
+    public int Rotation { get; init; }
+
     /// <summary>Width of the random wait after a first lost ballot, and of the longest (paxos.md §4.8).</summary>
     public long BackoffMinMicros { get; init; } = Limits.BallotBackoffMinMicros;
     public long BackoffMaxMicros { get; init; } = Limits.BallotBackoffMaxMicros;

@@ -7,7 +7,8 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// </summary>
 /// <param name="began">When this leader took office, by its monotone clock in micros: no silence counts from before.</param>
 /// <param name="patienceMicros">Who reports nothing for so long is silent.</param>
-internal sealed class ViewWatch(long began, long patienceMicros)
+/// <param name="rotation">Chooses among equal backups, so that the partitions of a dead primary do not all go to one member.</param>
+internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 0)
 {
     /// <summary>Patience with which a partition is left without a primary when nobody could take over: haste gains nothing.</summary>
     private const int VacantAfter = 8;
@@ -93,9 +94,10 @@ internal sealed class ViewWatch(long began, long patienceMicros)
     {
         var best = Seat.None;
         ViewRequest? bests = null;
-        foreach (var seat in of)
+        var heard = Array.FindAll(of, s => s != row.Primary && Speaks(now, s));
+        for (int i = 0; i < heard.Length; i++)
         {
-            if (seat == row.Primary || !Speaks(now, seat)) continue;
+            var seat = heard[(i + rotation) % heard.Length];
             var report = ReportOf(seat)!.Value.Report;
             if (bests is not null && (row.Mode == ReplicationMode.Sync || !IsLonger(report, bests))) continue;
             (best, bests) = (seat, report);

@@ -354,9 +354,7 @@ internal sealed partial class RaftCore
         if (S.Role != Role.Follower || peer != S.Leader) return;
 
         // A hint, never a proof: it opens the way to a pre-vote, by rank, and no term rises on it.
-        int rank = 0;
-        foreach (var m in S.Configuration.Members)
-            if (m.Voter && m.Id < S.Self && m.Id != peer) rank++;
+        int rank = Succession.RankOf(S.Self, S.Configuration, peer, _options.Rotation);
         if (!S.LeaderSuspected) S.HintedTries = 0;
         S.LeaderSuspected = true;
         if (S.Electable) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.Judged + (1 + rank) * _options.HintStaggerMicros);
@@ -390,8 +388,9 @@ internal sealed partial class RaftCore
     private PeerProgress? ChooseTarget(ReplicaId named)
     {
         PeerProgress? best = null;
-        foreach (var p in S.Peers)
+        for (int i = 0; i < S.Peers.Length; i++)
         {
+            var p = S.Peers[(i + _options.Rotation) % S.Peers.Length];
             if (!S.Configuration.IsVoter(p.Id, p.Directory)) continue;
             if (p.Id == named) return p;
             if (named.IsNone && (best is null || Better(p, best))) best = p;

@@ -19,6 +19,9 @@ internal sealed record RaftOptions
     /// <summary>After a reset link to the leader: the pre-vote starts after (1 + rank) times this, so that candidates do not meet (raft.md §16.3).</summary>
     public long HintStaggerMicros { get; init; } = 3_000;
 
+    /// <summary>Turns the ranks. The partitions of a member have different ones, so that the others share what it led.</summary>
+    public int Rotation { get; init; }
+
     public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
     public int MaxAppendBytes { get; init; } = Limits.MaxAppendBytes;
 

@@ -146,6 +146,7 @@ internal sealed partial class GroupHost
             epoch = EpochAbove(partition, seat.Epoch);
             HangUp(partition);
             _all.Remove(partition);
+            _links.Leave(partition);
         }
         else if (_closed.Remove(seat.Partition, out var closed))
         {

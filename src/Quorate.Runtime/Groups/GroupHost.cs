@@ -26,6 +26,7 @@ internal sealed partial class GroupHost
     private readonly GroupPlanner _planner;
     private readonly TransactionWatch _transactions;
     private readonly WindowShare _window = new();
+    private readonly LinkTurns _links = new();
     private Instant _now;
     private readonly SortedDictionary<int, Partition> _partitions = [];
     private readonly List<Partition> _all = [];
@@ -168,6 +169,7 @@ internal sealed partial class GroupHost
             foreach (var partition in _all)
                 if (partition.Host is { Held: true }) partition.Within(now, static (p, now) => p.LetGo(now));
         }
+        _links.Pump();
         for (int round = 0; round < 4 && PumpDue(now); round++)
         {
             // What one batch made durable may let a partition go on at once, where no disk is waited for.
@@ -223,6 +225,7 @@ internal sealed partial class GroupHost
             });
             _servesUntil = Math.Min(_servesUntil, partition.Sessions.ServesUntil);
             if (partition.Host!.IsWriting) writing++;
+            if (partition.Host.HasDelayed) _links.Join(partition);
         }
         _busy += writing - _busy / BusyParts;
         if (count == 0) return false;
@@ -303,7 +306,7 @@ internal sealed partial class GroupHost
             {
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * BeatMicros),
                 HeartbeatMicros = BeatMicros / 2, // one at each line of the grid, however late the last one left
-                Keeps = options.Agreement.Keeps && _levels.Keeps(store),
+                Keeps = options.Agreement.Keeps && _levels.Keeps(store), Rotation = seat.Partition,
             }) is not { } protocol)
         {
             CloseUnread(seat, $"it needs the protocol {seat.Protocol}, which this release does not know: install a newer one", null);

@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// What whoever leads the root does for groups: gives a wanted one its seats, offers a founding that is stuck to others, moves replicas,
 /// and lets a deleted name go when nobody can hold anything under it any more. Its words name the version that they were planned from, so a
-/// deposed leader changes nothing. And at every member: leadership of a partition goes to whoever should have it, so that all lead alike.
+/// deposed leader changes nothing. And at every member: it looks after the partitions that are led there.
 /// </summary>
 internal sealed class GroupPlanner(
     Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels, LossWatch losses, PrimaryWatch primaries, INotes notes)
@@ -19,12 +19,12 @@ internal sealed class GroupPlanner(
     /// <summary>So long a founding waits for its members before others are asked.</summary>
     private const long StuckMicros = 5_000_000;
 
-    /// <summary>So long somebody leads before he hands over to whom it should be.</summary>
+    /// <summary>So long a partition that is deleted by force may still be ended by members that come up.</summary>
     private const long SettleMicros = 2_000_000;
 
     private readonly Dictionary<string, (string State, long Since)> _since = [];
-    private readonly Dictionary<int, long> _handOverAt = [];
     private readonly long[] _seenAt = new long[256]; // members that are away: when they were here last
+    private readonly LeaderSpread _spread = new(member);
     private readonly PartitionMover _mover = new(member, client);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalogue, client, notes);
     private long _next, _movesPlanned, _planMovesAt;
@@ -43,19 +43,13 @@ internal sealed class GroupPlanner(
 
     public void Pump(Instant now, IReadOnlyList<Partition> here)
     {
-        if (IsIdle || now.Micros < _next) return;
+        if (!IsIdle && now.Micros >= _next) Look(now, here);
+    }
+
+    private void Look(Instant now, IReadOnlyList<Partition> here)
+    {
         _next = now.Micros + LookMicros;
-        member.Membership.OthersReturn = here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
-        foreach (var group in catalogue.Groups)
-            foreach (var row in group.Partitions)
-                if (group.State == GroupState.Listed && here.FirstOrDefault(p => p.Number == row.Number) is { } partition)
-                    partition.Within((Planner: this, now, group, row), static (p, look) =>
-                    {
-                        look.Planner.Spread(look.now, p, look.row);
-                        look.Planner.NameEpoch(p, look.group, look.row);
-                        if (look.group.Protocol == GroupRow.PrimaryBackup) look.Planner._mover.HandOver(look.now, p, look.row);
-                        else look.Planner._mover.Pump(look.now, p, look.row);
-                    });
+        LookAtOwn(now, here);
         if (!member.Sessions.Leading)
         {
             _since.Clear();
@@ -68,6 +62,24 @@ internal sealed class GroupPlanner(
         foreach (var group in catalogue.Groups)
             if (Plan(now, group)) return; // the next one from the state with this change
         PlanMoves(now);
+    }
+
+    /// <summary>What every member does for the partitions that it leads.</summary>
+    private void LookAtOwn(Instant now, IReadOnlyList<Partition> here)
+    {
+        member.Membership.OthersReturn = here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
+        foreach (var group in catalogue.Groups)
+        {
+            if (group.State != GroupState.Listed) continue;
+            foreach (var row in group.Partitions)
+                member.Groups!.Find(row.Number)?.Within((Planner: this, now, group, row), static (p, look) =>
+                {
+                    look.Planner._spread.Look(look.now, p, look.row);
+                    look.Planner.NameEpoch(p, look.group, look.row);
+                    if (look.group.Protocol == GroupRow.PrimaryBackup) look.Planner._mover.HandOver(look.now, p, look.row);
+                    else look.Planner._mover.Pump(look.now, p, look.row);
+                });
+        }
     }
 
     private void PlanMoves(Instant now)
@@ -351,26 +363,5 @@ internal sealed class GroupPlanner(
             w.Int32(row.Number);
             w.UInt32(epoch);
         });
-    }
-
-    /// <summary>Leadership goes to whoever should have it, and from a full disk to one that has room (partitions.md §5).</summary>
-    private void Spread(Instant now, Partition partition, GroupPartition row)
-    {
-        var sessions = partition.Sessions;
-        bool isFull = sessions.LowSpace;
-        Mutants.Swap(Mutant.FullMemberLeadsPartitions, ref isFull, false);
-        var heir = isFull ? sessions.RoomiestVoter() : Placement.Preferred(row);
-        bool isClosed = member.Groups!.WhyClosed(heir, partition.Number) is not null;
-        Mutants.Swap(Mutant.HandedToWhoIsClosed, ref isClosed, false);
-        bool waits = sessions.Leading && !heir.IsNone && heir != member.Options.Self && member.Mesh.IsUp(heir) && !isClosed
-            && member.Facts.Of(heir) is not { LowSpace: true } && sessions.ReportOf(heir).Applied + 1_000 >= sessions.AppliedIndex;
-        if (!waits) _handOverAt.Remove(partition.Number);
-        else if (!_handOverAt.TryGetValue(partition.Number, out long at))
-            _handOverAt[partition.Number] = now.Micros + (isFull ? 0 : SettleMicros);
-        else if (now.Micros >= at)
-        {
-            _handOverAt[partition.Number] = now.Micros + 5 * SettleMicros;
-            partition.Host!.Ask(ProposalKind.Transfer, null, heir, static (_, _) => { });
-        }
     }
 }

@@ -86,12 +86,21 @@ internal sealed class Placement
     /// The member that should lead the partition. Numbers follow one another, so that the partitions of three members have each of them in
     /// turn. One that is to go is left out at once, and one that comes counts when it is there.
     /// </summary>
-    public static ReplicaId Preferred(GroupPartition partition)
+    public static ReplicaId Preferred(GroupPartition partition) => Preferred(partition, static _ => true);
+
+    /// <summary>Among those that are there.</summary>
+    public static ReplicaId Preferred(GroupPartition partition, Func<ReplicaId, bool> isThere)
     {
-        var voters = partition.Present.Members.Where(m => m.Voter && m.Id != partition.Going?.Id).ToArray();
-        int turn = partition.Number;
+        int count = 0, turn = partition.Number;
         Mutants.Swap(Mutant.PlacementLeadsFromOne, ref turn, 0);
-        return voters.Length == 0 ? ReplicaId.None : voters[turn % voters.Length].Id;
+        foreach (var m in partition.Present.Members)
+            if (MayLead(m)) count++;
+        if (count == 0) return ReplicaId.None;
+        turn %= count;
+        foreach (var m in partition.Present.Members)
+            if (MayLead(m) && turn-- == 0) return m.Id;
+        return ReplicaId.None;
+        bool MayLead(ConfiguredMember m) => m.Voter && m.Id != partition.Going?.Id && isThere(m.Id);
     }
 
     private int IndexOf(ReplicaId id) => Array.FindIndex(_members, m => m.Id == id);
@@ -148,7 +157,7 @@ internal sealed class Placement
 
     private int LeaderOf(int partition) => LeaderOf(partition, _seats[partition]);
 
-    /// <summary>As <see cref="Preferred"/> will say.</summary>
+    /// <summary>As <see cref="Preferred(GroupPartition)"/> will say.</summary>
     private int LeaderOf(int partition, int[] seats) => seats[(_first + partition) % seats.Length];
 
     /// <summary>

@@ -139,7 +139,8 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
 
     private ViewWatch WatchOf(Instant now, int partition)
     {
-        if (!_watches.TryGetValue(partition, out var watch)) _watches.Add(partition, watch = new ViewWatch(now.Micros, PatienceMicros));
+        if (!_watches.TryGetValue(partition, out var watch))
+            _watches.Add(partition, watch = new ViewWatch(now.Micros, PatienceMicros, rotation: partition));
         return watch;
     }
 

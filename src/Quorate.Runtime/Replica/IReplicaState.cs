@@ -28,6 +28,9 @@ internal interface IReplicaState
     /// <summary>Monotone micros of the next thing to do.</summary>
     long NextWake { get; }
 
+    /// <summary>Somebody has a session there, at whatever member.</summary>
+    bool HasClients => false;
+
     /// <summary>The formed list, before anything is applied.</summary>
     void Begin(ClusterConfiguration formed);
 

@@ -17,7 +17,14 @@ internal partial class ReplicaHost
     /// <summary>The next entry to apply is on its way from the disk; the bell rings when it is here.</summary>
     private bool ApplyWaits => _applying.IsReading && _applying.Covers(_state.AppliedIndex + 1);
 
-    private bool SendDelayed()
+    /// <summary>Entries wait for the disk, or for a member that has not read what it was sent.</summary>
+    public bool HasDelayed => _delayed.Any;
+
+    /// <summary>Clients wait until its followers have caught up. For the root all do.</summary>
+    public bool IsPressing => Partition == 0 || _state.HasClients;
+
+    /// <summary>As far as the links have room. False: nothing left.</summary>
+    public bool SendDelayed()
     {
         bool sent = false;
         while (_delayed.Any && _delayed.TryTake(out var to, out var message, out var entries)) sent |= Write(to, message, entries);

@@ -1,10 +1,9 @@
 using Quorate.Storage;
-using Quorate.Transport;
 
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// Snapshots: made in slices while the state changes, streamed to followers beneath everything urgent, received (storage.md §3.2, §4).
+/// Snapshots: made in slices while the state changes, and received (storage.md §3.2, §4).
 /// </summary>
 internal partial class ReplicaHost
 {
@@ -16,7 +15,6 @@ internal partial class ReplicaHost
     private readonly Incoming?[] _incoming = new Incoming?[256];
     private int _coming; // of them
     private readonly List<Incoming> _ended = [];
-    private readonly List<(ReplicaId To, long Index, long Until)> _delivered = [];
     private readonly List<(ReplicaId From, SnapshotIdentity Snapshot, long At)> _unstored = [];
     private SnapshotWriter? _writer;
     private SnapshotIdentity _writing;
@@ -29,8 +27,6 @@ internal partial class ReplicaHost
     private long _snapshotPause = RetrySnapshotMicros;
     private string _snapshotFailure = "";
 
-    /// <summary>Micros after which a member that has a snapshot whole and does not report its position is taken to have lost it: it is synced, read back and restored by then.</summary>
-    private const long TakenMicros = 60_000_000;
     private Action<string>? _snapshotAnswer;
 
     private sealed class Incoming(byte[] header, Sender from, SnapshotReceiver receiver, SnapshotIdentity identity)
@@ -115,6 +111,7 @@ internal partial class ReplicaHost
                     (_snapshotPause, _snapshotFailure) = (RetrySnapshotMicros, "");
                     _notes.Note(NoteKind.Snapshot, 1, $"snapshot at index {e.Identity.Index} stored");
                     AnswerSnapshot($"snapshot at index {e.Identity.Index} stored");
+                    WithdrawWaiting();
                     Tell(_now, new SnapshotStored(e.Identity, KeepFrom(e.Identity)));
                     break;
                 case SnapshotEventKind.Failed:
@@ -175,54 +172,6 @@ internal partial class ReplicaHost
         _writer = null;
     }
 
-    private protected virtual bool SendBody(ReplicaId to, BodyMessage message)
-    {
-        var body = _store.Snapshots.Newest(Partition);
-        if (!_mesh.IsUp(to) || body.Snapshot.IsNone || body.Snapshot.Index != message.Body.Snapshot.Index)
-        {
-            NoteUndelivered(to);
-            return false;
-        }
-        var header = _mesh.BeginHeader();
-        if (_codec.Encode(message, _log, header) != EntryRead.Here)
-        {
-            NoteUndelivered(to);
-            return false;
-        }
-        _notes.Note(NoteKind.Snapshot, 1, $"snapshot at index {body.Snapshot.Index} ({body.Bytes} bytes) goes to {to}");
-        _mesh.QueueBulk(to, new SnapshotBody(this, to, header.Written.ToArray(), _store.Snapshots.OpenBody(body)!));
-        return true;
-    }
-
-    /// <summary>A stored snapshot as the mesh pulls it.</summary>
-    private sealed class SnapshotBody : IBulkSource
-    {
-        private readonly ReplicaHost _host;
-        private readonly ReplicaId _to;
-        private readonly byte[] _header;
-        private readonly BodyStream _body;
-
-        public SnapshotBody(ReplicaHost host, ReplicaId to, byte[] header, BodyStream body)
-        {
-            _host = host;
-            _to = to;
-            _header = header;
-            _body = body;
-        }
-
-        public ReadOnlySpan<byte> Header => _header;
-        public long Length => _body.Body.Bytes;
-
-        public int Read(long offset, Span<byte> into) => _body.Read(offset, into);
-
-        public void Done(bool delivered)
-        {
-            _body.End();
-            if (delivered) _host._delivered.Add((_to, _body.Body.Snapshot.Index, _host._now.Micros + TakenMicros));
-            else _host.NoteUndelivered(_to);
-        }
-    }
-
     public virtual void OnBulkBegin(Instant now, in Sender from, ReadOnlySpan<byte> header, long length)
     {
         AbandonIncoming(from.Id);
@@ -261,19 +210,6 @@ internal partial class ReplicaHost
         foreach (var i in _ended)
             if (i.Identity == identity && header.SequenceEqual(i.Header)) return true;
         return false;
-    }
-
-    /// <summary>A body that its receiver had whole and of which no word came back: the core would wait for it for ever.</summary>
-    private void JudgeDelivered()
-    {
-        for (int i = _delivered.Count - 1; i >= 0; i--)
-        {
-            var (to, index, until) = _delivered[i];
-            bool taken = Standing.Role != Role.Leader || _state.HasApplied(to, index);
-            if (!taken && _now.Micros < until) continue;
-            _delivered.RemoveAt(i);
-            if (!taken) NoteUndelivered(to);
-        }
     }
 
     public virtual long BulkBacklog(ReplicaId from) => _incoming[from.Value]?.Receiver.Unwritten ?? 0;

@@ -7,6 +7,8 @@ internal sealed partial class SessionHost : IReplicaState
 {
     void IReplicaState.TakeProposals() => TakeNumbers();
 
+    bool IReplicaState.HasClients => Table.Sessions.Count > 0;
+
     void IReplicaState.CoreWoke()
     {
         _beatsIn = Now.Micros;

@@ -15,6 +15,7 @@ internal sealed class Neighbour : INotes
     private long _next;
     private int _open;
     private long _restsUntil;
+    private bool _closes;
 
     public Neighbour(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, int partition)
     {
@@ -71,10 +72,18 @@ internal sealed class Neighbour : INotes
         if (_fabric.Trace.Verbose) _fabric.Trace.Line(_fabric.Schedule.NowMicros, "client of " + Partition, text);
     }
 
+    /// <summary>Ends its session.</summary>
+    public void Close()
+    {
+        AtOnce = 0;
+        _closes = true;
+    }
+
     private void Wake() => _turns.WakeAt(_fabric.Schedule.NowMicros + 1);
 
     private void WriteNext()
     {
+        if (_closes && !_core.IsClosed) _core.Close();
         if (_fabric.Schedule.NowMicros < _restsUntil)
         {
             _turns.WakeAt(_restsUntil);

@@ -179,13 +179,13 @@ internal sealed class NeighbourWorld : IMemberWorld
         }
     }
 
-    public void Until(Func<bool> isSo, string what)
+    public void Until(Func<bool> isSo, string what, long stepMicros = 5_000)
     {
         long deadline = Schedule.NowMicros + Patience;
         while (!isSo())
         {
             if (Schedule.NowMicros >= deadline) throw new BreachException("Progress", $"it never came to that: {what}; {Describe()}");
-            Run(5_000);
+            Run(stepMicros);
         }
     }
 

@@ -1,0 +1,19 @@
+namespace Quorate.Protocols.Quorums;
+
+/// <summary>In which order voters stand for a leader that seems to be gone, so that they do not meet. No promise rests on it.</summary>
+internal static class Succession
+{
+    /// <summary>How many stand before this one: by their ids, beginning at the voter that <paramref name="rotation"/> counts to.</summary>
+    public static int RankOf(ReplicaId self, ClusterConfiguration configuration, ReplicaId gone, int rotation)
+    {
+        int before = 0, all = 1;
+        foreach (var m in configuration.Members)
+        {
+            if (!m.Voter || m.Id == gone || m.Id == self) continue;
+            all++;
+            if (m.Id < self) before++;
+        }
+        Mutants.Swap(Mutant.OneInheritsAll, ref rotation, 0);
+        return (before + all - rotation % all) % all;
+    }
+}

@@ -1,0 +1,61 @@
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Runtime.Groups;
+
+/// <summary>
+/// Leadership of a partition goes to whoever should have it, so that all members lead alike (partitions.md §6), and from a full disk to
+/// one that has room (§5). While that member is away, the others share what it led.
+/// </summary>
+internal sealed class LeaderSpread(Member member)
+{
+    /// <summary>So long somebody leads before he hands over to whom it should be.</summary>
+    private const long SettleMicros = 2_000_000;
+
+    /// <summary>Entries that the next leader may lack.</summary>
+    private const long MostBehind = 1_000;
+
+    private readonly Dictionary<int, long> _handOverAt = [];
+
+    /// <summary>
+    /// Partitions that were handed to a stand-in, which happens once in an absence. Members that see different others would else hand them
+    /// to and fro.
+    /// </summary>
+    private readonly HashSet<int> _lent = [];
+
+    public void Look(Instant now, Partition partition, GroupPartition row)
+    {
+        var sessions = partition.Sessions;
+        if (_lent.Count > 0 && IsThere(Placement.Preferred(row))) _lent.Remove(partition.Number);
+        if (!sessions.Leading)
+        {
+            _handOverAt.Remove(partition.Number);
+            return;
+        }
+        bool isFull = sessions.LowSpace;
+        Mutants.Swap(Mutant.FullMemberLeadsPartitions, ref isFull, false);
+        var heir = isFull ? sessions.RoomiestVoter() : Placement.Preferred(row);
+        bool standsIn = !isFull && !IsThere(heir);
+        Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
+        if (standsIn) heir = _lent.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsThere);
+        if (!MayTakeOver(heir, partition)) _handOverAt.Remove(partition.Number);
+        else if (!_handOverAt.TryGetValue(partition.Number, out long at))
+            _handOverAt[partition.Number] = now.Micros + (isFull ? 0 : SettleMicros);
+        else if (now.Micros >= at)
+        {
+            _handOverAt[partition.Number] = now.Micros + 5 * SettleMicros;
+            if (standsIn) _lent.Add(partition.Number);
+            partition.Host!.Ask(ProposalKind.Transfer, null, heir, static (_, _) => { });
+        }
+    }
+
+    private bool IsThere(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
+
+    private bool MayTakeOver(ReplicaId heir, Partition partition)
+    {
+        if (heir.IsNone || heir == member.Options.Self || !member.Mesh.IsUp(heir)) return false;
+        bool isClosed = member.Groups!.WhyClosed(heir, partition.Number) is not null;
+        Mutants.Swap(Mutant.HandedToWhoIsClosed, ref isClosed, false);
+        return !isClosed && member.Facts.Of(heir) is not { LowSpace: true }
+            && partition.Sessions.ReportOf(heir).Applied + MostBehind >= partition.Sessions.AppliedIndex;
+    }
+}
