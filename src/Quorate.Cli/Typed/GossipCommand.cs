@@ -112,7 +112,9 @@ internal static class GossipCommand
         var command = new Command("count", "Adds to a counter, and prints its sum as one member has it.") { name, amount };
         return Do(command, async (group, parsed, json) =>
         {
-            long sum = await group.GetCounter(parsed.GetValue(name)!).AddAsync(parsed.GetValue(amount)).ConfigureAwait(false);
+            var counter = group.GetCounter(parsed.GetValue(name)!);
+            long sum = await (parsed.GetValue(amount) is not 0 and var added ? counter.AddAsync(added) : counter.SeeAsync())
+                .ConfigureAwait(false);
             if (json) Shown.Line(line => line.WriteNumber("value", sum));
             else Console.WriteLine(sum.ToString(CultureInfo.InvariantCulture));
             return 0;

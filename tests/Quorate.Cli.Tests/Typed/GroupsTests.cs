@@ -110,6 +110,7 @@ public sealed class GroupsTests : IDisposable
         await using var rooms = client.GetGossip("presence").GetMap<string, string>("rooms").WatchAsync(end.Token).GetAsyncEnumerator();
         Assert.True(await rooms.MoveNextAsync());
         Assert.Equal(("kitchen", "Ada"), (rooms.Current.Key, rooms.Current.Value!.Newest));
+        await FollowAsync(client.GetGossip("presence"), end.Token);
         foreach (var member in _members[..2]) member.Signal(Signals.Stop);
 
         // Two of three addresses take connections and never answer.
@@ -134,6 +135,31 @@ public sealed class GroupsTests : IDisposable
         Serve(2);
         WaitForAt(2, "", "gossip", "put", "rooms", "attic", "Alan");
         WaitForAt(0, "Alan\n", "gossip", "get", "rooms", "attic");
+    }
+
+    /// <summary>A counter that two members add to, and a flag that is raised twice: only what differs is told.</summary>
+    private async Task FollowAsync(QuorateGossip presence, CancellationToken end)
+    {
+        await using var sums = presence.GetCounter("calls").FollowAsync(end).GetAsyncEnumerator(end);
+        Assert.Equal(0, await NextAsync(sums));
+        foreach (var (member, sum) in new[] { (0, 7), (1, 14) })
+        {
+            Assert.Equal(0, Command.Run("gossip", "count", "calls", "7", "--group", "presence", "--servers",
+                LocalCluster.Loopback(_ports.ZooKeeper + member)).Code);
+            Assert.Equal(sum, await NextAsync(sums));
+        }
+        var flag = presence.GetFlag("open");
+        await using var states = flag.FollowAsync(end).GetAsyncEnumerator(end);
+        Assert.False(await NextAsync(states));
+        await flag.RaiseAsync(end);
+        Assert.True(await NextAsync(states));
+        var next = NextAsync(states);
+        await flag.RaiseAsync(end);
+        await flag.LowerAsync(end);
+        Assert.False(await next);
+
+        static async Task<T> NextAsync<T>(IAsyncEnumerator<T> all) =>
+            await all.MoveNextAsync() ? all.Current : throw new InvalidOperationException("it ended");
     }
 
     private void WaitForAt(int member, string expected, params string[] words)

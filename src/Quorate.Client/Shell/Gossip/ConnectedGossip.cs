@@ -24,8 +24,7 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name, Gossi
     public override GossipRegister<T> GetRegister<T>(string name) =>
         new ConnectedGossipRegister<T>(new ConnectedGossipMap<string, T>(new GossipRows(this, PrimitiveKind.Variable, name)));
 
-    public override GossipFlag GetFlag(string name) =>
-        new ConnectedGossipFlag(new ConnectedGossipSet<string>(new GossipRows(this, PrimitiveKind.Barrier, name)));
+    public override GossipFlag GetFlag(string name) => new ConnectedGossipFlag(new GossipRows(this, PrimitiveKind.Barrier, name));
 }
 
 /// <summary>The entries of one name.</summary>
@@ -62,11 +61,12 @@ internal sealed partial class GossipRows
             rest?.Invoke(w);
         }, mayRepeat: frame != GossipFrame.Add, cancellationToken);
 
-    public async Task<Seen<T>?> SeeAsync<T>(byte[] key, CancellationToken cancellationToken)
-    {
-        byte[] answer = await AskAsync(GossipFrame.Read, key, null, cancellationToken).ConfigureAwait(false);
-        return SeenOf<T>(new ByteReader(answer).Sized());
-    }
+    /// <summary>The siblings of one entry.</summary>
+    public async Task<byte[]> ReadAsync(byte[] key, CancellationToken cancellationToken) =>
+        new ByteReader(await AskAsync(GossipFrame.Read, key, null, cancellationToken).ConfigureAwait(false)).Sized().ToArray();
+
+    public async Task<Seen<T>?> SeeAsync<T>(byte[] key, CancellationToken cancellationToken) =>
+        SeenOf<T>(await ReadAsync(key, cancellationToken).ConfigureAwait(false));
 
     public Seen<T>? SeenOf<T>(ReadOnlySpan<byte> siblings)
     {
@@ -178,7 +178,7 @@ internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> wher
         rows.ChangeAsync(KeyOf(item), null, null, cancellationToken);
 
     public override async Task<bool> SeesAsync(T item, CancellationToken cancellationToken = default) =>
-        new ByteReader(await rows.AskAsync(GossipFrame.Read, KeyOf(item), null, cancellationToken).ConfigureAwait(false)).Int32() > 0;
+        (await rows.ReadAsync(KeyOf(item), cancellationToken).ConfigureAwait(false)).Length > 0;
 
     public override async IAsyncEnumerable<T> SeeAllAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -210,7 +210,23 @@ internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
     public override async Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => new ByteReader(
         await rows.AskAsync(GossipFrame.Add, [], w => w.Int64(amount), cancellationToken).ConfigureAwait(false)).Int64();
 
-    public override Task<long> SeeAsync(CancellationToken cancellationToken = default) => AddAsync(0, cancellationToken);
+    public override async Task<long> SeeAsync(CancellationToken cancellationToken = default) =>
+        SumOf(await rows.ReadAsync([], cancellationToken).ConfigureAwait(false));
+
+    public override IAsyncEnumerable<long> FollowAsync(CancellationToken cancellationToken = default) =>
+        rows.FollowAsync(SumOf, cancellationToken);
+
+    /// <summary>Each sibling is what one member has added.</summary>
+    private static long SumOf(byte[] siblings)
+    {
+        long sum = 0;
+        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok;)
+        {
+            r.Bytes(16 + sizeof(long)); // its dot and its stamp
+            sum += new ByteReader(r.Sized()).Int64();
+        }
+        return sum;
+    }
 }
 
 [Experimental("QUORATE001")]
@@ -226,11 +242,15 @@ internal sealed class ConnectedGossipRegister<T>(ConnectedGossipMap<string, T> m
 }
 
 [Experimental("QUORATE001")]
-internal sealed class ConnectedGossipFlag(ConnectedGossipSet<string> set) : GossipFlag
+internal sealed class ConnectedGossipFlag(GossipRows rows) : GossipFlag
 {
-    public override Task RaiseAsync(CancellationToken cancellationToken = default) => set.AddAsync("", cancellationToken);
+    public override Task RaiseAsync(CancellationToken cancellationToken = default) => rows.ChangeAsync([], [], null, cancellationToken);
 
-    public override Task LowerAsync(CancellationToken cancellationToken = default) => set.RemoveAsync("", cancellationToken);
+    public override Task LowerAsync(CancellationToken cancellationToken = default) => rows.ChangeAsync([], null, null, cancellationToken);
 
-    public override Task<bool> SeeAsync(CancellationToken cancellationToken = default) => set.SeesAsync("", cancellationToken);
+    public override async Task<bool> SeeAsync(CancellationToken cancellationToken = default) =>
+        (await rows.ReadAsync([], cancellationToken).ConfigureAwait(false)).Length > 0;
+
+    public override IAsyncEnumerable<bool> FollowAsync(CancellationToken cancellationToken = default) =>
+        rows.FollowAsync(static siblings => siblings.Length > 0, cancellationToken);
 }

@@ -39,12 +39,25 @@ internal sealed partial class GossipRows
         for (long position = 0; ;)
         {
             ReadChanges(await WaitAsync(position, cancellationToken).ConfigureAwait(false), out position, out _);
-            byte[] answer = await AskAsync(GossipFrame.Read, key, null, cancellationToken).ConfigureAwait(false);
-            byte[] siblings = new ByteReader(answer).Sized().ToArray();
+            byte[] siblings = await ReadAsync(key, cancellationToken).ConfigureAwait(false);
             byte[] dots = DotsOf(siblings);
             if (told is not null && dots.AsSpan().SequenceEqual(told)) continue;
             told = dots;
             yield return siblings;
+        }
+    }
+
+    /// <summary>What the only entry of this name comes to, now and whenever that differs.</summary>
+    public async IAsyncEnumerable<T> FollowAsync<T>(Func<byte[], T> read, [EnumeratorCancellation] CancellationToken cancellationToken)
+        where T : struct, IEquatable<T>
+    {
+        T? told = null;
+        await foreach (byte[] siblings in FollowAsync([], cancellationToken).ConfigureAwait(false))
+        {
+            var value = read(siblings);
+            if (told is { } before && before.Equals(value)) continue;
+            told = value;
+            yield return value;
         }
     }
 

@@ -100,6 +100,9 @@ public abstract class GossipCounter
     public virtual Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     public virtual Task<long> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>The sum now, and whenever it differs. Steps may be left out, the last never.</summary>
+    public virtual IAsyncEnumerable<long> FollowAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
 /// <inheritdoc cref="GossipMap{TKey, TValue}"/>
@@ -124,4 +127,7 @@ public abstract class GossipFlag
     public virtual Task LowerAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     public virtual Task<bool> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Whether it is raised now, and whenever that differs. Steps may be left out, the last never.</summary>
+    public virtual IAsyncEnumerable<bool> FollowAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
