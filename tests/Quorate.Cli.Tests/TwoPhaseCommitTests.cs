@@ -75,6 +75,44 @@ public sealed class TwoPhaseCommitTests : IDisposable
         Assert.Empty(shelf.Committed);
     }
 
+    [Fact]
+    public async Task With_certificates_only_processes_of_the_authority_take_part()
+    {
+        using Authority ours = new(), foreign = new("Another authority");
+        var (one, two, log) = (new Shelf(), new Shelf(), new Lines());
+        int port = LocalCluster.FreePorts(2).Peer;
+        TwoPhaseCommit Secure(int number, Shelf shelf, string certificate, string authority) => TwoPhaseCommit.Start(new()
+        {
+            Data = Path.Join(_folder.FullName, $"{number}"), Here = new Dictionary<int, ICommitResource> { [number] = shelf },
+            Address = LocalCluster.Loopback(port + number - 1), Logger = number == 1 ? log : new Lines(),
+            Elsewhere = new Dictionary<int, string> { [3 - number] = LocalCluster.Loopback(port + 2 - number) },
+            TlsCertificate = certificate, TlsAuthority = authority,
+        });
+        await using var first = Secure(1, one, ours.Give("one"), ours.File);
+        async Task<bool> CommitsAsync()
+        {
+            string transaction = first.Begin();
+            one.Put(transaction);
+            two.Put(transaction);
+            return (await first.CommitAsync(transaction, [1, 2])).Committed;
+        }
+
+        await using (Secure(2, two, foreign.Give("two"), ours.File))
+        {
+            await Until(() => log.Said.Any(static l => l.Contains("was refused", StringComparison.Ordinal)));
+            Assert.False(await CommitsAsync());
+        }
+        await using (Secure(2, two, ours.Give("two"), ours.File))
+        {
+            for (int tries = 0; !await CommitsAsync(); tries++) Assert.True(tries < 50, string.Join('\n', log.Said));
+            await Until(() => two.Committed.Length == 1);
+        }
+        var refused = Assert.Throws<QuorateConfigurationException>(() => Secure(2, two, "missing.pem", ours.File));
+        Assert.Contains("missing.pem", refused.Message, StringComparison.Ordinal);
+        refused = Assert.Throws<QuorateConfigurationException>(() => Secure(2, two, ours.Give("two"), ""));
+        Assert.StartsWith("TlsAuthority: ", refused.Message, StringComparison.Ordinal);
+    }
+
     private TwoPhaseCommit Start(string data, Dictionary<int, ICommitResource> here, string address = "",
         Dictionary<int, string>? elsewhere = null, ILogger? log = null) => TwoPhaseCommit.Start(new TwoPhaseCommitOptions
     {

@@ -29,7 +29,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
 
     private readonly record struct Word(ReplicaId From, ReplicaId To, ProtocolMessage Message);
 
-    public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, SocketNetwork network, INotes notes)
+    public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, INetwork network, Action<Action> post, INotes notes)
     {
         (_store, _notes) = (store, notes);
         _elsewhere = new(options.Elsewhere);
@@ -42,7 +42,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
         Run = unchecked(identity.Directory + identity.Run);
         _mesh = new Mesh(network, notes, new MeshIdentity(Self, identity.Directory, identity.Run, Cluster, 1, options.Address), this);
         foreach (var (number, resource) in options.Here.OrderBy(h => h.Key))
-            _places.Add(new CommitPlace(number, resource, store.Journal.Partition(number), this, network.Post, notes));
+            _places.Add(new CommitPlace(number, resource, store.Journal.Partition(number), this, post, notes));
         if (_elsewhere.Count > 0) _mesh.Listen(options.Address);
     }
 

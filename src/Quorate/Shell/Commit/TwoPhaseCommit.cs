@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Quorate.Doors;
+using Quorate.Kernel.Doors;
 using Quorate.Protocols.AtomicCommit;
 using Quorate.Shell;
 using Quorate.Shell.Commit;
@@ -22,6 +23,9 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     /// <summary>Transactions that are begun and not committed yet: of more the oldest cannot be committed any more.</summary>
     private const ulong MostOpen = 65_536;
 
+    /// <summary>So often it is looked whether the certificate's files have changed.</summary>
+    private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
+
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly NotesRing _notes = new();
     private readonly Task _telling;
@@ -29,6 +33,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     private readonly FileDisk _disk;
     private readonly CommitTurn _turn;
     private readonly Strand _strand;
+    private readonly Certificates? _certificates;
+    private readonly Timer? _looking;
     private readonly HashSet<int> _resources;
     private readonly ConcurrentDictionary<ulong, bool> _begun = new();
     private ulong _transactions;
@@ -47,14 +53,19 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
                 SegmentBytes = SegmentBytes, MaxEntryBytes = MaxEntryBytes,
                 MayBeginAnew = static _ => false, // nobody else knows what was promised here
             }, new SystemSeed(), _notes);
-            _turn = new CommitTurn(options, store, _network, _notes);
+            _certificates = options.TlsCertificate.Length == 0 ? null : new Certificates(
+                new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsPassword, options.TlsAuthority),
+                (level, text) => _notes.Note(NoteKind.Certificate, level, text));
+            INetwork links = _certificates is null ? _network
+                : new SecureDoors(_network, _certificates, AskedCertificate.Need, new HandshakeNotes(_notes, areMembers: true));
+            _turn = new CommitTurn(options, store, links, _network.Post, _notes);
         }
         catch (Exception no)
         {
             store?.Dispose();
             _disk.Dispose();
             _network.Dispose();
-            if (no is StorageRefusal or DiskException or NetworkException)
+            if (no is StorageRefusal or DiskException or NetworkException or TlsException)
                 throw new QuorateConfigurationException(no.Message.ReplaceLineEndings(" "), no);
             throw;
         }
@@ -65,6 +76,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             IsStarting = true, // nobody's session hangs on a slow turn of this loop, so none is told
         };
         _turn.Closed = _strand.Stop;
+        if (_certificates is not null) _looking = new Timer(_ => _certificates.Look(), null, s_look, s_look);
     }
 
     /// <summary>
@@ -140,6 +152,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     {
         try
         {
+            if (_looking is not null) await _looking.DisposeAsync().ConfigureAwait(false);
             foreach (var resource in _turn.Resources) await resource.StopAsync().ConfigureAwait(false);
             _turn.Dispose();
             _disk.Dispose();

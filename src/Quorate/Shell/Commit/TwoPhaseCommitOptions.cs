@@ -17,8 +17,23 @@ public sealed class TwoPhaseCommitOptions
     /// <summary>Those of other processes: number, and HOST:PORT of the process. Empty when all are here.</summary>
     public IReadOnlyDictionary<int, string> Elsewhere { get; init; } = new Dictionary<int, string>();
 
-    /// <summary>Where this process listens for the others, HOST:PORT. Links are not encrypted: keep them in your own network.</summary>
+    /// <summary>Where this process listens for the others, HOST:PORT.</summary>
     public string Address { get; init; } = "";
+
+    /// <summary>
+    /// The file of this process's certificate, PEM or PKCS12; it names the host of <see cref="Address"/>. Empty: links are not encrypted,
+    /// and whoever reaches the port can speak there.
+    /// </summary>
+    public string TlsCertificate { get; init; } = "";
+
+    /// <summary>The PEM file of its private key; empty: the key stands in <see cref="TlsCertificate"/>.</summary>
+    public string TlsKey { get; init; } = "";
+
+    /// <summary>The password of the key, or of the PKCS12 file.</summary>
+    public string TlsPassword { get; init; } = "";
+
+    /// <summary>The PEM file of the authority. Whoever has a certificate of it is taken for one of the processes.</summary>
+    public string TlsAuthority { get; init; } = "";
 
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
@@ -34,6 +49,8 @@ public sealed class TwoPhaseCommitOptions
             if (Quorate.Address.Parse(address, out string why) is null) return $"Elsewhere: resource {number}: {why}";
         }
         if (Elsewhere.Count > 0 && Quorate.Address.Parse(Address, out string reason) is null) return $"Address: {reason}";
-        return null;
+        if (TlsCertificate.Length > 0)
+            return TlsAuthority.Length > 0 ? null : "TlsAuthority: name the authority whose certificates the other processes have";
+        return TlsKey.Length + TlsAuthority.Length > 0 ? "TlsCertificate: links are encrypted only with a certificate: name it" : null;
     }
 }
