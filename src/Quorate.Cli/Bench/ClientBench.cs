@@ -12,7 +12,8 @@ internal sealed record ClientFigure(string What, double Value, string Unit);
 internal sealed class ClientBench(
     IReadOnlyList<Address> servers, string group, int clients, int callers, double seconds, Action<string> say)
 {
-    private const int Bytes = 100, Keys = 1000, Followers = 10_000, WarmSeconds = 1;
+    public const int WarmSeconds = 1;
+    private const int Bytes = 100, Keys = 1000, Followers = 10_000;
     private readonly string _connection = string.Join(',', servers);
     private readonly byte[] _value = new byte[Bytes];
 

@@ -8,53 +8,109 @@ namespace Quorate.Cli.Bench;
 /// <summary>Loads groups through Quorate.Client. Everything runs on this machine, the load too.</summary>
 internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
 {
-    private const int Clients = 30, Callers = 16, Idle = 10, Compiling = 15, Rounds = 3;
+    private const int Clients = 30, Callers = 16, Idle = 10, Compiling = 15, Rounds = 5;
 
-    public async Task OnDiskAsync(CancellationToken cancelled)
+    /// <summary>What can be measured, each on new members.</summary>
+    public static IReadOnlyList<string> Parts { get; } = ["idle", "sets", "kills", "memory"];
+
+    public async Task RunAsync(string part, CancellationToken cancelled)
     {
-        var members = new DevVictims("raft");
+        var members = part == "memory" ? new DevVictims("raft", "storage=memory") : new DevVictims("raft");
         await using (members.ConfigureAwait(false))
         {
             await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
-            await IdleAsync(members, "no group", cancelled).ConfigureAwait(false);
-            int held = 0;
-            foreach (int partitions in new[] { 1, 8, 32 })
+            await (part switch
             {
-                string group = "raft" + partitions;
-                await CreateAsync(members, group, partitions, "raft", cancelled).ConfigureAwait(false);
-                held += partitions;
-                if (partitions != 8) await IdleAsync(members, $"{held} partitions", cancelled).ConfigureAwait(false);
-                double rate = await SetsAsync(members, group, cancelled).ConfigureAwait(false);
-                tell(new($"map set, 100 bytes, a group of {partitions}", rate, "/s"));
-            }
-            await TransactAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
-            await KillAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
-            held += 3;
-            await CreateAsync(members, "backup", 3, GroupRow.PrimaryBackup, cancelled).ConfigureAwait(false);
-            await KillAsync(members, "backup", 3, cancelled).ConfigureAwait(false);
-            await CreateAsync(members, "rest", Placement.MostReplicas - held, "raft", cancelled).ConfigureAwait(false);
-            await IdleAsync(members, $"{Placement.MostReplicas} partitions", cancelled).ConfigureAwait(false);
+                "idle" => IdleAsync(members, cancelled),
+                "sets" => SetsAsync(members, cancelled),
+                "kills" => KillsAsync(members, cancelled),
+                _ => InMemoryAsync(members, cancelled),
+            }).ConfigureAwait(false);
         }
     }
 
-    public async Task InMemoryAsync(CancellationToken cancelled)
+    private async Task IdleAsync(DevVictims members, CancellationToken cancelled)
     {
-        var members = new DevVictims("raft", "storage=memory");
-        await using (members.ConfigureAwait(false))
+        int held = 0;
+        foreach (int partitions in new[] { 0, 1, 32, Placement.MostReplicas })
         {
-            await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
-            var kinds = new (string Group, string Protocol, int Replicas, List<double> Rates)[]
-            {
-                ("raft", "raft", 3, []), ("backups", GroupRow.PrimaryBackup, 3, []), ("backup", GroupRow.PrimaryBackup, 2, []),
-            };
-            foreach (var (group, protocol, replicas, _) in kinds)
-                await CreateAsync(members, group, 1, protocol, cancelled, replicas).ConfigureAwait(false);
-            for (int round = 0; round < Rounds; round++)
-                foreach (var (group, _, _, rates) in kinds)
-                    rates.Add(await SetsAsync(members, group, cancelled).ConfigureAwait(false));
-            foreach (var (_, protocol, replicas, rates) in kinds)
-                tell(new($"map set, 100 bytes, {protocol} in memory, {replicas} replicas", rates.Order().ElementAt(Rounds / 2), "/s"));
+            if (partitions > 0) await CreateAsync(members, "raft" + partitions, partitions - held, "raft", cancelled).ConfigureAwait(false);
+            held = partitions;
+            await Task.Delay(TimeSpan.FromSeconds(Compiling), cancelled).ConfigureAwait(false); // what is new is compiled anew meanwhile
+            double[] before = members.ProcessorSeconds();
+            await Task.Delay(TimeSpan.FromSeconds(Idle), cancelled).ConfigureAwait(false);
+            double most = members.ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
+            tell(new($"the busiest idle member's processor, {held} partitions of groups", 100 * most / Idle, "%"));
         }
+    }
+
+    private async Task SetsAsync(DevVictims members, CancellationToken cancelled)
+    {
+        int[] sizes = [1, 8, 32];
+        foreach (int size in sizes) await CreateAsync(members, "raft" + size, size, "raft", cancelled).ConfigureAwait(false);
+        var loads = await InTurnAsync(members, [.. sizes.Select(static size => "raft" + size)], cancelled).ConfigureAwait(false);
+        foreach (var (size, load) in sizes.Zip(loads))
+        {
+            tell(new($"map set, 100 bytes, a group of {size}", load.Sets, "/s"));
+            tell(new("    syncs of a member meanwhile", load.Syncs, "/s"));
+        }
+        await TransactAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
+    }
+
+    private async Task KillsAsync(DevVictims members, CancellationToken cancelled)
+    {
+        await CreateAsync(members, "raft32", 32, "raft", cancelled).ConfigureAwait(false);
+        await KillAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
+        await CreateAsync(members, "backup", 3, GroupRow.PrimaryBackup, cancelled).ConfigureAwait(false);
+        await KillAsync(members, "backup", 3, cancelled).ConfigureAwait(false);
+    }
+
+    private async Task InMemoryAsync(DevVictims members, CancellationToken cancelled)
+    {
+        var kinds = new (string Group, string Protocol, int Replicas)[]
+        {
+            ("raft", "raft", 3), ("backups", GroupRow.PrimaryBackup, 3), ("backup", GroupRow.PrimaryBackup, 2),
+        };
+        foreach (var (group, protocol, replicas) in kinds)
+            await CreateAsync(members, group, 1, protocol, cancelled, replicas).ConfigureAwait(false);
+        var loads = await InTurnAsync(members, [.. kinds.Select(static kind => kind.Group)], cancelled).ConfigureAwait(false);
+        foreach (var ((_, protocol, replicas), load) in kinds.Zip(loads))
+        {
+            tell(new($"map set, 100 bytes, {protocol} in memory, {replicas} replicas", load.Sets, "/s"));
+            tell(new("    processor time of all members for one", load.Micros, "us"));
+        }
+    }
+
+    /// <param name="Sets">A second.</param>
+    /// <param name="Syncs">A second and member.</param>
+    /// <param name="Micros">Of the members' processors, for each set.</param>
+    private sealed record Loaded(double Sets, double Syncs, double Micros);
+
+    /// <summary>Medians of some rounds, in each of which every group is loaded: so all of them meet the same machine.</summary>
+    private async Task<Loaded[]> InTurnAsync(DevVictims members, string[] groups, CancellationToken cancelled)
+    {
+        var rounds = Array.ConvertAll(groups, static _ => new List<Loaded>());
+        for (int round = 0; round < Rounds; round++)
+            foreach (var (group, loads) in groups.Zip(rounds))
+                loads.Add(await LoadAsync(members, group, cancelled).ConfigureAwait(false));
+        return Array.ConvertAll(rounds, static loads =>
+            new Loaded(Median(loads, static l => l.Sets), Median(loads, static l => l.Syncs), Median(loads, static l => l.Micros)));
+        static double Median(List<Loaded> loads, Converter<Loaded, double> of) => FailoverCommand.Median(loads.ConvertAll(of));
+    }
+
+    private async Task<Loaded> LoadAsync(DevVictims members, string group, CancellationToken cancelled)
+    {
+        var sets = new ClientBench(members.Servers, group, Clients, Callers, seconds, static _ => { }).SetsAsync(cancelled);
+        await Task.Delay(TimeSpan.FromSeconds(ClientBench.WarmSeconds), cancelled).ConfigureAwait(false);
+        var before = await CountAsync().ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromSeconds(seconds * 0.9), cancelled).ConfigureAwait(false); // the load lasts until it is counted
+        var after = await CountAsync().ConfigureAwait(false);
+        double rate = await sets.ConfigureAwait(false), span = Stopwatch.GetElapsedTime(before.At, after.At).TotalSeconds;
+        return new Loaded(rate, (after.Syncs - before.Syncs) / span, 1e6 * (after.Worked - before.Worked) / span / rate);
+
+        async Task<(double Syncs, double Worked, long At)> CountAsync() =>
+            ((await members.MetricAsync(DevVictims.Syncs, cancelled).ConfigureAwait(false)).Average(), members.ProcessorSeconds().Sum(),
+                Stopwatch.GetTimestamp());
     }
 
     private static async Task CreateAsync(
@@ -68,25 +124,6 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         }
         await Task.Delay(TimeSpan.FromSeconds(5), cancelled).ConfigureAwait(false); // until those lead who should
     }
-
-    private Task<double> SetsAsync(DevVictims members, string group, CancellationToken cancelled) =>
-        new ClientBench(members.Servers, group, Clients, Callers, seconds, static _ => { }).SetsAsync(cancelled);
-
-    private async Task IdleAsync(DevVictims members, string what, CancellationToken cancelled)
-    {
-        await Task.Delay(TimeSpan.FromSeconds(Compiling), cancelled).ConfigureAwait(false); // what is new is compiled anew meanwhile
-        var before = Times(members);
-        await Task.Delay(TimeSpan.FromSeconds(Idle), cancelled).ConfigureAwait(false);
-        double most = Times(members).Zip(before, (now, then) => (now - then).TotalSeconds).Max();
-        tell(new($"an idle member's processor, {what}", 100 * most / Idle, "%"));
-    }
-
-    private static TimeSpan[] Times(DevVictims members) => [.. Enumerable.Range(0, members.Servers.Count).Select(i =>
-    {
-        var process = members.ProcessOf(i);
-        process.Refresh();
-        return process.TotalProcessorTime;
-    })];
 
     /// <summary>One after the other: a write of one counter, and a transaction over counters in two partitions.</summary>
     private async Task TransactAsync(DevVictims members, string group, int partitions, CancellationToken cancelled)

@@ -64,32 +64,13 @@ internal sealed class MembersBench(int clients)
     private static async Task QuietAsync(DevVictims members, string what, CancellationToken cancelled)
     {
         await Task.Delay(TimeSpan.FromSeconds(Quiet), cancelled).ConfigureAwait(false); // what is new is compiled anew meanwhile
-        var (bytes, times) = (await BytesAsync(members, cancelled).ConfigureAwait(false), Times(members));
+        var (bytes, times) = (await members.MetricAsync(Traffic, cancelled).ConfigureAwait(false), members.ProcessorSeconds());
         await Task.Delay(TimeSpan.FromSeconds(Quiet), cancelled).ConfigureAwait(false);
-        double sent = (await BytesAsync(members, cancelled).ConfigureAwait(false)).Zip(bytes, static (now, then) => now - then).Max();
-        double worked = Times(members).Zip(times, static (now, then) => (now - then).TotalSeconds).Max();
+        double sent = (await members.MetricAsync(Traffic, cancelled).ConfigureAwait(false))
+            .Zip(bytes, static (now, then) => now - then).Max();
+        double worked = members.ProcessorSeconds().Zip(times, static (now, then) => now - then).Max();
         Show($"a member tells the others while nothing changes, {what}", sent / Quiet, "bytes/s");
         Show($"an idle member's processor, {what}", 100 * worked / Quiet, "%");
-    }
-
-    private static TimeSpan[] Times(DevVictims members) => [.. Enumerable.Range(0, Members).Select(i =>
-    {
-        var process = members.ProcessOf(i);
-        process.Refresh();
-        return process.TotalProcessorTime;
-    })];
-
-    private static async Task<double[]> BytesAsync(DevVictims members, CancellationToken cancelled)
-    {
-        using var client = new HttpClient();
-        var bytes = new List<double>();
-        foreach (var place in members.Http)
-        {
-            string text = await client.GetStringAsync(new Uri($"http://{place}/metrics"), cancelled).ConfigureAwait(false);
-            string line = text.Split('\n').First(static l => l.StartsWith(Traffic, StringComparison.Ordinal));
-            bytes.Add(double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
-        }
-        return [.. bytes];
     }
 
     private static void Show(string what, double value, string unit) =>

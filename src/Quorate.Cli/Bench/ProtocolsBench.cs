@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Quorate.Cli.Chaos.Members;
 using Quorate.Cli.Chaos.Proxy;
 using Quorate.Runtime;
@@ -224,20 +223,11 @@ internal static class ProtocolsBench
     private static async Task<Count> CountsAsync(DevVictims group, CancellationToken cancelled)
     {
         await Task.Delay(250, cancelled).ConfigureAwait(false);
-        using var client = new HttpClient();
-        double frames = 0, batches = 0, cpu = 0;
-        for (int i = 0; i < group.Servers.Count; i++)
-        {
-            string text = await client.GetStringAsync(new Uri($"http://{group.Http[i]}/metrics"), cancelled).ConfigureAwait(false);
-            frames += Of(text, "quorate_mesh_frames_total");
-            batches += Of(text, "quorate_journal_batches_total");
-            group.ProcessOf(i).Refresh();
-            cpu += group.ProcessOf(i).TotalProcessorTime.TotalSeconds;
-        }
-        return new Count(Stopwatch.GetTimestamp() / (double)Stopwatch.Frequency, frames, batches, cpu);
+        double[] frames = await group.MetricAsync("quorate_mesh_frames_total", cancelled).ConfigureAwait(false);
+        double[] batches = await group.MetricAsync(DevVictims.Syncs, cancelled).ConfigureAwait(false);
+        return new Count(Stopwatch.GetTimestamp() / (double)Stopwatch.Frequency, frames.Sum(), batches.Sum(),
+            group.ProcessorSeconds().Sum());
     }
-
-    private static double Of(string text, string name) => double.Parse(Regex.Match(text, $@"^{name}{{[^}}]*}} (\S+)$", RegexOptions.Multiline).Groups[1].Value, CultureInfo.InvariantCulture);
 
     private static void Say(string text)
     {

@@ -66,6 +66,9 @@ internal sealed class ForeignVictims : IVictims
 /// <summary>Members of its own, ended by their process ids when it is over.</summary>
 internal sealed class DevVictims : IVictims
 {
+    /// <summary>The metric that counts a member's syncs.</summary>
+    public const string Syncs = "quorate_journal_batches_total";
+
     private readonly LocalCluster _cluster;
     private readonly Process[] _members;
 
@@ -86,6 +89,27 @@ internal sealed class DevVictims : IVictims
 
     /// <summary>Where each answers /metrics.</summary>
     public IReadOnlyList<Address> Http => [.. Enumerable.Range(0, _cluster.Count).Select(_cluster.Http)];
+
+    /// <summary>A metric as each member has it. They publish ten times a second.</summary>
+    public async Task<double[]> MetricAsync(string name, CancellationToken cancelled)
+    {
+        using var client = new HttpClient();
+        var values = new List<double>();
+        foreach (var place in Http)
+        {
+            string text = await client.GetStringAsync(new Uri($"http://{place}/metrics"), cancelled).ConfigureAwait(false);
+            string line = text.Split('\n').First(l => l.StartsWith(name + "{", StringComparison.Ordinal));
+            values.Add(double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
+        }
+        return [.. values];
+    }
+
+    /// <summary>Seconds of a processor that each has used.</summary>
+    public double[] ProcessorSeconds() => [.. _members.Select(static process =>
+    {
+        process.Refresh();
+        return process.TotalProcessorTime.TotalSeconds;
+    })];
 
     public int PidOf(int index) => _members[index].Id;
 
