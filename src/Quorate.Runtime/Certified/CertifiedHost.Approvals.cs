@@ -37,7 +37,17 @@ internal sealed partial class CertifiedHost
         foreach (ref readonly var verb in outbox.Verbs) log.Gather(verb, outbox.EntriesOf(verb));
     }
 
-    public KeyedGroup Describe() => new(_group.Formed.Protocol, _group.Formed.Members, _state.Membership.Electorates is [{ Number: 0 }] ? [] : _state.Membership.Electorates, _group.Rules);
+    /// <summary>
+    /// Who voted ever since the group was formed. The state has the last three electorates only. But a joiner may have to verify the log
+    /// from its first slot on, or a snapshot of long ago: the checkpoints at which the others took over name them.
+    /// </summary>
+    public KeyedGroup Describe()
+    {
+        var all = new List<Electorate>(_state.Membership.Electorates);
+        var former = _core.State.Handovers.SelectMany(static h => h.Membership.Electorates).Concat(_group.Later).ToList();
+        while (former.Find(e => e.Number + 1 == all[0].Number) is { } before) all.Insert(0, before);
+        return new(_group.Formed.Protocol, _group.Formed.Members, all is [{ Number: 0 }] ? [] : all, _group.Rules);
+    }
 
     private static string? RefusalOf(ClusterConfiguration present, ConfiguredMember? with, ReplicaId without)
     {
