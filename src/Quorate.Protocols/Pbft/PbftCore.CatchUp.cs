@@ -102,9 +102,11 @@ internal sealed partial class PbftCore
         return null;
     }
 
+    /// <summary>One window at most: who asks verifies all of them, and may be unable to take more.</summary>
     private void OnGetDecisions(PbftPeer peer, GetDecisions m)
     {
-        if (m.First > S.Log.BeginIndex && m.First <= S.Log.Last) SendDecisions(peer, m.First, S.Log.LastWithin(m.First, _options.MaxDecisionBytes));
+        if (m.First <= S.Log.BeginIndex || m.First > S.Log.Last) return;
+        SendDecisions(peer, m.First, Math.Min(S.Log.LastWithin(m.First, _options.MaxDecisionBytes), m.First + _options.Window - 1));
     }
 
     private void SendDecisions(PbftPeer peer, long first, long last)

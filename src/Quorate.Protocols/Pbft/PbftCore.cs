@@ -108,10 +108,19 @@ internal sealed partial class PbftCore : IProtocolCore
     /// </summary>
     public bool Needs(ProtocolMessage message) => message switch
     {
-        Signed<Prepare> { Statement: var p } => p.View != S.View || (p.Slot > S.Log.Last && S.Find(p.Slot) is not { Prepared: true }),
-        Signed<Commit> { Statement: var c } => c.Slot > S.Log.Last && S.Find(c.Slot) is not { Decision: not null },
+        Signed<Prepare> { Statement: var p } =>
+            IsNear(p.Slot, 2) && (p.View != S.View || (p.Slot > S.Log.Last && S.Find(p.Slot) is not { Prepared: true })),
+        Signed<Commit> { Statement: var c } => IsNear(c.Slot, 2) && c.Slot > S.Log.Last && S.Find(c.Slot) is not { Decision: not null },
+        Assignment m => IsNear(m.Order.Statement.Slot, 2),
+        Decisions m => S.Mark.Count > 0 || Array.Exists(m.Entries, d => d.Slot > S.Log.Last && IsNear(d.Slot, 1)),
         _ => true,
     };
+
+    /// <summary>
+    /// What lies farther above the stable checkpoint is dropped. A member that lags would else verify all that the others do, and what
+    /// brings it forward would wait behind that.
+    /// </summary>
+    private bool IsNear(long slot, int windows) => slot <= Math.Max(S.Low, S.Rising?.State.Slot ?? 0) + (windows * _options.Window);
 
     // ---- What every input goes through
 

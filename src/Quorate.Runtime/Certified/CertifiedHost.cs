@@ -23,6 +23,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private readonly KeyedGroup _group;
     private readonly Queue<ProtocolMessage> _ownWords = new(); // that need no signature
     private readonly int[] _unverified = new int[256];         // by member: what of it is at the door
+    private readonly int[] _undecided = new int[256];          // and how many decisions are in that
     private readonly (long Since, long Bytes)[] _brought = new (long, long)[256];
     private readonly ByteWriter _commands = new(1024); // that no envelope holds yet
     private readonly Queue<long> _sealed = new();      // own envelopes that are not applied: since when
@@ -60,7 +61,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         base.Start(now, self, seed, formed);
         if (Links is not null) _sessions.Direct = connection => new DirectConnection(this, connection);
         foreach (var e in _core.State.Electorates) Know(e.Configuration);
-        int voters = _core.Configuration.VoterCount;
+        int voters = (Begun ? _core.Configuration : _group.Latest).VoterCount; // a core that is held knows nobody yet
         _notes.Note(NoteKind.Started, 1, $"of {voters} members {Byzantine.Faults(voters)} may lie; a ZooKeeper client trusts the one that it is connected to");
     }
 
@@ -106,9 +107,21 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (message is Status status) Receive(from, new Heard(status)); // who is there must not wait for the signatures of a burst
         if (!_core.Needs(message) || (message is Request request && !MayBring(from, request))) return;
         ref int waiting = ref _unverified[from.Id.Value];
-        if (waiting >= MaxUnverified) return;
+        if (waiting >= MaxUnverified || (message is Decisions decisions && !MayCatchUp(from, decisions))) return;
         waiting++;
         _door.Submit(new HeardWork(from, message, _domain));
+    }
+
+    /// <summary>
+    /// One window of a member's decisions is at the door at most. 1 A member that lags asks for decisions. 2 To verify them takes longer
+    /// than it waits, and it asks again. 3 Each answer makes the next one later, and it never catches up.
+    /// </summary>
+    private bool MayCatchUp(in Sender from, Decisions message)
+    {
+        ref int waiting = ref _undecided[from.Id.Value];
+        if (waiting > 0 && waiting + message.Entries.Length > _core.Options.Window) return false;
+        waiting += message.Entries.Length;
+        return true;
     }
 
     /// <summary>
@@ -249,6 +262,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
             {
                 case HeardWork heard:
                     _unverified[heard.From.Id.Value]--;
+                    if (heard.Message is Decisions decisions) _undecided[heard.From.Id.Value] -= decisions.Entries.Length;
                     if (heard.Holds) Receive(heard.From, heard.Message);
                     break;
                 case SaidWork said:

@@ -109,6 +109,9 @@ internal sealed class KeyedMember : IResident, INotes, IFaceFactory, ISignatures
     /// <summary>A burst has so much to verify that nothing comes back.</summary>
     public bool SignaturesWait { get; set; }
 
+    /// <summary>What other members said, and is not verified yet.</summary>
+    internal IEnumerable<ProtocolMessage> Unverified => _works.OfType<HeardWork>().Select(static work => work.Message);
+
     public bool TryComplete(out SignatureWork work)
     {
         work = null!;
