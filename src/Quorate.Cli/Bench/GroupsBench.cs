@@ -8,7 +8,10 @@ namespace Quorate.Cli.Bench;
 /// <summary>Loads groups through Quorate.Client. Everything runs on this machine, the load too.</summary>
 internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
 {
-    private const int Clients = 30, Callers = 16, Idle = 10, Compiling = 15, Rounds = 5;
+    private const int Clients = 30, Callers = 16, Idle = 10, Rounds = 5;
+
+    /// <summary>Seconds until what runs once a second has run so often that it was compiled anew, which is no cost of idling.</summary>
+    private const int Compiling = 35;
 
     /// <summary>What can be measured, each on new members.</summary>
     public static IReadOnlyList<string> Parts { get; } = ["idle", "sets", "kills", "memory"];
@@ -31,17 +34,34 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
 
     private async Task IdleAsync(DevVictims members, CancellationToken cancelled)
     {
-        int held = 0;
-        foreach (int partitions in new[] { 0, 1, 32, Placement.MostReplicas })
+        var groups = new List<(string Name, int Partitions)>();
+        foreach (int held in new[] { 0, 1, 32, Placement.MostReplicas })
         {
-            if (partitions > 0) await CreateAsync(members, "raft" + partitions, partitions - held, "raft", cancelled).ConfigureAwait(false);
-            held = partitions;
-            await Task.Delay(TimeSpan.FromSeconds(Compiling), cancelled).ConfigureAwait(false); // what is new is compiled anew meanwhile
-            double[] before = members.ProcessorSeconds();
-            await Task.Delay(TimeSpan.FromSeconds(Idle), cancelled).ConfigureAwait(false);
-            double most = members.ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
-            tell(new($"the busiest idle member's processor, {held} partitions of groups", 100 * most / Idle, "%"));
+            int more = held - groups.Sum(static g => g.Partitions);
+            if (more > 0)
+            {
+                groups.Add(("raft" + held, more));
+                await CreateAsync(members, groups[^1].Name, more, "raft", cancelled).ConfigureAwait(false);
+            }
+            await IdleAsync(members, $"{held} partitions of groups", held < 32 ? Compiling : 1, cancelled).ConfigureAwait(false);
         }
+        var client = QuorateClient.Create(string.Join(',', members.Servers));
+        await using (client.ConfigureAwait(false))
+        {
+            foreach (var (name, partitions) in groups)
+                for (int partition = 0; partition < partitions; partition++)
+                    await client.GetGroup(name).GetCounter(NameIn(partition, partitions)).AddAsync(1, cancelled).ConfigureAwait(false);
+            await IdleAsync(members, "a client in each of them", Idle, cancelled).ConfigureAwait(false);
+        }
+    }
+
+    private async Task IdleAsync(DevVictims members, string what, int pause, CancellationToken cancelled)
+    {
+        await Task.Delay(TimeSpan.FromSeconds(pause), cancelled).ConfigureAwait(false);
+        double[] before = members.ProcessorSeconds();
+        await Task.Delay(TimeSpan.FromSeconds(Idle), cancelled).ConfigureAwait(false);
+        double most = members.ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
+        tell(new($"the busiest idle member's processor, {what}", 100 * most / Idle, "%"));
     }
 
     private async Task SetsAsync(DevVictims members, CancellationToken cancelled)
@@ -133,29 +153,30 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         {
             var (one, other) = (client.GetGroup(group).GetCounter(NameIn(0, partitions)),
                 client.GetGroup(group).GetCounter(NameIn(1, partitions)));
-            tell(new("one write at a time, median", await MedianAsync(() => one.AddAsync(1, cancelled)).ConfigureAwait(false), "ms"));
-            tell(new("one transaction over two partitions at a time, median",
-                await MedianAsync(() => client.TransactAsync((transaction, _) =>
+            List<double> writes = [], transactions = [];
+            for (var all = Stopwatch.StartNew(); all.Elapsed.TotalSeconds < 2 * seconds;) // in turn, so that both meet the same machine
             {
-                transaction.Add(one, -1);
-                transaction.Add(other, 1);
-                return Task.FromResult(true);
-            }, cancelled)).ConfigureAwait(false), "ms"));
+                await TimeAsync(writes, () => one.AddAsync(1, cancelled)).ConfigureAwait(false);
+                await TimeAsync(transactions, () => client.TransactAsync((transaction, _) =>
+                {
+                    transaction.Add(one, -1);
+                    transaction.Add(other, 1);
+                    return Task.FromResult(true);
+                }, cancelled)).ConfigureAwait(false);
+            }
+            tell(new("one write at a time, median", FailoverCommand.Median(writes), "ms"));
+            tell(new("one transaction over two partitions at a time, median", FailoverCommand.Median(transactions), "ms"));
         }
     }
 
-    private async Task<double> MedianAsync(Func<Task> call)
+    private static async Task TimeAsync(List<double> millis, Func<Task> call)
     {
-        for (int i = 0; i < 500; i++) await call().ConfigureAwait(false);
-        var times = new List<double>();
-        for (var all = Stopwatch.StartNew(); all.Elapsed.TotalSeconds < seconds;)
+        for (int i = 0; i < 100; i++)
         {
             long began = Stopwatch.GetTimestamp();
             await call().ConfigureAwait(false);
-            times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+            millis.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
-        times.Sort();
-        return times[times.Count / 2];
     }
 
     /// <summary>One writer for each partition, at the other members; from the kill to each partition's next acknowledged write.</summary>
