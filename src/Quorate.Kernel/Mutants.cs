@@ -122,7 +122,7 @@ enum Mutant
     PartitionsBeatSlowly, PartitionsReadUnproven, NameFreeAtOnce, ReplacedInQuietOnly,
     MemoryKeepsItsDirectory, MappedOutlivesItsMachine, RenewedBesideTheOld, RenewedInOldEpoch, RenewedAtOnce,
     RecoveredEpochsGoOn, RemovedMemberAwaited, AbandonedWithoutForce,
-    OneInheritsAll, NobodyStandsIn, EntriesByNumber, SnapshotsAsTheyCame, WaitingSnapshotGrowsOld,
+    RestsWithClients, OneInheritsAll, NobodyStandsIn, EntriesByNumber, SnapshotsAsTheyCame, WaitingSnapshotGrowsOld,
 
     // Work queues and barriers (design/primitives.md §9)
     QueueTakerPassesWhoWaits, QueueGivingUpCounts, QueueRetriesInStep, QueueCompletedByAnybody, QueueItemHeldFromHearing,

@@ -17,6 +17,12 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     /// </summary>
     public long GridMicros { get; init; }
 
+    /// <summary>Its leader may leave every other line of the grid out while nobody has a session there.</summary>
+    public bool MayRest { get; init; }
+
+    /// <summary>So long a new leader does not rest.</summary>
+    private const long SettleMicros = 1_000_000;
+
     private long _due, _wake, _pumpedAt;
     private bool _linksTold, _isCalled;
 
@@ -98,8 +104,18 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
         long wanted = Math.Min(Host.NextWake, membership.NextWake);
         bool leads = Standing.Role == Role.Leader;
         if (number == 0) _due = _wake = leads ? NearLine(wanted, GridMicros) : wanted;
-        else (_due, _wake) = OnGrid(now.Micros, wanted, GridMicros, leads);
+        else (_due, _wake) = OnGrid(now.Micros, wanted, GridMicros, leads, Rests(now));
         if (Host.Waits) _due = 0;
+    }
+
+    /// <summary>
+    /// No client would be hung up for a proof that comes later (partitions.md §2). Three heartbeats still fit into an election time-out.
+    /// </summary>
+    private bool Rests(Instant now)
+    {
+        bool isUnused = sessions.Table.Sessions.Count == 0;
+        Mutants.Swap(Mutant.RestsWithClients, ref isUnused, true);
+        return MayRest && isUnused && IsSettled && now.Micros - sessions.LeadsSince > SettleMicros;
     }
 
     /// <summary>
@@ -116,11 +132,11 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     /// When a group's partition that wants a turn at this time has one, and when its member wakes for that at the latest: half a grid
     /// later, for until then it mostly was awake for something else.
     /// </summary>
-    internal static (long Due, long Wake) OnGrid(long now, long wanted, long grid, bool leads)
+    internal static (long Due, long Wake) OnGrid(long now, long wanted, long grid, bool leads, bool rests = false)
     {
         // Who follows and wants it soon stands for election: on a grid all would stand at once, and nobody win.
         if (wanted <= now || wanted == Instant.Never || (!leads && wanted - now < grid / 2)) return (wanted, wanted);
-        long line = (wanted + grid - 1) / grid * grid;
+        long step = rests ? 2 * grid : grid, line = (wanted + step - 1) / step * step;
         return (line, line + grid / 2);
     }
 

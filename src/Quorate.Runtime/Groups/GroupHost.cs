@@ -360,6 +360,7 @@ internal sealed partial class GroupHost
         var partition = new Partition(seat.Partition, sessions, face, membership, linked)
         {
             GridMicros = BeatMicros, Bulkhead = bulkhead,
+            MayRest = seat.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence
         };
         Span<byte> seed = stackalloc byte[8];
         _doors.Seed.Fill(seed);

@@ -37,7 +37,8 @@ internal sealed class GroupPlanner(
     /// <summary>So long one that was to get a replica may be away before another one is asked.</summary>
     public long CallOffAfterMicros { get; set; } = 60_000_000;
 
-    public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next; // nothing is planned before there is a cluster
+    /// <summary>Nothing is planned before there is a cluster. An idle member looks in a turn that it has for heartbeats.</summary>
+    public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + LookMicros / 4;
 
     private bool IsIdle => catalogue.Version == 0 && _configured.IsEmpty;
 

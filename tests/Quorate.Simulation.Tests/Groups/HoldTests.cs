@@ -20,6 +20,31 @@ public class HoldTests
         }
     }
 
+    /// <summary>Its followers go on serving, so that the next client is let in at once.</summary>
+    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab")]
+    public void A_partition_rests_while_nobody_has_a_session_there(string protocol)
+    {
+        var world = new NeighbourWorld(3);
+        world.Form(1, protocol);
+        var client = world.Clients[0];
+        client.AtOnce = 0;
+        world.Run(4_000_000); // by now the one leads that should
+        var follower = world.Members.First(m => m != world.LeaderOf(client.Partition)).Member.Groups!.All[0];
+        ulong term = follower.Standing.Term;
+        int withClient = ProofsInTwoSeconds();
+        client.Close();
+        world.Run(200_000);
+        Assert.InRange(2 * ProofsInTwoSeconds(), withClient - 3, withClient + 3);
+        Assert.Equal(term, follower.Standing.Term);
+
+        int ProofsInTwoSeconds() => Enumerable.Range(0, 400).Select(_ =>
+        {
+            world.Run(5_000);
+            Assert.True(follower.Sessions is { Serving: true, IsSilent: false });
+            return follower.Standing.MayServeUntilMicros;
+        }).Distinct().Count();
+    }
+
     /// <summary>The ping of a client that slept, too, waits in the socket. Its lock has another owner (partitions.md §2).</summary>
     [Fact]
     public void A_member_that_slept_answers_in_no_partition_before_it_has_read()

@@ -24,6 +24,7 @@ public class MutantTests
         [Mutant.FormatRaisedByHolders] = () => new LifeTests().Members_without_replicas_write_down_that_there_are_groups(),
         [Mutant.PartitionsBeginUnasked] = () => new LifeTests().Who_starts_with_an_older_copy_takes_part_in_no_partition(),
         [Mutant.RemovedMemberAwaited] = () => new LossTests().A_partition_in_memory_begins_again_when_who_may_have_it_is_removed("raft"),
+        [Mutant.RestsWithClients] = () => new HoldTests().A_partition_rests_while_nobody_has_a_session_there("raft"),
         [Mutant.OneInheritsAll] = () => new SharingTests().The_others_share_what_a_killed_member_led("raft", true),
         [Mutant.NobodyStandsIn] = () => new SharingTests().The_others_share_what_a_killed_member_led("zab", false),
         [Mutant.EntriesByNumber] = () => new SharingTests().A_member_catches_up_first_where_clients_wait(false),
