@@ -76,7 +76,8 @@ internal sealed partial class MultiPaxosCore
     private void Beat()
     {
         S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros;
-        S.Connected = QuorumHeardAt >= S.Judged - 4 * _options.HeartbeatMicros;
+        // By the election time-out, not by heartbeats: a host may leave some of those out (partitions.md §2).
+        S.Connected = QuorumHeardAt >= S.Judged - 2 * _options.ElectionTimeoutMicros / 3;
         StartRound();
         foreach (var p in S.Peers)
         {
