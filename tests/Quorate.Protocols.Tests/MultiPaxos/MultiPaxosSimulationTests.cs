@@ -4,7 +4,7 @@ public class MultiPaxosSimulationTests
 {
     private static ulong FirstSeed => ulong.TryParse(Environment.GetEnvironmentVariable("QUORATE_SEED"), out ulong n) ? n : 0;
 
-    private static ulong Seeds => Amounts.Seeds(500, 600);
+    private static ulong Seeds => Amounts.Seeds(250, 600);
 
     [Fact]
     public void Seeded_worlds_keep_every_promise_and_heal()

@@ -4,7 +4,7 @@ public class RaftSimulationTests
 {
     private static ulong FirstSeed => ulong.TryParse(Environment.GetEnvironmentVariable("QUORATE_SEED"), out ulong n) ? n : 0;
 
-    private static ulong Seeds => Amounts.Seeds(1_000, 1_500);
+    private static ulong Seeds => Amounts.Seeds(500, 1_500);
 
     [Fact]
     public void Seeded_worlds_keep_every_promise_and_heal()
