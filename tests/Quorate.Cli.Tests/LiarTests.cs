@@ -31,7 +31,8 @@ public sealed class LiarTests : IDisposable
     {
         string keys = Path.Join(_root, "group.keys");
         int peer = LocalCluster.FreePorts(Members).Peer;
-        LocalKeys.Make(keys, Members, "disk", i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)), i => new Address("127.0.0.1", peer + i), rules);
+        LocalKeys.Make(keys, Members, "disk", i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)),
+            i => new Address("127.0.0.1", peer + i), rules);
         var members = Enumerable.Range(0, Members).Select(i => new QuorateMember(new QuorateOptions
         {
             Id = i + 1, Data = Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)), Keys = keys, Protocol = "pbft", ZooKeeper = "127.0.0.1:0", SegmentBytes = 32 * 1024 * 1024,

@@ -37,7 +37,7 @@ internal partial class ReplicaHost
         return true;
     }
 
-    /// <summary>A newer snapshot is stored. The core begins anew with whoever waits, and names that one, which takes the place in line.</summary>
+    /// <summary>A newer one is stored. The core begins anew with whoever waits, and names it: it takes the place in line.</summary>
     private void WithdrawWaiting()
     {
 #if MUTANTS

@@ -33,6 +33,7 @@ public class HoldTests
         ulong term = follower.Standing.Term;
         int withClient = ProofsInTwoSeconds();
         client.Close();
+        world.Until(() => follower.Sessions.Table.Sessions.Count == 0, "its session is closed");
         world.Run(200_000);
         Assert.InRange(2 * ProofsInTwoSeconds(), withClient - 3, withClient + 3);
         Assert.Equal(term, follower.Standing.Term);

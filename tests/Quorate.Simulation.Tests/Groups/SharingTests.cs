@@ -33,7 +33,8 @@ public class SharingTests
     [Theory, InlineData(false), InlineData(true)]
     public void A_member_catches_up_first_where_clients_wait(bool bySnapshots)
     {
-        var world = bySnapshots ? new NeighbourWorld(3) : new NeighbourWorld(3) { SnapshotBytes = NoSnapshots, TrailingBytes = NoSnapshots };
+        var world = bySnapshots ? new NeighbourWorld(3)
+            : new NeighbourWorld(3) { SnapshotBytes = NoSnapshots, TrailingBytes = NoSnapshots };
         var (away, leader, partitions) = LeaveBehind(world, writes: bySnapshots ? 60 : 300);
         foreach (int idle in partitions[..^1]) world.ClientOf(idle).Close();
         world.Run(200_000);
@@ -47,7 +48,7 @@ public class SharingTests
         Assert.NotEqual(partitions[^1], order[^1]);
     }
 
-    /// <summary>1 A snapshot waits behind another partition's. 2 Its partition stores a newer one. 3 That one goes, in the same place.</summary>
+    /// <summary>1 A snapshot waits behind another one. 2 Its partition stores a newer one. 3 That one goes in its place.</summary>
     [Fact]
     public void A_snapshot_is_chosen_when_its_turn_comes()
     {
