@@ -185,7 +185,7 @@ internal sealed class QuorateMember : Member
     public override bool IsZooKeeper => false;
     public int HttpPort => _ports[Id - 1].Http;
     public int PeerPort => _ports[Id - 1].Peer;
-    public string DataDirectory { get; init; } = "";
+    public string DataDirectory { get; set; } = "";
 
     /// <summary>Which build runs at the next start.</summary>
     public string Program { get; set; } = Mode.Quorate;
