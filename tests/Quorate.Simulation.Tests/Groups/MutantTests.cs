@@ -27,8 +27,8 @@ public class MutantTests
         [Mutant.RestsWithClients] = () => new HoldTests().A_partition_rests_while_nobody_has_a_session_there("raft"),
         [Mutant.OneInheritsAll] = () => new SharingTests().The_others_share_what_a_killed_member_led("raft", true),
         [Mutant.NobodyStandsIn] = () => new SharingTests().The_others_share_what_a_killed_member_led("zab", false),
-        [Mutant.EntriesByNumber] = () => new SharingTests().A_member_catches_up_first_where_clients_wait(false),
-        [Mutant.SnapshotsAsTheyCame] = () => new SharingTests().A_member_catches_up_first_where_clients_wait(true),
+        [Mutant.EntriesByNumber] = () => new SharingTests().Entries_go_first_where_clients_wait(),
+        [Mutant.SnapshotsAsTheyCame] = () => new SharingTests().Snapshots_go_first_where_clients_wait(),
         [Mutant.WaitingSnapshotGrowsOld] = () => new SharingTests().A_snapshot_is_chosen_when_its_turn_comes(),
         [Mutant.WindowTakenWhole] = () => new BadPartitionTests().A_partition_with_a_full_window_stops_nobody_else(),
     };

@@ -7,7 +7,8 @@ namespace Quorate.Simulation.Tests.Groups;
 /// <summary>How the others share what a member led, and in which order it catches up when it is back (partitions.md §5, §6).</summary>
 public class SharingTests
 {
-    private const long NoSnapshots = 64 * 1024 * 1024;
+    private const long AllOfIt = 64 * 1024 * 1024;
+    private const int Writes = 400;
 
     /// <summary>ZAB's election goes by ids, which all members must agree on: there the winner hands over.</summary>
     [Theory]
@@ -29,23 +30,36 @@ public class SharingTests
         static bool IsNewLeader(string note) => note.Contains("leading: term", StringComparison.Ordinal);
     }
 
-    /// <summary>Three partitions have much for the same link, and only the last of them has a client.</summary>
-    [Theory, InlineData(false), InlineData(true)]
-    public void A_member_catches_up_first_where_clients_wait(bool bySnapshots)
+    /// <summary>Three partitions have as much for the same link, and only the last of them has a client.</summary>
+    [Fact]
+    public void Entries_go_first_where_clients_wait()
     {
-        var world = bySnapshots ? new NeighbourWorld(3)
-            : new NeighbourWorld(3) { SnapshotBytes = NoSnapshots, TrailingBytes = NoSnapshots };
-        var (away, leader, partitions) = LeaveBehind(world, writes: bySnapshots ? 60 : 300);
+        var world = new NeighbourWorld(3) { SnapshotBytes = AllOfIt, TrailingBytes = AllOfIt, RecentBytes = AllOfIt };
+        var (away, leader, partitions) = LeaveBehind(world, Writes);
         foreach (int idle in partitions[..^1]) world.ClientOf(idle).Close();
         world.Run(200_000);
         away.Start();
-        var order = new List<int>();
-        world.Until(() =>
+        world.Until(() => Applied(away, partitions[^1]) >= Applied(leader, partitions[^1]), "it has caught up there", stepMicros: 100);
+        Assert.InRange(partitions[..^1].Sum(p => Applied(away, p)), Writes / 10, Writes); // a fifth is theirs
+        world.Until(() => partitions.All(p => Applied(away, p) >= Applied(leader, p)), "it has caught up everywhere");
+    }
+
+    /// <summary>The first snapshot that is asked for goes at once. Of the two that wait, the one with a client is the next.</summary>
+    [Fact]
+    public void Snapshots_go_first_where_clients_wait()
+    {
+        for (int used = 0; used < 3; used++)
         {
-            order.AddRange(partitions.Except(order).Where(p => Applied(away, p) >= Applied(leader, p)).ToList());
-            return order.Count == partitions.Length;
-        }, "it has caught up", stepMicros: 100);
-        Assert.NotEqual(partitions[^1], order[^1]);
+            var world = new NeighbourWorld(3);
+            var (away, leader, partitions) = LeaveBehind(world, writes: 30);
+            leader.Disk.Stall(DiskQueue.Reads, world.Schedule.NowMicros + 1_500_000); // the first body gets no further
+            away.Start();
+            world.Until(() => Sent(world, leader, away).Count == 1, "the first one is under way");
+            world.Run(200_000);
+            foreach (int idle in partitions.Where((_, i) => i != used)) world.ClientOf(idle).Close();
+            world.Until(() => Sent(world, leader, away).Count == 3, "all are sent");
+            Assert.DoesNotContain($"partition {partitions[used]}:", Sent(world, leader, away)[2], StringComparison.Ordinal);
+        }
     }
 
     /// <summary>1 A snapshot waits behind another one. 2 Its partition stores a newer one. 3 That one goes in its place.</summary>
@@ -56,20 +70,24 @@ public class SharingTests
         var (away, leader, partitions) = LeaveBehind(world, writes: 60);
         leader.Disk.Stall(DiskQueue.Reads, world.Schedule.NowMicros + 1_500_000); // the first body gets no further
         away.Start();
-        world.Until(() => Sent().Count == 1, "the first one is under way");
+        world.Until(() => Sent(world, leader, away).Count == 1, "the first one is under way");
         world.Run(200_000);
-        int second = partitions.First(p => !Sent()[0].Contains($"partition {p}:", StringComparison.Ordinal));
+        string first = Sent(world, leader, away)[0];
+        int second = partitions.First(p => !first.Contains($"partition {p}:", StringComparison.Ordinal));
         long older = Newest(second);
         world.ClientOf(second).AtOnce = 2;
         world.Until(() => Newest(second) > older, "there is a newer one");
         world.ClientOf(second).AtOnce = 0;
-        world.Until(() => Sent().Count >= 2, "the next one is under way");
-        Assert.Contains($"partition {second}: snapshot at index {Newest(second)} ", Sent()[1], StringComparison.Ordinal);
+        world.Until(() => Sent(world, leader, away).Count >= 2, "the next one is under way");
+        string next = Sent(world, leader, away)[1];
+        Assert.Contains($"partition {second}: snapshot at index {Newest(second)} ", next, StringComparison.Ordinal);
 
         long Newest(int partition) => leader.Store!.Snapshots.Newest(partition).Snapshot.Index;
-        List<string> Sent() => world.Notes.FindAll(n => n.StartsWith($"n{leader.Number} group", StringComparison.Ordinal)
-            && n.EndsWith($"goes to n{away.Number}", StringComparison.Ordinal));
     }
+
+    /// <summary>What a member said of the snapshots that it began to send.</summary>
+    private static List<string> Sent(NeighbourWorld world, SimMember from, SimMember to) => world.Notes.FindAll(n =>
+        n.StartsWith($"n{from.Number} group", StringComparison.Ordinal) && n.EndsWith($"goes to n{to.Number}", StringComparison.Ordinal));
 
     /// <summary>A member is down while the three partitions that another one leads write so much.</summary>
     private static (SimMember Away, SimMember Leader, int[] Partitions) LeaveBehind(NeighbourWorld world, int writes)
