@@ -38,6 +38,7 @@ public partial class LogTests
             && l.GetProperty("event").GetInt32() == (int)NoteKind.Started);
         Assert.StartsWith("the run before this one ended without a stop: it was killed, or it crashed (process ",
             warning.GetProperty("text").GetString(), StringComparison.Ordinal);
+        lines.RemoveAll(static l => l.GetProperty("event").GetInt32() == (int)NoteKind.SlowTurn); // on a busy machine, at any time
         Assert.Equal(["stopping: SIGTERM; what is under way is finished first", "stopped: SIGTERM"],
             lines[^2..].Select(l => l.GetProperty("text").GetString()));
         Assert.Equal([(int)NoteKind.Stopping, (int)NoteKind.Stopped], lines[^2..].Select(l => l.GetProperty("event").GetInt32()));
