@@ -6,7 +6,7 @@ public class LogMapTests
     [Fact]
     public void Agrees_with_a_plain_list()
     {
-        for (ulong seed = 0; seed < 200; seed++)
+        for (ulong seed = 0; seed < Amounts.Of(50, 200); seed++)
         {
             var chance = new Prng(seed);
             var map = new LogMap();

@@ -50,6 +50,13 @@ public sealed class Fence
     [
     ];
 
+    private static readonly MetadataReference[] s_references =
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+            .Where(p => !Path.GetFileName(p).StartsWith("Quorate", StringComparison.Ordinal))
+            .Select(p => MetadataReference.CreateFromFile(p)),
+    ];
+
     private readonly CSharpCompilation _compilation;
     private readonly List<Breach> _breaches = [];
 
@@ -73,12 +80,8 @@ public sealed class Fence
             .WithFeatures([new("run-nullable-analysis", "never")]);
         var trees = sources.Select(s => CSharpSyntaxTree.ParseText(s.Text, options, s.Name)).ToList();
         trees.Add(CSharpSyntaxTree.ParseText(GlobalUsings, options, "GlobalUsings.cs"));
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(p => !Path.GetFileName(p).StartsWith("Quorate", StringComparison.Ordinal))
-            .Select(p => MetadataReference.CreateFromFile(p));
-        var compilation = CSharpCompilation.Create("house", trees, references, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Enable));
+        var compilation = CSharpCompilation.Create("house", trees, s_references, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Enable));
         var fence = new Fence(compilation);
-        fence.SayWhatCannotBeSeen();
         foreach (var tree in trees)
             if (tree.FilePath != "GlobalUsings.cs" && IsFenced(tree.FilePath)) fence.JudgeTree(tree);
         return [.. fence._breaches.Where(b => !s_excused.Any(e => b.Where.StartsWith(e.File, StringComparison.Ordinal) && b.What.Contains(e.What, StringComparison.Ordinal))).Distinct()];
@@ -89,14 +92,20 @@ public sealed class Fence
         namespace Quorate.Kernel { }
         """;
 
-    /// <summary>Of all sources at once: asked file by file, the compiler would go through all types for each.</summary>
-    private void SayWhatCannotBeSeen()
+    /// <summary>Asked only where a name means nothing: to have all sources compiled for it took as long as all the rest.</summary>
+    private void SayWhatCannotBeSeen(SimpleNameSyntax name, SemanticModel model)
     {
-        foreach (var diagnostic in _compilation.GetDiagnostics())
-        {
-            if (diagnostic.Id is not ("CS0103" or "CS0246" or "CS0234") || !IsFenced(diagnostic.Location.GetLineSpan().Path)) continue;
-            Say(diagnostic.Location, "the fence cannot see: " + diagnostic.GetMessage(CultureInfo.InvariantCulture));
-        }
+        foreach (var diagnostic in model.GetDiagnostics(name.Span))
+            if (diagnostic.Id is "CS0103" or "CS0246" or "CS0234")
+                Say(diagnostic.Location, "the fence cannot see: " + diagnostic.GetMessage(CultureInfo.InvariantCulture));
+    }
+
+    private void JudgeName(SimpleNameSyntax name, SemanticModel model)
+    {
+        var info = model.GetSymbolInfo(name);
+        if (info.Symbol is not null) JudgeSymbol(name, info.Symbol, model);
+        else if (info.CandidateSymbols.IsEmpty && name.Identifier.Text is not ("var" or "nameof" or "notnull"))
+            SayWhatCannotBeSeen(name, model);
     }
 
     private void JudgeTree(SyntaxTree tree)
@@ -107,7 +116,7 @@ public sealed class Fence
             JudgeKeyword(node, model);
             switch (node)
             {
-                case SimpleNameSyntax name: JudgeSymbol(name, model.GetSymbolInfo(name).Symbol, model); break;
+                case SimpleNameSyntax name: JudgeName(name, model); break;
                 case ImplicitObjectCreationExpressionSyntax created: JudgeSymbol(created, model.GetSymbolInfo(created).Symbol, model); break;
                 case CommonForEachStatementSyntax loop: JudgeOrder(loop.Expression, model.GetTypeInfo(loop.Expression).Type); break;
                 case SpreadElementSyntax spread: JudgeOrder(spread, model.GetTypeInfo(spread.Expression).Type); break;

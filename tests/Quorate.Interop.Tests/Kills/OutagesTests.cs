@@ -11,12 +11,13 @@ public sealed class OutagesTests(ITestOutputHelper output)
 {
     private readonly History _history = new();
 
+    /// <summary>One with a leader, one without, and one with keys; all five with ./test --full.</summary>
+    public static TheoryData<string, int> Protocols => Amounts.Full
+        ? new() { { "raft", 3 }, { "multi-paxos", 3 }, { "zab", 3 }, { "totem", 3 }, { "pbft", 4 } }
+        : new() { { "raft", 3 }, { "totem", 3 }, { "pbft", 4 } };
+
     [InteropTheory(Needs.Quorate)]
-    [InlineData("raft", 3)]
-    [InlineData("multi-paxos", 3)]
-    [InlineData("zab", 3)]
-    [InlineData("totem", 3)]
-    [InlineData("pbft", 4)]
+    [MemberData(nameof(Protocols))]
     public void Power_cut_rolling_restart_and_lost_disk(string protocol, int members)
     {
         using var all = Ensemble.Start(zookeeper: false, members, new Setting { Protocol = protocol });

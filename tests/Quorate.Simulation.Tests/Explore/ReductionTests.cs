@@ -7,7 +7,11 @@ public class ReductionTests
 {
     private static readonly Dictionary<string, (List<Explored> Depths, Exploration Found)> s_all = [];
 
-    public static TheoryData<string, ExploreBounds> Worlds => new()
+    /// <summary>Without the reduction PBFT's world takes half a minute: ./test --full has it.</summary>
+    public static IEnumerable<object[]> Worlds =>
+        ((IEnumerable<object[]>)Every).Where(static w => Amounts.Full || ((ExploreBounds)w[1]).Protocol != "pbft");
+
+    private static TheoryData<string, ExploreBounds> Every => new()
     {
         { "elections", new() { Proposals = 0, Timeouts = 1 } },
         { "crashes", new() { Members = 2, Proposals = 1, Crashes = 1, Timeouts = 1 } },
