@@ -79,7 +79,8 @@ internal partial class ReplicaHost
         {
             host._inLine.Remove(this);
             if (host._store.Snapshots.Newest(host.Partition).Snapshot != _named.Snapshot) return false;
-            _stream = host._store.Snapshots.OpenBody(_named)!;
+            _stream = host._store.Snapshots.OpenBody(_named);
+            if (_stream is null) return false; // another file of the same snapshot has taken its place
             host._notes.Note(NoteKind.Snapshot, 1, $"snapshot at index {_named.Snapshot.Index} ({Length} bytes) goes to {to}");
             return true;
         }
