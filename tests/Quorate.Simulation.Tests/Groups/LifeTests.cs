@@ -50,6 +50,15 @@ public class LifeTests
         Assert.True(world.Schedule.NowMicros >= until, $"partition {next.Partitions[0].Number} began without its record");
     }
 
+    /// <summary>1 It says of one partition a second that it is ready. 2 After five the founding is stuck, and begins again.</summary>
+    [Fact]
+    public void A_member_alone_founds_many_partitions_at_the_first_offer()
+    {
+        var world = new NeighbourWorld(1);
+        world.Form(16);
+        Assert.Equal(1, world.Group!.Partitions[0].Number);
+    }
+
     /// <summary>An older release would open the directory of a member without replicas, lead the root, and plan nothing.</summary>
     [Fact]
     public void Members_without_replicas_write_down_that_there_are_groups()
