@@ -20,6 +20,9 @@ internal sealed partial class Member
     /// <summary>How much the other members have to do, and their room on disk.</summary>
     public PeerLoads Loads => Root.Loads;
 
+    /// <summary>Gets the level of replicated rules that this member may use.</summary>
+    public RulesWatch Rules => field ??= new RulesWatch(this);
+
     /// <summary>Whose disk is full.</summary>
     public RoomWatch Room => Root.Room;
 

@@ -11,8 +11,11 @@ internal sealed class IdentityFile : IDisposable
     public const int MaxFormationBytes = 2048;
     private const int SlotBytes = Limits.BlockBytes;
 
-    /// <summary>Format 2 is the same, and says that there may be <see cref="Seats"/>.</summary>
-    private const ushort FirstFormat = 1, FormatNumber = 2;
+    /// <summary>
+    /// All formats have the same layout. Format 2 says that there may be <see cref="Seats"/>; format 3 also says that logs and snapshots
+    /// may follow the rules of release 0.2.0.
+    /// </summary>
+    private const ushort FirstFormat = 1, GroupsFormat = 2, RulesV1Format = 3, FormatNumber = RulesV1Format;
 
     private const ulong Magic = 0x3154_4E44_4952_5551; // "QURIDNT1"
     private readonly IDiskFile _file;
@@ -20,6 +23,7 @@ internal sealed class IdentityFile : IDisposable
     private readonly byte[] _slot = new byte[SlotBytes];
     private byte[] _formation = [];
     private ulong _sequence;
+    private ushort _format = FirstFormat;
 
     private IdentityFile(IDiskFile file) => _file = file;
 
@@ -49,7 +53,10 @@ internal sealed class IdentityFile : IDisposable
     public bool Formed { get; private set; }
 
     /// <summary>The cluster has partition groups, or had: no release without them opens this directory.</summary>
-    public bool KnowsGroups { get; private set; }
+    public bool KnowsGroups => _format >= GroupsFormat;
+
+    /// <summary>Gets a value indicating whether releases before 0.2.0 refuse this directory.</summary>
+    public bool KnowsRulesV1 => _format >= RulesV1Format;
 
     /// <summary>How far the others' directories had come.</summary>
     public SeenDirectories Seen { get; } = new();
@@ -181,9 +188,14 @@ internal sealed class IdentityFile : IDisposable
         SaveBoth();
     }
 
-    internal void MarkGroups()
+    internal void MarkGroups() => RaiseFormat(GroupsFormat);
+
+    internal void MarkRulesV1() => RaiseFormat(RulesV1Format);
+
+    private void RaiseFormat(ushort format)
     {
-        KnowsGroups = true;
+        if (_format >= format) return;
+        _format = format;
         SaveBoth();
     }
 
@@ -229,7 +241,7 @@ internal sealed class IdentityFile : IDisposable
     {
         var w = new ByteWriter(SlotBytes);
         w.UInt64(Magic);
-        w.UInt16(KnowsGroups ? FormatNumber : FirstFormat);
+        w.UInt16(_format);
         w.UInt64(_sequence);
         w.UInt64(Directory);
         w.Bytes(_key);
@@ -285,7 +297,7 @@ internal sealed class IdentityFile : IDisposable
         r.UInt64();
         ushort format = r.UInt16();
         if (format > FormatNumber) return string.Create(CultureInfo.InvariantCulture, $"written by a newer version (format {format}, this version reads up to {FormatNumber})");
-        KnowsGroups = format == FormatNumber;
+        _format = format;
         _sequence = r.UInt64();
         Directory = r.UInt64();
         r.Bytes(16).CopyTo(_key);

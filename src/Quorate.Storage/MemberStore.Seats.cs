@@ -29,10 +29,17 @@ internal sealed partial class MemberStore
     /// </summary>
     public bool UsesGroups { get; set; }
 
+    /// <summary>
+    /// Gets or sets a value indicating whether a partition here follows the rules of release 0.2.0. Older releases would misread its
+    /// log, so the next turn makes them refuse this directory.
+    /// </summary>
+    public bool UsesRulesV1 { get => field || Identity.KnowsRulesV1; set; }
+
     private void SaveSeats()
     {
         if (_saving is not null) return;
-        if (UsesGroups && !Identity.KnowsGroups) Identity.MarkGroups();
+        if (UsesRulesV1) Identity.MarkRulesV1();
+        if (UsesGroups) Identity.MarkGroups();
         if (_savingSeats is not null || Seats.Saved == Seats.Version || _now.Micros < _seatsAt) return;
         _savingSeats = new SaveSeats(Folder, Seats.Encode(), Seats.Version);
         _disk.Submit(DiskQueue.Reads, _savingSeats);

@@ -40,6 +40,8 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
         }
     }
 
+    public RulesWatch Rules => member.Rules;
+
     public string? WhyNoGroups => member.Groups?.Planner.WhoIsOutdated();
 
     public string? WhyNotForced(string group) => member.Groups?.DeadEnds.WhyNotForced(group);
@@ -57,7 +59,8 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
         {
             byte id = m.Id.Value;
             bool lacks = !IsSelf(m.Id) && member.Facts.IsLinked(m.Id) && (!member.Facts.Has(m.Id, MemberFeatures.Typed)
-                || (hasGroups && !member.Facts.Has(m.Id, MemberFeatures.Groups)));
+                || (hasGroups && !member.Facts.Has(m.Id, MemberFeatures.Groups))
+                || (Rules.IsInUse && !member.Facts.Has(m.Id, MemberFeatures.RulesV1)));
             if (!lacks) (_linkedSince[id], _noted[id]) = (0, false);
             else if (_linkedSince[id] == 0) _linkedSince[id] = now.Micros;
             else if (!_noted[id] && now.Micros - _linkedSince[id] > SilentMicros) Note(id);
@@ -67,7 +70,14 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
     private void Note(byte id)
     {
         _noted[id] = true;
-        if (member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed))
+        bool knowsTyped = member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed);
+        if (knowsTyped && Rules.IsInUse)
+        {
+            notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, and this cluster follows the rules of release " +
+                "0.2.0: typed commands fail wherever that member leads or executes them. Install the present release there");
+            return;
+        }
+        if (knowsTyped)
         {
             notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, which knows no partition groups: it can hold " +
                 "none, and while it leads the cluster no group is made, moved or deleted. Install the present release there");

@@ -15,6 +15,9 @@ internal interface ICluster
     /// </summary>
     string? WhyNotYet { get; }
 
+    /// <summary>Gets the level of replicated rules that this member may use.</summary>
+    RulesWatch Rules { get; }
+
     /// <summary>Which member would know nothing of a partition group; null: they all do, or are away.</summary>
     string? WhyNoGroups => null;
 

@@ -9,6 +9,8 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
 {
     public string? WhyNotYet => null;
 
+    public RulesWatch Rules => member.Rules;
+
     public string ClientAddresses(bool secure)
     {
         var all = new List<string>();

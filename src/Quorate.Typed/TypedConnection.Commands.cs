@@ -18,7 +18,7 @@ internal sealed partial class TypedConnection
     {
         var request = _face.Request;
         request.Clear();
-        request.Int32(SpaceRequest.Marker);
+        request.Int32(SpaceRequest.MarkerOf(_face.Cluster.Rules.Level));
         request.Bytes(frame[1..]);
         long number = r.Int64(), confirmed = r.Int64();
         if (r.Failed || _isParting || number <= _lastNumber || confirmed >= number) return false;

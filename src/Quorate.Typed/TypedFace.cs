@@ -90,6 +90,7 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
         if (Locked.Count > 0 && _sessions.Serving)
             foreach (var client in Locked.ToArray()) client.GoOnLocked(now.Micros);
         if (Space.WasUsed) Cluster.Watch(now);
+        if (Space.WasUsed && !Cluster.Rules.IsInUse) Cluster.Rules.OnApplied(Space.Level);
         TellPeers(now);
     }
 

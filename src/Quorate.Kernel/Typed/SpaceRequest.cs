@@ -54,6 +54,9 @@ internal readonly ref struct SpaceRequest
     /// <summary>Bytes of the longest name, as UTF-8.</summary>
     public const int MaxNameBytes = 512;
 
+    /// <summary>Gets the level of rules that the member which accepted the command knew all members to support.</summary>
+    public RulesLevel Level { get; init; }
+
     public long Number { get; init; }
     public long Confirmed { get; init; }
     public PrimitiveKind Kind { get; init; }
@@ -61,13 +64,18 @@ internal readonly ref struct SpaceRequest
     public byte Operation { get; init; }
     public ReadOnlySpan<byte> Arguments { get; init; }
 
-    public static bool Is(ReadOnlySpan<byte> request) => new ByteReader(request).Int32() == Marker && request.Length >= 4;
+    /// <summary>Gets the marker of a command that carries a level of rules. The initial level has <see cref="Marker"/>.</summary>
+    public static int MarkerOf(RulesLevel level) => Marker - (int)level;
+
+    public static bool Is(ReadOnlySpan<byte> request) => IsMarker(new ByteReader(request).Int32()) && request.Length >= 4;
+
+    private static bool IsMarker(int value) => value <= Marker && value >= MarkerOf(RulesLevel.Latest);
 
     /// <summary>The client's part of <see cref="ClientFrame.Command"/> behind the marker; false when it is none.</summary>
     public static bool TryRead(ReadOnlySpan<byte> request, out SpaceRequest read)
     {
         var r = new ByteReader(request);
-        bool marked = r.Int32() == Marker;
+        int marker = r.Int32();
         long number = r.Int64(), confirmed = r.Int64();
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
@@ -75,7 +83,8 @@ internal readonly ref struct SpaceRequest
         read = new SpaceRequest
         {
             Number = number, Confirmed = confirmed, Kind = kind, Name = name, Operation = operation, Arguments = r.Bytes(r.Remaining),
+            Level = (RulesLevel)(Marker - marker),
         };
-        return marked && r.Ok && number > 0 && name.Length <= MaxNameBytes && name.IsEmpty == (kind == PrimitiveKind.Session);
+        return IsMarker(marker) && r.Ok && number > 0 && name.Length <= MaxNameBytes && name.IsEmpty == (kind == PrimitiveKind.Session);
     }
 }

@@ -68,6 +68,8 @@ internal sealed partial class RowSpace
             return;
         }
         _view.BeginCommand(context, command.Kind, command.Name, command.Number, BeginOfLife(context));
+        if (command.Level > Level && command.Level > _view.Level) // the first test spares a lookup in the usual case
+            _pending.SetValue(SpaceKeys.WasUsed, [(byte)command.Level], context.Zxid);
         var arguments = new ByteReader(command.Arguments);
         _answer.Byte(0);
         try

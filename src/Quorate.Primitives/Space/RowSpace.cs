@@ -39,6 +39,9 @@ internal sealed partial class RowSpace
     /// </summary>
     public bool WasUsed => _rows.Count > 0;
 
+    /// <summary>Gets the level of rules as applied at this member (primitives.md §12).</summary>
+    public RulesLevel Level => Rows.LevelIn(_rows);
+
     /// <summary>Answers a read. What it shows are the rows as applied here.</summary>
     /// <param name="question">Kind, name, operation and arguments, as <see cref="ClientFrame.Ask"/> has them.</param>
     /// <param name="answer">

@@ -45,6 +45,12 @@ internal sealed class Rows
     /// <summary>A leader runs this alone; else every member does, and all must come to the same.</summary>
     public bool IsLed { get; private set; }
 
+    /// <summary>Gets the level of rules that this command or read must follow (primitives.md §12).</summary>
+    public RulesLevel Level => !_reads && LevelIn(_pending.Rows) is not RulesLevel.Initial and var raised ? raised : LevelIn(_applied);
+
+    internal static RulesLevel LevelIn(RowTable table) =>
+        table.Find(SpaceKeys.WasUsed) is not 0 and var row && table.Value(row) is [var level] ? (RulesLevel)level : RulesLevel.Initial;
+
     public bool TryGet(ReadOnlySpan<byte> key, out Row row)
     {
         Spend(1);

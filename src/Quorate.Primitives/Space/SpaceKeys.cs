@@ -14,7 +14,7 @@ internal static class SpaceKeys
 
     private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5;
 
-    /// <summary>Says that the space was used: the only row that never goes.</summary>
+    /// <summary>Marks the space as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Own, Used];
 
     /// <summary>The row that holds the running time.</summary>

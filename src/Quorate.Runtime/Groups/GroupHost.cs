@@ -35,7 +35,7 @@ internal sealed partial class GroupHost
     {
         (_member, _catalogue, _copies, _doors) = (member, catalogue, copies, doors);
         _levels = new GroupLevels(member, linked, doors);
-        _client = new OwnClient(member.Sessions);
+        _client = new OwnClient(member.Sessions, member.Rules);
         Gossip = doors.Faces.GossipOf(member, catalogue);
         Losses = new LossWatch(member, catalogue, _client, _levels);
         Primaries = new PrimaryWatch(member, catalogue, _client);

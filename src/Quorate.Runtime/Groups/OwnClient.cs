@@ -1,5 +1,6 @@
 using Quorate.Kernel.Typed;
 using Quorate.Runtime.Faces;
+using Quorate.Runtime.Membership;
 
 namespace Quorate.Runtime.Groups;
 
@@ -8,7 +9,7 @@ namespace Quorate.Runtime.Groups;
 /// change. A session is opened when there is something to say, and closed behind the last answer. What is lost on the way is said again
 /// by whoever wanted it: each word may be repeated.
 /// </summary>
-internal sealed class OwnClient(ISessions sessions)
+internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
 {
     private const int TimeoutMillis = 10_000;
 
@@ -114,13 +115,15 @@ internal sealed class OwnClient(ISessions sessions)
             }
             _asked = word;
             var w = new ByteWriter(word.Bytes.Length + 24);
-            w.Int32(SpaceRequest.Marker);
+            w.Int32(client.Marker);
             w.Int64(++_number);
             w.Int64(_number - 1);
             w.Bytes(word.Bytes);
             client.Write(this, w.Written);
         }
     }
+
+    private int Marker => SpaceRequest.MarkerOf(rules.Level);
 
     private void Write(Link link, ReadOnlySpan<byte> request) => sessions.Write(link, request);
 

@@ -104,7 +104,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
     private void Resolve(Partition partition, TransactionId id, bool happens)
     {
         if (!_clients.TryGetValue(partition.Number, out var client))
-            _clients.Add(partition.Number, client = new OwnClient(partition.Sessions));
+            _clients.Add(partition.Number, client = new OwnClient(partition.Sessions, member.Rules));
         client.Say(TransactionOperation.Resolve, w =>
         {
             id.Write(w);

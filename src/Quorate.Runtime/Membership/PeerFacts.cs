@@ -44,6 +44,9 @@ internal static class MemberFeatures
 
     /// <summary>Messages between clients: a member without them is sent none.</summary>
     public const ulong Messages = 16;
+
+    /// <summary>The replicated rules, rows and frames of <see cref="RulesLevel.V1"/>.</summary>
+    public const ulong RulesV1 = 32;
 }
 
 /// <summary>

@@ -76,7 +76,7 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
     public IStateMachine CreateMachine() =>
         new TreeAndSpace(new TreeOptions { MembersMayLie = _world.Keys is not null }, views: CataloguedViews.Instance);
 
-    ulong IFaceFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels
+    ulong IFaceFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.RulesV1
         | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
 
     ICatalogue? IFaceFactory.CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);

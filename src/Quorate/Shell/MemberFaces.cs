@@ -38,7 +38,8 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
 
     public IStateMachine CreateMachine() => machine;
 
-    public ulong Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages;
+    public ulong Features =>
+        MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.RulesV1;
 
     public ICatalogue? CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
 

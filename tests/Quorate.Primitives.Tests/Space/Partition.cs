@@ -28,6 +28,9 @@ internal sealed class Partition : IApplySink
     /// <summary>So many members say a thing that one of them does not lie.</summary>
     public int Witnesses { get; init; } = 1;
 
+    /// <summary>Gets or sets the level of rules that commands carry.</summary>
+    public RulesLevel Level { get; set; } = RulesLevel.Latest;
+
     public TreeAndSpace Leader { get; private set; }
     public TreeAndSpace Follower { get; private set; }
 
@@ -56,7 +59,7 @@ internal sealed class Partition : IApplySink
     {
         if (number == 0) number = _numbers[session] = _numbers.GetValueOrDefault(session) + 1;
         var w = new ByteWriter();
-        w.Int32(SpaceRequest.Marker);
+        w.Int32(SpaceRequest.MarkerOf(Level));
         w.Int64(number);
         w.Int64(confirmed);
         w.Byte((byte)kind);

@@ -103,7 +103,7 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
 
     public IStateMachine CreateMachine() => Machine;
 
-    public ulong Features => _knowsTyped ? MemberFeatures.Typed : 0;
+    public ulong Features => _knowsTyped ? MemberFeatures.Typed | MemberFeatures.RulesV1 : 0;
 
     public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
     {
