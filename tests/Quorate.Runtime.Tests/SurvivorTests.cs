@@ -54,11 +54,24 @@ public class SurvivorTests : INotes
         Assert.True(afterEight < 1L << 53, "JSON's readers would lose digits of versions");
     }
 
-    private SessionTable BeginAnew(SimDisk disk, ulong seed)
+    [Theory]
+    [InlineData(1L)]
+    [InlineData((900_001L << 32) + 7)]
+    [InlineData(NewCluster.LargestToken)]
+    public void A_new_cluster_begins_above_the_given_token_and_keeps_the_low_byte_of_its_ballot(long token)
+    {
+        var disk = new SimDisk(1);
+        Write(disk, new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])), Of(2, "one"));
+        var table = BeginAnew(disk, seed: 2, token);
+        Assert.True(table.Epoch >= (token >> 32) + NewCluster.EpochJump, $"epoch {table.Epoch}");
+        Assert.Equal(2u, table.Epoch % 256);
+    }
+
+    private SessionTable BeginAnew(SimDisk disk, ulong seed, long above = 0)
     {
         using var held = MemberStore.Hold(disk, s_options);
         using var survivor = Survivor.Read(disk, Survivor.Find(disk, "/data", null), new ListMachine(), this);
-        using var cluster = new NewCluster(survivor, disk, new SimSeed(seed), this);
+        using var cluster = new NewCluster(survivor, disk, new SimSeed(seed), this, above);
         return survivor.Sessions.Table;
     }
 

@@ -7,16 +7,14 @@ namespace Quorate.Cli.Recover;
 /// <summary>What `quorate recover` says of partition groups.</summary>
 internal static class GroupsText
 {
-    /// <summary>A line for each group that served; empty when there is none.</summary>
+    /// <summary>Returns a line for each group that served, gossip groups included; empty if there is none.</summary>
     public static string Found(SurvivingGroups groups)
     {
-        var lines = new List<string>();
-        foreach (var group in groups.All.GroupBy(static p => p.Group.Name))
-        {
-            string head = lines.Count == 0 ? "  groups      " : "              ";
-            lines.Add($"{head}{group.Key}: {StateOf(groups, [.. group])}");
-        }
-        return string.Join(Environment.NewLine, lines);
+        var partitioned = groups.All.GroupBy(static p => p.Group.Name).Select(g => $"{g.Key}: {StateOf(groups, [.. g])}");
+        var gossip = groups.Catalogue.Groups.Where(static g => g.Protocol == GroupRow.Gossip)
+            .Select(static g => $"{g.Name}: a gossip group keeps its entries in memory, and begins again, empty");
+        return string.Join(Environment.NewLine,
+            partitioned.Concat(gossip).Select(static (line, index) => (index == 0 ? "  groups      " : "              ") + line));
     }
 
     private static string StateOf(SurvivingGroups groups, List<SurvivingPartition> group)

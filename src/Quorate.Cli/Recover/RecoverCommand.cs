@@ -25,18 +25,25 @@ internal static class RecoverCommand
         var storage = new Option<string?>("--storage") { Description = "needed when DIR holds both", HelpName = "disk|mapped" };
         var damage = new Option<bool>("--accept-damage") { Description =
             "go on though a part of the log is damaged: everything behind it is lost" };
-        var yes = new Option<bool>("--yes") { Description = "do not ask" };
-        var command = new Command("recover", "Forms a new cluster from the data of one member, when so many others are gone for good " +
-            "that the rest is no quorum. Shows first what it found, and keeps the old data.")
+        var above = new Option<long>("--above")
         {
-            data, also, empty, storage, damage, yes,
+            Description = "the highest fencing token or version in use: all new ones, in every group, are greater", HelpName = "TOKEN",
+        };
+        var yes = new Option<bool>("--yes") { Description = "do not ask" };
+        var command = new Command("recover", "Forms a new cluster from the data of one member: to restore a backup, or when a quorum " +
+            "is lost for good. Shows first what it found, and keeps the old data.")
+        {
+            data, also, empty, storage, damage, above, yes,
         };
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(storage) is { } level) CommandException.Unless(["disk", "mapped"], "--storage", level);
+            long token = parsed.GetValue(above);
+            if (token is < 0 or > NewCluster.LargestToken)
+                throw new CommandException($"--above {token}: a token is a number from 0 to {NewCluster.LargestToken}");
             var wanted = new Wanted(Path.GetFullPath(parsed.GetValue(data)!), [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
                 parsed.GetValue(storage) is { } named ? Enum.Parse<StorageLevel>(named, ignoreCase: true) : null,
-                parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes));
+                parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token);
             try
             {
                 return Run(wanted);
@@ -49,7 +56,8 @@ internal static class RecoverCommand
         return command;
     }
 
-    private sealed record Wanted(string Data, string[] Also, StorageLevel? Level, bool AcceptsDamage, bool BeginsEmpty, bool Yes);
+    private sealed record Wanted(
+        string Data, string[] Also, StorageLevel? Level, bool AcceptsDamage, bool BeginsEmpty, bool Yes, long Above);
 
     private static int Run(Wanted wanted)
     {
@@ -69,9 +77,9 @@ internal static class RecoverCommand
                 $"the {survivor.LeftOut.ToString("#,0", CultureInfo.InvariantCulture)} entries from there on: --accept-damage. Nothing " +
                 "was changed");
         if (!wanted.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing) throw new CommandException(missing);
-        Console.WriteLine(RecoverText.Price(survivor));
+        Console.WriteLine(RecoverText.Price(survivor, wanted.Above));
         if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
-        using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes);
+        using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, wanted.Above);
         while (!cluster.Pump(BootClock.Now())) bell.WaitOne(10);
         Console.WriteLine(RecoverText.Done(survivor, cluster));
         return 0;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Quorate.Primitives;
 using Quorate.Runtime.Formation;
 using Quorate.Storage;
 
@@ -11,12 +12,13 @@ internal static class RecoverText
     public static string Found(Survivor survivor)
     {
         var text = new StringBuilder();
-        string others = Others(survivor);
+        var state = (TreeAndSpace)survivor.Sessions.Machine;
+        string members = string.Join(", ", survivor.Configuration.Members.Select(static m => m.Id.Value));
         text.AppendLine(CultureInfo.InvariantCulture, $"Member {survivor.Self.Value} in {survivor.Storage.DataDirectory}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  cluster     0x{survivor.ClusterId:x}, protocol {survivor.Protocol}, members " +
-            $"{survivor.Self.Value}, {others}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"  data        {survivor.Rows:#,0} znodes, {survivor.SessionCount:#,0} sessions, " +
-            $"up to position {survivor.Position:#,0}");
+            $"{members}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"  data        {state.Tree.NodeCount:#,0} znodes, {state.Space.Count:#,0} other rows, " +
+            $"{survivor.SessionCount:#,0} sessions, up to position {survivor.Position:#,0}");
         text.AppendLine("  last write  " + Time(survivor.LastWriteMillis));
         text.Append("  damage      " + (survivor.Damage.Count == 0 ? "none" : string.Join("\n              ", survivor.Damage)));
         return text.ToString();
@@ -25,23 +27,39 @@ internal static class RecoverText
     public static string Time(long millis) => millis == 0 ? "none"
         : DateTimeOffset.FromUnixTimeMilliseconds(millis).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    public static string Price(Survivor survivor) => string.Create(CultureInfo.InvariantCulture, $"""
+    public static string Price(Survivor survivor, long above) => string.Create(CultureInfo.InvariantCulture, $"""
 
-        What nobody can know from here: what was written after that position, and who has had which lock since.
+        This copy does not show what was written after that position, or who has held which lock since.
         A new cluster will begin with this data:
-          - Member {survivor.Self.Value} alone votes at first.
-            The others ({Others(survivor)}) come back by themselves when they are started with EMPTY data directories.
-          - Their old data must never be started again: enough of them together would go on as the old cluster.
+          - {Voters(survivor)}
+          - The old data must never be started again: it would continue as the old cluster.
           - All sessions end, and no client is let in before the longest session time-out has passed
             (maxSessionTimeout: 40 s unless you changed it): so long a client of the old cluster may believe in its lock.
+          - {Tokens(above)}
           - The old data stay where they are, and can be brought back.
         """);
+
+    private static string Voters(Survivor survivor)
+    {
+        string first = survivor.IsOnlyVoter
+            ? $"Member {survivor.Self.Value} is the only voter. Unless this directory is a restored copy, start it without recovering."
+            : $"Member {survivor.Self.Value} alone votes at first.";
+        return Others(survivor) is { Length: > 0 } others
+            ? $"{first}\n    The others ({others}) come back by themselves when they are started with EMPTY data directories." : first;
+    }
+
+    private static string Tokens(long above) => above > 0
+        ? string.Create(CultureInfo.InvariantCulture, $"Fencing tokens and versions continue above {above}, in every group.")
+        : "Fencing tokens and versions continue far above those in this copy. If the cluster was recovered after\n"
+            + "    this copy was taken, that is NOT enough: pass the highest token in use with --above TOKEN.";
+
+    private static string StartOthers(Survivor survivor) => Others(survivor) is { Length: > 0 } others
+        ? $"\nStart the others ({others}) with empty data directories; empty them also if they were started since they were lost." : "";
 
     public static string Done(Survivor survivor, NewCluster cluster) => string.Create(CultureInfo.InvariantCulture, $"""
 
         Cluster 0x{cluster.ClusterId:x} is made. Start member {survivor.Self.Value} as always:
-            {Serve(survivor)} --zookeeper HOST:PORT --http HOST:PORT
-        Start the others ({Others(survivor)}) with empty data directories; empty them also if they were started since they were lost.
+            {Serve(survivor)} --zookeeper HOST:PORT --http HOST:PORT{StartOthers(survivor)}
         To undo it, stop the member and give the old data their name back:
             mv {cluster.Former} {Path.Join(Path.GetDirectoryName(cluster.Former), "identity")}
         When you do not need them any more, remove {cluster.Former}: the next start removes what belongs to it.

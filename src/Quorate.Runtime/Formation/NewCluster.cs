@@ -25,6 +25,10 @@ internal sealed class NewCluster : IDisposable
     /// </summary>
     public const int EpochJump = 1 << 17;
 
+    /// <summary>The largest token that a new cluster can begin above. It leaves half of the usable epochs.</summary>
+    public const long LargestToken = (1L << 61) - 1;
+
+    private readonly uint _usedEpoch;
     private readonly Survivor _survivor;
     private readonly IDisk _disk;
     private readonly MemberStore _store;
@@ -40,14 +44,19 @@ internal sealed class NewCluster : IDisposable
     /// <param name="disk">The real one.</param>
     /// <param name="seed">Draws the new directory's id and key.</param>
     /// <param name="notes">Hears what the new store has to say.</param>
-    public NewCluster(Survivor survivor, IDisk disk, ISeed seed, INotes notes)
+    /// <param name="above">Every token and version of the new cluster, in every partition of every group, is greater than this.</param>
+    public NewCluster(Survivor survivor, IDisk disk, ISeed seed, INotes notes, long above = 0)
     {
+        ArgumentOutOfRangeException.ThrowIfNegative(above);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(above, LargestToken);
+        _usedEpoch = (uint)(above >> 32);
         _survivor = survivor;
         _disk = disk;
         _store = MemberStore.BeginSuccessor(disk, survivor.Storage, seed, notes);
         Configuration = Next(survivor.Configuration, _store);
         Take(survivor.Root, _store, Configuration);
-        if (survivor.Groups is { Catalogue.Version: > 0 } groups) TakeGroups(groups);
+        // An empty catalogue needs the new epochs too: the first group may have been created after this copy was taken.
+        if (survivor.Groups is { } groups) TakeGroups(groups);
         var formed = new FormedList(1, Configuration, survivor.Protocol);
         _store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         ClusterId = formed.ClusterId;
@@ -126,7 +135,7 @@ internal sealed class NewCluster : IDisposable
     /// <summary>Its state is the new cluster's from now on. Returns the term that nobody may vote below.</summary>
     private ulong Take(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration)
     {
-        ulong term = replica.BeginAnew(configuration, Drawn);
+        ulong term = replica.BeginAnew(configuration, Drawn, _usedEpoch);
         var promise = new Outbox();
         promise.PersistPromise(new Promise(term, 0, 0));
         into.Journal.Partition(replica.Number).Gather(promise.Verbs[0], default);
@@ -142,7 +151,7 @@ internal sealed class NewCluster : IDisposable
         _store.UsesGroups = true;
         var catalogue = new OfflineCatalogue(_survivor.Sessions);
         var all = groups.All.ToArray(); // as they were
-        uint highest = 0;
+        uint highest = _usedEpoch;
         foreach (var p in all) highest = Math.Max(highest, p.Copy?.Sessions.Table.Epoch ?? 0);
         catalogue.BeginNumbers(1_000 + Drawn / 256, highest, EpochJump + (uint)Drawn);
         foreach (var group in groups.Catalogue.Groups.ToArray())

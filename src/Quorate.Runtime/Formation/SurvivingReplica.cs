@@ -52,9 +52,14 @@ internal sealed class SurvivingReplica
     /// It becomes a new cluster's, with this configuration: everything that is counted goes on above what the lost members may have given
     /// out, and <paramref name="drawn"/> more. Returns the term that nobody may vote below.
     /// </summary>
-    public ulong BeginAnew(ClusterConfiguration configuration, int drawn)
+    /// <param name="configuration">The first configuration in the new cluster.</param>
+    /// <param name="drawn">A random multiple of 256.</param>
+    /// <param name="usedEpoch">An epoch that is known to have been used, even if this copy has not seen it; 0 if there is none.</param>
+    public ulong BeginAnew(ClusterConfiguration configuration, int drawn, uint usedEpoch)
     {
-        ulong term = HighestTerm + NewCluster.EpochJump + (uint)drawn;
+        // Terms are skipped in multiples of 256, because the low byte of a ballot identifies its owner.
+        long behind = Math.Max(0, usedEpoch - (long)(_begun + HighestTerm));
+        ulong term = HighestTerm + (ulong)((behind + 255) / 256 * 256) + NewCluster.EpochJump + (uint)drawn;
         Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // where the new configuration stands
         Sessions.Adopt(configuration);
 #if MUTANTS

@@ -38,8 +38,8 @@ internal sealed class Survivor : IDisposable
 
     public int SessionCount => Sessions.SessionCount;
 
-    /// <summary>Of the state machine: znodes.</summary>
-    public long Rows => Sessions.Machine.RowCount;
+    /// <summary>Whether the member needs no other member to serve. It is then recovered only to restore a backup.</summary>
+    public bool IsOnlyVoter => Configuration.VoterCount == 1 && Configuration.IsVoter(Self, _store.Identity.Directory);
 
     /// <summary>Entries behind <see cref="Position"/> that are left out: what is damaged, and all that rests on it.</summary>
     public long LeftOut => Root.LeftOut;
@@ -68,10 +68,6 @@ internal sealed class Survivor : IDisposable
             store = MemberStore.OpenHeld(untouched, options with { MayBeginAnew = Refuse }, Nobody.Instance, notes);
             var formed = FormedList.Decode(store.Identity.Formation.Span)!;
             var configuration = store.LatestConfiguration(0) ?? formed.Configuration;
-            if (configuration is { VoterCount: 1 } && configuration.IsVoter(options.Self, store.Identity.Directory))
-                throw new StorageRefusal($"member {options.Self.Value} in {options.DataDirectory} needs nobody else: it is the only " +
-                    $"voter " +
-                    $"of its cluster. Start it: quorate serve --id {options.Self.Value} --data {options.DataDirectory}");
             return new Survivor(untouched, store, formed, machine, notes)
             {
                 Storage = options, Configuration = configuration,

@@ -51,7 +51,6 @@ public class SurvivorTests
     [Theory]
     [InlineData("wipe n1\nrecover n1", "holds no member's data")]
     [InlineData("ruin log treasure\nrecover n1", "nobody can tell what was there")]
-    [InlineData("recover n1\nrecover n1", "needs nobody else")]
     public void What_no_cluster_can_begin_with_is_one_clear_line(string commands, string line)
     {
         commands = commands.Replace("ruin", "disk n1 ruin", StringComparison.Ordinal);

@@ -59,7 +59,7 @@ internal sealed partial class GroupCatalogue
 
     private GroupPartition GoOn(Rows rows, GroupRow group, GroupPartition at, Dictionary<int, (ClusterConfiguration, ulong)> kept)
     {
-        if (at.State == GroupState.Offered) return at;
+        if (at.State == GroupState.Offered) return at with { Epoch = CatalogueRows.HighestEpoch(rows, group.Name) + 1 };
         if (at.State != GroupState.Listed || !kept.TryGetValue(at.Number, out var copy)) return at.Abandoned;
         var (formed, term) = copy;
         if (group.Protocol == GroupRow.PrimaryBackup)

@@ -1,0 +1,106 @@
+using System.Globalization;
+using Quorate.Interop.Tests.Ground;
+
+namespace Quorate.Interop.Tests.Kills;
+
+/// <summary>Follows the Backup section of docs/operations.md on real processes. Tokens must never go backwards.</summary>
+public sealed class BackupTests
+{
+    // The longest session time-out is 20 ticks, so a recovered cluster admits clients soon.
+    private static readonly Setting s_setting = new() { TickTime = 100, More = ["--set", "segmentBytes=25165824"] };
+
+    private static readonly (string Name, string[] Options)[] s_groups =
+    [
+        ("raft", ["--partitions", "2"]), ("paxos", ["--partitions", "1", "--protocol", "multi-paxos"]),
+        ("backed", ["--partitions", "1", "--protocol", "primary-backup"]), ("cache", ["--partitions", "1", "--storage", "memory"]),
+    ];
+
+    [InteropFact(Needs.Quorate)]
+    public void A_second_recovery_of_one_copy_issues_tokens_above_the_given_one_in_every_group()
+    {
+        using var all = Ensemble.Start(zookeeper: false, 1, s_setting);
+        var member = (QuorateMember)all[0];
+        foreach (var (group, options) in s_groups) Ask(all, ["groups", "create", group, .. options]);
+        Ask(all, "groups", "create", "presence", "--protocol", "gossip");
+        Ask(all, "map", "put", "stock", "bolts", "17", "--group", "raft");
+        string backup = BackUp(member);
+        long[] original = Tokens(all);
+
+        string said = Restore(member, backup);
+        Assert.Contains("presence: a gossip group", said, StringComparison.Ordinal);
+        Assert.Contains("cache: it was in memory", said, StringComparison.Ordinal);
+        Assert.Matches(@"data +[1-5] znodes, \d+ other rows", said);
+        Assert.All(Tokens(all), token => Assert.True(token > original.Max(), $"{token} after {original.Max()}"));
+
+        // Further than a recovery jumps by itself, so that the random part of the jump cannot make this test pass.
+        long highest = Tokens(all).Max() + (1_000_000L << 32);
+        Restore(member, backup, "--above", highest.ToString(CultureInfo.InvariantCulture));
+        Ask(all, "groups", "create", "later", "--partitions", "1");
+        Assert.All([.. Tokens(all), Token(all, "later", "night")], token => Assert.True(token > highest, $"{token} after {highest}"));
+        Assert.Equal("17", Ask(all, "map", "get", "stock", "bolts", "--group", "raft"));
+    }
+
+    [InteropFact(Needs.Quorate)]
+    public void A_group_that_was_created_after_the_backup_does_not_repeat_its_tokens()
+    {
+        using var all = Ensemble.Start(zookeeper: false, 1, s_setting);
+        var member = (QuorateMember)all[0];
+        string backup = BackUp(member);
+        Ask(all, "groups", "create", "later", "--partitions", "1");
+        long before = Token(all, "later", "night");
+        Restore(member, backup);
+        Ask(all, "groups", "create", "later", "--partitions", "1");
+        long after = Token(all, "later", "night");
+        Assert.True(after > before, $"{after} after {before}");
+    }
+
+    /// <summary>Takes locks in the default group and in every other one.</summary>
+    private static long[] Tokens(Ensemble all) =>
+        [Token(all, "default", "night"), Token(all, "raft", "token"), .. s_groups.Select(g => Token(all, g.Name, "night"))];
+
+    private static long Token(Ensemble all, string group, string name)
+    {
+        var member = (QuorateMember)all[0];
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        string url = $"http://127.0.0.1:{member.HttpPort}/api/locks/{name}?group={group}";
+        for (var end = DateTime.UtcNow.AddSeconds(60); ; Thread.Sleep(50))
+        {
+            using var take = new HttpRequestMessage(HttpMethod.Post, url + "&lease=1s&wait=10s");
+            using var answer = http.Send(take);
+            using var reader = new StreamReader(answer.Content.ReadAsStream());
+            string body = reader.ReadToEnd();
+            if (answer.IsSuccessStatusCode) return long.Parse(body.Split('"')[3], CultureInfo.InvariantCulture);
+            Assert.True(DateTime.UtcNow < end, $"{url}: {body}\n{member.Words()}");
+        }
+    }
+
+    private static string BackUp(QuorateMember member)
+    {
+        Assert.Equal(0, member.Stop());
+        string backup = member.Data + ".backup";
+        Run("/bin/cp", "-a", member.Data, backup);
+        member.Start();
+        member.WaitUntilServing(60);
+        return backup;
+    }
+
+    private static string Restore(QuorateMember member, string backup, params string[] options)
+    {
+        Assert.Equal(0, member.Stop());
+        Directory.Delete(member.Data, recursive: true);
+        Run("/bin/cp", "-a", backup, member.Data);
+        string said = Run([Mode.Quorate, "recover", "--data", member.Data, "--yes", .. options]);
+        member.Start();
+        member.WaitUntilServing(60);
+        return said;
+    }
+
+    private static string Ask(Ensemble all, params string[] words) => Run([Mode.Quorate, .. words, "--servers", all.Servers]);
+
+    private static string Run(params string[] command)
+    {
+        var (code, said, error) = Child.Run(Mode.Scratch, command, 60);
+        Assert.True(code == 0, $"{string.Join(' ', command)}: exit code {code}, {said}{error}");
+        return said.Trim();
+    }
+}
