@@ -65,10 +65,10 @@ internal static partial class Rows
             s.Is("same session", a.SessionId == b.SessionId, true);
             b.Sync("/").Err(0);
             b.Exists(s.P("e")).Err(0).Has("stat.ephemeralOwner", "session a");
-            // The apply of our Attach closes the older connection everywhere; it has had time for it.
-            Thread.Sleep(300);
+            s.AwaitReplication(); // applying our Attach closes the older connection
             a.Exists(s.P("e")).Closed();
             a.SetData(s.P("e")).Closed();
+            s.AwaitReplication(); // ZooKeeper logs the refused write, and would take it for the answer to b's next one
             b.SetData(s.P("e")).Err(0).Version(1);
             b.Close().Err(0);
         }),
@@ -78,7 +78,6 @@ internal static partial class Rows
             a.Create(s.P("e"), 1, "x").Err(0);
             foreach (var i in new[] { 1, 2, 0 })
             {
-                s.Ensemble[i].WaitUntilItHas(a.Seen); // ZooKeeper hangs up on a client that has seen more than it has applied
                 var b = a.Again(s.Ensemble[i], lastZxid: a.Seen);
                 b.Connected!.Has("timeOut", 20000);
                 b.GetData(s.P("e")).Err(0).Has("data", "'x'").Has("stat.ephemeralOwner", "session a");

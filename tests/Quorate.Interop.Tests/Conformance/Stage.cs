@@ -63,10 +63,22 @@ internal sealed class Stage : IDisposable
     /// <summary>A connection with the given first frame; its answer is a step.</summary>
     public Actor Connect(Hello hello, Member? at = null)
     {
+        if (at is not null) AwaitReplication();
         var a = new Actor(this, ((char)('a' + _actors.Count)).ToString(), at ?? Target);
         _actors.Add(a);
         a.Shake(hello);
         return a;
+    }
+
+    /// <summary>
+    /// Waits until every running member has applied what any of them has applied. A ZooKeeper member that lags disconnects clients that
+    /// have seen more, and matches a late transaction of a moved session with the new connection's request of the same xid.
+    /// </summary>
+    public void AwaitReplication()
+    {
+        var running = Ensemble.Members.Where(m => m.Runs).ToList();
+        long newest = running.Max(m => m.AppliedZxid());
+        foreach (var member in running) member.WaitUntilItHas(newest);
     }
 
     /// <summary>A connection on which nothing was said.</summary>

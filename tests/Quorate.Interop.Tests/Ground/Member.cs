@@ -108,13 +108,12 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
     /// <summary>A follower applies a write a moment after another member has answered it.</summary>
     public void WaitUntilItHas(long zxid)
     {
-        for (var end = DateTime.UtcNow.AddSeconds(30); ; Thread.Sleep(10))
-        {
-            string said = Word("srvr");
-            if (said.Split("Zxid: 0x") is [_, var rest] && Convert.ToInt64(rest.Split('\n')[0], 16) >= zxid) return;
-            if (DateTime.UtcNow > end) throw new InvalidOperationException($"member {Id} does not come to 0x{zxid:x}:\n{said}");
-        }
+        for (var end = DateTime.UtcNow.AddSeconds(30); AppliedZxid() < zxid; Thread.Sleep(10))
+            if (DateTime.UtcNow > end) throw new InvalidOperationException($"member {Id} does not come to 0x{zxid:x}:\n{Word("srvr")}");
     }
+
+    /// <summary>Gets the zxid of the last applied transaction, or -1 while the member does not serve.</summary>
+    public long AppliedZxid() => Word("srvr").Split("Zxid: 0x") is [_, var rest] ? Convert.ToInt64(rest.Split('\n')[0], 16) : -1;
 
     public void WaitUntilServing(double seconds)
     {
