@@ -16,6 +16,9 @@ internal static class Mode
 
     /// <summary>The release from which groups are upgraded (./test builds it); empty: there is none here.</summary>
     public static readonly string Before = Environment.GetEnvironmentVariable("QUORATE_INTEROP_BEFORE") ?? "";
+
+    /// <summary>The folder with the command and the Stored program of a2f511f (./test builds it); empty if there is none.</summary>
+    public static readonly string Release = Environment.GetEnvironmentVariable("QUORATE_RELEASE_A2F511F") ?? "";
     public static readonly string Scratch = Directory.CreateTempSubdirectory("quorate-interop-").FullName;
 
     private static string FindRoot()

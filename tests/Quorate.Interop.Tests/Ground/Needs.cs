@@ -21,6 +21,8 @@ public enum Needs
     FakeTime = 512,
     /// <summary>A build of the release before there were groups.</summary>
     Before = 1024,
+    /// <summary>A build of a2f511f.</summary>
+    Release = 2048,
 }
 
 internal static class Missing
@@ -38,7 +40,7 @@ internal static class Missing
     {
         if (needs.HasFlag(Needs.Quorate) && Mode.ZooKeeperOnly) return "QUORATE_INTEROP_ONLY=zookeeper leaves Quorate out";
         if (needs.HasFlag(Needs.ZooKeeper) && Mode.QuorateOnly) return "QUORATE_INTEROP_ONLY=quorate leaves ZooKeeper out";
-        return Mode.Ci && !needs.HasFlag(Needs.Before) ? null : Thing(needs);
+        return Mode.Ci && (needs & (Needs.Before | Needs.Release)) == 0 ? null : Thing(needs);
     }
 
     /// <summary>The missing thing itself: in CI the test runs into this as an error.</summary>
@@ -56,6 +58,8 @@ internal static class Missing
         if (needs.HasFlag(Needs.ManyFiles) && HardFileLimit() < 15000) return "needs a hard limit of 15,000 open files (ulimit -Hn)";
         if (needs.HasFlag(Needs.Before) && !File.Exists(Mode.Before))
             return "needs a build of the release before groups (./test makes it from git's history)";
+        if (needs.HasFlag(Needs.Release) && !Directory.Exists(Mode.Release))
+            return "needs a build of a2f511f (./test --all makes it from git's history)";
         if (needs.HasFlag(Needs.Root) && Environment.UserName != "root") return "needs root";
         return null;
     }

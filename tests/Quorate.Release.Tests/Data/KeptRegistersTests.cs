@@ -19,7 +19,7 @@ public class KeptRegistersTests
     private static readonly JsonSerializerOptions s_camelCase = new(JsonSerializerDefaults.Web);
 
     [Theory]
-    [MemberData(nameof(Released.All), MemberType = typeof(Released))]
+    [MemberData(nameof(Released.WithRegisters), MemberType = typeof(Released))]
     public async Task A_register_group_of_an_older_release_goes_on_with_all_that_it_had(string release)
     {
         string kept = Path.Combine("registers", "caspaxos");
@@ -28,11 +28,11 @@ public class KeptRegistersTests
         var members = new List<RegisterGroup>();
         try
         {
-            await KeptGroup.UnpackAsync(Released.PathOf(release, kept + ".tar.xz"), copy);
-            string addresses = KeptGroup.Addresses(facts.Members);
+            await KeptCluster.UnpackAsync(Released.PathOf(release, kept + ".tar.xz"), copy);
+            string addresses = KeptCluster.Addresses(facts.Members);
             for (int id = 1; id <= facts.Members; id++)
             {
-                var options = KeptGroup.OptionsOf(id, copy, facts.Arguments);
+                var options = KeptCluster.OptionsOf(id, copy, facts.Arguments);
                 options.Members = addresses;
                 members.Add(new RegisterGroup(options, NullLogger.Instance));
                 members[^1].Start();

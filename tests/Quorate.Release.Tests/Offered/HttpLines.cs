@@ -34,6 +34,18 @@ internal static class HttpLines
         new("DELETE", "/registers/a"), new("POST", "/registers/a"), new("POST", "/api/members/promote?id=2"), new("POST", "/api/transfer"),
     ];
 
+    private static readonly Wish[] s_ofData =
+    [
+        new("PUT", "/api/maps/m/a", "{\"n\":1}"), new("PUT", "/api/maps/m/b?ttl=5m", "2"), new("GET", "/api/maps/m/a"),
+        new("HEAD", "/api/maps/m/a"), new("GET", "/api/maps/m?limit=1"), new("GET", "/api/maps/m?prefix=b&from=b"),
+        new("PUT", "/api/maps/m/a", "3", "\"1\""), new("PUT", "/api/maps/m/a", "{"), new("DELETE", "/api/maps/m/b"),
+        new("GET", "/api/maps/m/b"), new("PUT", "/api/maps/m/a?group=orders", "1"), new("GET", "/api/maps/m/a?group=orders"),
+        new("POST", "/api/counters/c?add=2"), new("GET", "/api/counters/c"), new("GET", "/api/locks/l"),
+        new("POST", "/api/locks/l?lease=60s&holder=me"), new("POST", "/api/locks/l?lease=60s"), new("GET", "/api/locks/l"),
+        new("PUT", "/api/locks/l?fence=1&lease=60s"), new("DELETE", "/api/locks/l?fence=1"), new("GET", "/api/groups"),
+        new("GET", "/api/members"), new("HEAD", "/api/openapi.json"), new("GET", "/"),
+    ];
+
     private static readonly Wish[] s_ofTheRing = [new("POST", "/ring", "hello")];
 
     /// <summary>Of members that <paramref name="command"/> starts.</summary>
@@ -43,7 +55,19 @@ internal static class HttpLines
         var tree = OfAsync(command, "raft", s_ofTheTree, "--members", peers);
         var registers = OfAsync(command, "caspaxos", s_ofRegisters);
         var ring = OfAsync(command, "totem", s_ofTheRing, "--totem", "agreed");
-        return [.. await tree, .. await registers, .. await ring];
+        var groups = OfGroupsAsync(command);
+        return [.. await tree, .. await registers, .. await ring, .. await groups];
+    }
+
+    /// <summary>Lists the answers of a member that has typed data and a partition group.</summary>
+    private static async Task<IReadOnlyList<string>> OfGroupsAsync(string command)
+    {
+        using var member = await ServedCommand.StartAsync(command);
+        await member.RunAsync("groups", "create", "orders", "--partitions", "2");
+        var lines = new List<string>();
+        foreach (var wish in s_ofData.Concat(s_ofEveryMember))
+            lines.AddRange((await AnswerAsync(member.Client, wish)).Select(line => $"groups: {line}"));
+        return lines;
     }
 
     private static async Task<IReadOnlyList<string>> OfAsync(string command, string protocol, Wish[] wishes, params string[] flags)
@@ -65,9 +89,10 @@ internal static class HttpLines
         if (wish.Body is not null) asked += " " + wish.Body;
         if (wish.IfMatch is not null) asked += " If-Match: " + wish.IfMatch;
         var found = new List<string> { $"{asked} → {(int)response.StatusCode}" };
-        if (response.Headers.ETag is { } tag) found.Add($"{asked} → ETag: {tag}");
+        bool isData = s_ofData.Contains(wish); // versions of typed data depend on the log, so their values are not promised
+        if (response.Headers.ETag is { } tag) found.Add($"{asked} → ETag{(isData ? "" : ": " + tag)}");
         if (wish.Path == "/metrics") found.AddRange(MetricsIn(body).Select(metric => $"{asked} → {metric}"));
-        else if (IsJson(response) && (wish.Method == "GET" || !response.IsSuccessStatusCode))
+        else if (IsJson(response) && (isData || wish.Method == "GET" || !response.IsSuccessStatusCode))
             found.AddRange(FieldsIn(body).Select(field => $"{asked} → {field}"));
         return found;
     }

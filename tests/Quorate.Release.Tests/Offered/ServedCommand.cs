@@ -8,6 +8,7 @@ internal sealed partial class ServedCommand : IDisposable
 {
     private readonly Process _process;
     private readonly DirectoryInfo _data;
+    private string _servers = "";
 
     private ServedCommand(Process process, DirectoryInfo data) => (_process, _data) = (process, data);
 
@@ -32,6 +33,19 @@ internal sealed partial class ServedCommand : IDisposable
         }
     }
 
+    /// <summary>Runs a client command against this member and fails the test unless it succeeds.</summary>
+    public async Task RunAsync(params string[] arguments)
+    {
+        var start = new ProcessStartInfo(_process.StartInfo.FileName, [.. arguments, "--servers", _servers])
+        {
+            RedirectStandardOutput = true, RedirectStandardError = true,
+        };
+        using var process = Process.Start(start)!;
+        string[] output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        Assert.True(process.ExitCode == 0, string.Concat(output));
+    }
+
     public void Dispose()
     {
         Client.Dispose();
@@ -49,11 +63,13 @@ internal sealed partial class ServedCommand : IDisposable
             said.Add(line);
             if (!Ready().IsMatch(line)) continue;
             _ = _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null); // or the pipe would fill
-            return Ready().Match(line).Groups[1].Value;
+            var addresses = Ready().Match(line).Groups;
+            _servers = addresses[1].Value;
+            return addresses[2].Value;
         }
         throw new InvalidOperationException($"it ended and said:\n{string.Join('\n', said)}");
     }
 
-    [GeneratedRegex(@"^ready: id=1 zookeeper=\S+ http=(127\.0\.0\.1:\d+)$")]
+    [GeneratedRegex(@"^ready: id=1 zookeeper=(\S+) http=(127\.0\.0\.1:\d+)$")]
     private static partial Regex Ready();
 }
