@@ -129,6 +129,9 @@ enum Mutant
     QueueAdderPassesWhoWaits, BarrierCountsWhoLeft, BarrierEnteredAgain,
     CountdownPassesZero, CountdownForgetsZero, CountdownKnownByNumber, OwnRunsEverywhere, QueueGivesBackWithRoomOnly,
 
+    // The memory budget (design/sessions.md §4.5)
+    MemoryHasNoReserve, MemoryOfPeersIgnored, MemoryNeverCompacted,
+
     // The catalogue of partition groups, and where their replicas stand (design/partitions.md §4, §6)
     CatalogueNumberTwice, CatalogueListedEarly, CatalogueAnyDirectory, CatalogueMissingIsGone, CatalogueEpochBack, CatalogueForgetsEarly,
     PlacementLeadsFromOne, PlacementSharesHost, PlacementForgetsOthers, PlacementChoosesWhoIsAway,

@@ -83,7 +83,7 @@ internal sealed record PeerProperties(
     /// <summary>The text, or as much of its beginning as fits.</summary>
     public static string Fit(string text)
     {
-        int length = text.Length;
+        int length = Math.Min(text.Length, MaxTextBytes); // a character has at least one byte; this bounds the loop
         while (Encoding.UTF8.GetByteCount(text.AsSpan(0, length)) > MaxTextBytes) length--;
         return length < text.Length && char.IsHighSurrogate(text[length - 1]) ? text[..(length - 1)] : text[..length];
     }
