@@ -2,6 +2,10 @@ using System.Diagnostics;
 
 namespace Quorate.Packages.Tests;
 
+/// <summary>Runs the tests that pack projects one after the other, because packing writes to the projects' obj folders.</summary>
+[CollectionDefinition(nameof(Outside))]
+public sealed class PackingTests : ICollectionFixture<Outside>;
+
 /// <summary>
 /// A folder outside the checkout with the packages in it, made once. Restores go to a folder of its own, which goes with it:
 /// a package of the same version in the user's own would hide every later build.
@@ -12,6 +16,9 @@ public sealed class Outside : IAsyncLifetime
 
     public static string Checkout { get; } = FindCheckout();
 
+    public static string Configuration { get; } =
+        AppContext.BaseDirectory.Split(Path.DirectorySeparatorChar).Contains("Debug") ? "Debug" : "Release";
+
     public string Feed => PathOf("feed");
 
     /// <summary>What the packing said.</summary>
@@ -21,10 +28,9 @@ public sealed class Outside : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        string configuration = AppContext.BaseDirectory.Split(Path.DirectorySeparatorChar).Contains("Debug") ? "Debug" : "Release";
         foreach (string project in new[] { "Quorate.Client", "Quorate.DistributedLock", "Quorate.AspNetCore", "Quorate", "Quorate.Cli" })
         {
-            string[] pack = ["pack", Path.Combine("src", project), "-c", configuration, "--no-build", "-o", Feed];
+            string[] pack = ["pack", Path.Combine("src", project), "-c", Configuration, "--no-build", "-o", Feed];
             Packed += await RunAsync(Checkout, "dotnet", pack);
         }
         // Only this folder: what is not in it would have to come from the network.

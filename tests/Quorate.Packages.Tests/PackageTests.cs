@@ -6,7 +6,8 @@ using System.Xml.Linq;
 namespace Quorate.Packages.Tests;
 
 /// <summary>What people install, installed as they do it.</summary>
-public class PackageTests(Outside outside) : IClassFixture<Outside>
+[Collection(nameof(Outside))]
+public class PackageTests(Outside outside)
 {
     [Fact]
     public void The_library_is_one_package_over_that_of_the_client()
@@ -70,7 +71,7 @@ public class PackageTests(Outside outside) : IClassFixture<Outside>
         AssertAssemblies(package, ".AspNetCore");
         Assert.NotNull(package.GetEntry("README.md"));
         Assert.Equal(
-            [$"Quorate.Client [{VersionOf("Quorate.Client")}]", "Microsoft.AspNetCore.DataProtection 10.0.0",
+            [$"Quorate.Client [{VersionOf("Quorate.Client")}]", "Microsoft.AspNetCore.DataProtection 10.0.7",
                 "Microsoft.Extensions.Caching.Abstractions 10.0.0", "Microsoft.Extensions.Configuration 10.0.0",
                 "System.Threading.RateLimiting 10.0.0"],
             Dependencies(About(package, "Quorate.AspNetCore")));
