@@ -74,7 +74,7 @@ public partial class LogTests
             await host.StopAsync();
         }
         var ours = log.Lines.Where(l => l.Category == "Quorate.Shell.QuorateMember").ToList();
-        Assert.StartsWith("quorate 0.1.0 starts: member 1, alone, protocol raft, nothing is kept (storage memory), process ", ours[0].Text,
+        Assert.StartsWith("quorate 0.2.0 starts: member 1, alone, protocol raft, nothing is kept (storage memory), process ", ours[0].Text,
             StringComparison.Ordinal);
         Assert.Equal((NoteKind.Started, "Started", 1), ((NoteKind)ours[0].Id.Id, ours[0].Id.Name, ours[0].Member));
         Assert.Equal("stopped: the application stops", ours[^1].Text);

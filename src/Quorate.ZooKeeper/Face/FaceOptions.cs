@@ -21,7 +21,7 @@ internal sealed class FaceOptions : ServingLimits
     public int MaxRequestBytes { get; init; } = Limits.MaxRequestBytes;
 
     /// <summary>What `srvr`, `mntr` and `envi` call us: the ZooKeeper whose answers these are, then our own name.</summary>
-    public string VersionText { get; init; } = "3.9.5-quorate-0.1.0, built on 2026-11-21 00:00 UTC";
+    public string VersionText { get; init; } = "3.9.5-quorate-0.2.0, built on 2026-12-26 00:00 UTC";
 
     /// <summary>HOST:PORT of the client port, for `conf`.</summary>
     public string ClientAddress { get; init; } = "127.0.0.1:2181";
