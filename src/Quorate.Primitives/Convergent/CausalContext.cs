@@ -9,6 +9,8 @@ internal sealed class CausalContext
     private readonly SortedDictionary<long, long> _all = [];
     private readonly SortedSet<Dot> _beyond = [];
 
+    public int RangeCount => _all.Count + _beyond.Count;
+
     public bool Has(in Dot dot) => dot.Number <= _all.GetValueOrDefault(dot.Replica) || _beyond.Contains(dot);
 
     public void Add(in Dot dot)

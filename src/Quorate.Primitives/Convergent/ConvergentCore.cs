@@ -45,6 +45,11 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     private long _compareAt;
     private int _turn;
 
+    public GossipLimits Limits { get; init; } = GossipLimits.Default;
+
+    /// <summary>Gets the peers whose sum was equal to this replica's at a comparison.</summary>
+    public SortedSet<byte> Matched { get; } = [];
+
     public ConvergentState State { get; } = new(replica, (long)(seed >> 2) + 1);
 
     /// <summary>What is to be sent: to one peer, or to all (0). Its owner empties it.</summary>
@@ -105,6 +110,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
         Mutants.Swap(Mutant.ContextOvertakesData, ref isSame, true);
         if (isSame)
         {
+            Matched.Add(from);
             State.Seen.TakeOver(seen);
             return true;
         }

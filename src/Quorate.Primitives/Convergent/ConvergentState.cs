@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quorate.Kernel.Typed;
 using Quorate.Primitives.Space;
 using Quorate.Primitives.Tree;
 
@@ -7,6 +8,9 @@ namespace Quorate.Primitives.Convergent;
 /// <summary>What one writer wrote, and nobody has written over it who knew it.</summary>
 internal readonly ref struct Sibling
 {
+    /// <summary>Bytes of a sibling without its value.</summary>
+    public const int HeaderBytes = Dot.Bytes + sizeof(long) + sizeof(int);
+
     public Dot Dot { get; init; }
 
     /// <summary>A hybrid clock: for whoever wants the last writer.</summary>
@@ -100,6 +104,19 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return left < MostSiblings;
     }
 
+    /// <summary>Returns the bytes that the entry's siblings would have after such a write.</summary>
+    public int BytesAfterWrite(ReadOnlySpan<byte> key, int valueBytes, IReadOnlyList<Dot>? over)
+    {
+        int bytes = Sibling.HeaderBytes + valueBytes;
+        if (over is null) return bytes;
+        for (var r = new ByteReader(Find(key)); !r.AtEnd;)
+        {
+            var sibling = Sibling.Read(ref r);
+            if (!over.Contains(sibling.Dot)) bytes += Sibling.HeaderBytes + sibling.Value.Length;
+        }
+        return bytes;
+    }
+
     /// <summary>Removes these siblings, or all that are here. What another one writes meanwhile stays.</summary>
     public ReadOnlySpan<byte> Remove(scoped ReadOnlySpan<byte> key, IReadOnlyList<Dot>? over)
     {
@@ -108,23 +125,39 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return Take();
     }
 
-    /// <summary>Adds to a counter: each replica has a sibling with the sum of what was added there.</summary>
+    public static bool IsCounter(ReadOnlySpan<byte> key) => key is [(byte)PrimitiveKind.Counter, ..];
+
+    /// <summary>
+    /// Returns whether an addition keeps this replica's sum within the range of a long, and does not move the counter's value beyond it.
+    /// </summary>
+    public bool CanAdd(ReadOnlySpan<byte> key, long amount)
+    {
+        Int128 own = (Int128)OwnShare(key, []) + amount, total = GossipCounters.ExactValue(Find(key)) + amount;
+        return amount == 0 || (amount > 0 ? Int128.Max(own, total) <= long.MaxValue : Int128.Min(own, total) >= long.MinValue);
+    }
+
+    /// <summary>Adds to a counter, if <see cref="CanAdd"/>: each replica has a sibling with the sum of what was added there.</summary>
     public ReadOnlySpan<byte> Add(scoped ReadOnlySpan<byte> key, long amount, long stamp)
     {
         var own = new List<Dot>();
-        long sum = amount;
+        Span<byte> value = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(value, checked(OwnShare(key, own) + amount));
+        return Write(key, value, stamp, own);
+    }
+
+    private long OwnShare(ReadOnlySpan<byte> key, List<Dot> dots)
+    {
+        long share = 0;
         for (var r = new ByteReader(Find(key)); !r.AtEnd;)
         {
             var sibling = Sibling.Read(ref r);
             bool isOwn = sibling.Dot.Replica == replica;
             Mutants.Swap(Mutant.CounterTakesAll, ref isOwn, true);
             if (!isOwn) continue;
-            own.Add(sibling.Dot);
-            sum = checked(sum + BinaryPrimitives.ReadInt64LittleEndian(sibling.Value));
+            dots.Add(sibling.Dot);
+            share = GossipCounters.Share(sibling.Value);
         }
-        Span<byte> value = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(value, sum);
-        return Write(key, value, stamp, own);
+        return share;
     }
 
     /// <summary>Takes a change in, from whoever made it, as often and in whatever order it comes. False when it cannot be read.</summary>

@@ -3,10 +3,28 @@ namespace Quorate.Runtime.Groups;
 /// <summary>Groups of protocol `gossip`: they have no log and no leader, and every member has all of each.</summary>
 internal interface IGossipGroups
 {
-    /// <summary>False when it cannot be read.</summary>
+    long NextWake { get; }
+
+    /// <summary>Gets an estimate of the heap bytes that all gossip groups use at this member.</summary>
+    long MemoryBytes { get; }
+
+    /// <summary>Handles a frame from another member. Returns false if the frame is malformed.</summary>
     bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body);
 
     void Pump(Instant now);
 
-    long NextWake { get; }
+    /// <summary>
+    /// Returns whether this member has fetched what every reachable member held when their link came up. Later writes do not reset it.
+    /// It is false for a group that this member has not opened yet, and true for one that was closed after a failure.
+    /// </summary>
+    bool IsCaughtUp(string group);
+
+    /// <summary>
+    /// Returns whether this member holds entries that no reachable member has confirmed. The writes of the last few seconds do not count
+    /// while another member keeps up with them, because a member hands those over when it stops.
+    /// </summary>
+    bool HoldsUnsharedData(string group);
+
+    /// <summary>Returns why the group was closed at this member after an internal failure, or null if it was not.</summary>
+    string? WhyClosed(string group);
 }

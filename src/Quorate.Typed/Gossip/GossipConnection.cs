@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 using Quorate.Primitives.Space;
@@ -11,7 +10,7 @@ namespace Quorate.Typed.Gossip;
 /// </summary>
 internal sealed class GossipConnection(Member member, IUsers? users, GossipPort port, Connection own) : IConnectionOwner
 {
-    private const int MostUnsent = 1 << 20, MostInTurn = 256, PageBytes = 256 * 1024;
+    private const int MostUnsent = 1 << 20, MostInTurn = 256;
 
     /// <summary>Of the largest value: a change of it must fit into a frame between members.</summary>
     private const int MostBytes = 1 << 20;
@@ -52,7 +51,7 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
         return used;
     }
 
-    /// <summary>False when it cannot be read.</summary>
+    /// <summary>Answers one frame. Returns false if the connection must be closed.</summary>
     private bool Take(Connection connection, ReadOnlySpan<byte> frame)
     {
         var r = new ByteReader(frame);
@@ -61,10 +60,8 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
         if (kind == GossipFrame.Hello != !_isGreeted) return false;
         if (kind == GossipFrame.Hello) return Greet(connection, id, ref r);
         int start = Begin(connection.Output, kind, id), code = connection.Output.Length;
-        connection.Output.Byte((byte)AnswerCode.Done);
         if (WhyNot(kind, ref r) is var (refused, why))
         {
-            connection.Output.Length = code;
             connection.Output.Byte((byte)refused);
             connection.Output.Text(why);
         }
@@ -73,15 +70,14 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
             connection.Output.Length = start;
             return Watch(id, ref r);
         }
-        else if (!Do(kind, ref r, connection.Output, out string full)) return false;
-        else if (full.Length > 0)
+        else if (!Groups!.Execute(_group, new GossipRequest { Kind = kind, Key = _key.Written, ScopeBytes = Scope }, ref r,
+            connection.Output))
         {
-            connection.Output.Length = code;
-            connection.Output.Byte((byte)AnswerCode.Invalid);
-            connection.Output.Text(full);
+            connection.Output.Length = start;
+            return false;
         }
         TypedFrames.End(connection.Output, start);
-        return true;
+        return connection.Output.Written[code] != (byte)AnswerCode.Busy; // disconnecting makes the client try another member
     }
 
     private bool Watch(long id, ref ByteReader r)
@@ -109,13 +105,14 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
         own.Flush();
     }
 
-    /// <summary>The group was deleted meanwhile.</summary>
+    /// <summary>Ends a watch whose group was deleted or closed meanwhile.</summary>
     internal void Refuse(long id)
     {
         _watches--;
         int start = Begin(own.Output, GossipFrame.Watch, id);
-        own.Output.Byte((byte)AnswerCode.No);
-        own.Output.Text(Deleted);
+        string? unavailable = Groups?.WhyUnavailable(_group);
+        own.Output.Byte((byte)(unavailable is null ? AnswerCode.No : AnswerCode.Busy));
+        own.Output.Text(unavailable ?? Deleted);
         TypedFrames.End(own.Output, start);
         own.Flush();
     }
@@ -154,6 +151,7 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
     private void Welcome(Connection connection, long id, bool isUser)
     {
         var (code, why) = !isUser ? (AnswerCode.NotAllowed, $"there is no user {_user} with this password")
+            : Groups?.WhyUnavailable(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
             : Core is not null ? (AnswerCode.Done, "")
             : member.Sessions.Serving
                 ? (AnswerCode.No, $"this member knows no group \"{_group}\" of protocol {GroupRow.Gossip}: \"quorate groups\" lists all")
@@ -183,6 +181,7 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
         _key.Bytes(r.Sized());
         if (_key.Length > ConvergentState.MaxKeyBytes || r.Remaining > MostBytes)
             return (AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value {MostBytes}");
+        if (Groups?.WhyUnavailable(_group) is { } unavailable) return (AnswerCode.Busy, unavailable);
         if (Core is null) return (AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MostWatches)
             return (AnswerCode.Invalid, $"a client watches at most {MostWatches} names of a group at once");
@@ -194,76 +193,4 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
     }
 
     private int Scope { get; set; }
-
-    /// <param name="full">Why nothing was written.</param>
-    private bool Do(GossipFrame kind, ref ByteReader r, ByteWriter answer, out string full)
-    {
-        full = "";
-        var core = Core!;
-        long stamp = Groups!.Now.WallMillis << 16;
-        switch (kind)
-        {
-            case GossipFrame.Read:
-                answer.Sized(core.State.Find(_key.Written));
-                return r.Ok;
-            case GossipFrame.Write:
-                var value = r.Sized();
-                var over = Over(ref r);
-                if (r.Ok && !core.State.HasRoom(_key.Written, over))
-                    full = $"the entry has {ConvergentState.MostSiblings} values that this writer has not seen: read it, and merge them";
-                else if (r.Ok) core.Tell(core.State.Write(_key.Written, value, stamp, over));
-                return r.Ok;
-            case GossipFrame.Remove:
-                var removed = Over(ref r);
-                if (r.Ok) core.Tell(core.State.Remove(_key.Written, removed));
-                return r.Ok;
-            case GossipFrame.Add:
-                long amount = r.Int64();
-                if (r.Failed) return false;
-                if (amount != 0) core.Tell(core.State.Add(_key.Written, amount, stamp));
-                answer.Int64(SumOf(core.State.Find(_key.Written)));
-                return true;
-            case GossipFrame.List:
-                List(core.State, r.Int32(), answer);
-                return r.Ok;
-            default:
-                return false;
-        }
-    }
-
-    private static List<Dot>? Over(ref ByteReader r)
-    {
-        bool isGiven = r.Bool();
-        var dots = new List<Dot>();
-        for (int left = r.Count(Dot.Bytes); left > 0; left--) dots.Add(Dot.Read(ref r));
-        return isGiven ? dots : null;
-    }
-
-    private static long SumOf(ReadOnlySpan<byte> siblings)
-    {
-        long sum = 0;
-        for (var r = new ByteReader(siblings); !r.AtEnd;) sum += BinaryPrimitives.ReadInt64LittleEndian(Sibling.Read(ref r).Value);
-        return sum;
-    }
-
-    private void List(ConvergentState state, int most, ByteWriter answer)
-    {
-        int at = answer.Length, count = 0;
-        answer.Int32(0);
-        bool more = state.TryGetFrom(_key.Written, out var key, out var siblings) && IsHere(key);
-        while (more && count < most && answer.Length - at < PageBytes)
-        {
-            answer.Sized(key[Scope..]);
-            answer.Sized(siblings);
-            count++;
-            _key.Clear();
-            _key.Bytes(key);
-            _key.Byte(0); // nothing comes between a key and this one
-            more = state.TryGetFrom(_key.Written, out key, out siblings) && IsHere(key);
-        }
-        answer.PatchInt32(at, count);
-        answer.Bool(more);
-    }
-
-    private bool IsHere(ReadOnlySpan<byte> key) => key.StartsWith(_key.Written[..Scope]);
 }

@@ -45,6 +45,21 @@ internal sealed class GossipGroups(Member member, ICatalogue catalogue) : IGossi
     /// <summary>Null: there is no such group, as far as this member knows.</summary>
     public ConvergentCore? Find(string group) => _groups.TryGetValue(group, out var found) ? found.Core : null;
 
+    public long MemoryBytes => _all.Sum(static g => g.Core.State.Bytes + 128L * g.Core.State.Count);
+
+    public bool IsCaughtUp(string group) => Find(group) is { } core && _peers.TrueForAll(core.Matched.Contains);
+
+    public bool HoldsUnsharedData(string group) => Find(group) is { State.Count: > 0 } core && !_peers.Exists(core.Matched.Contains);
+
+    public string? WhyClosed(string group) => null;
+
+    /// <summary>Returns why this member does not answer the group's clients now, or null if it does.</summary>
+    public string? WhyUnavailable(string group) => WhyClosed(group);
+
+    /// <summary>Executes a client's request and appends the answer. Returns false if the request is malformed.</summary>
+    public bool Execute(string group, scoped in GossipRequest request, ref ByteReader r, ByteWriter answer) =>
+        GossipRequests.Execute(Find(group)!, request with { Stamp = Now.WallMillis << 16 }, ref r, answer);
+
     public void Pump(Instant now)
     {
         Now = now;

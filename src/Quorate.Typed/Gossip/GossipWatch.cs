@@ -13,7 +13,6 @@ namespace Quorate.Typed.Gossip;
 /// <param name="until">Monotone micros: then it hears that nothing changed, and that this member still answers.</param>
 internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope, long position, long until)
 {
-    private const int PageBytes = 256 * 1024;
     private const long BehindMicros = 100_000;
     private static readonly IComparer<byte[]> s_order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
 
@@ -46,24 +45,25 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
         }
         while (_position < changed.End && !changed[_position].StartsWith(scope)) _position++;
         if (!isLost && _position == changed.End && now.Micros < Until) return false;
-        client.Answer(id, w => Write(core.State, isLost, w));
+        client.Answer(id, w => Write(core, isLost, w));
         return true;
     }
 
-    private void Write(ConvergentState state, bool isLost, ByteWriter into)
+    private void Write(ConvergentCore core, bool isLost, ByteWriter into)
     {
+        var state = core.State;
         int start = into.Length;
         into.Int64(0);
         into.Bool(isLost);
         int count = into.Length;
         into.Int32(0);
         var told = new SortedSet<byte[]>(s_order);
-        for (; _position < state.Changed.End && into.Length - start < PageBytes; _position++)
+        for (; _position < state.Changed.End && into.Length - start < core.Limits.AnswerBytes; _position++)
         {
             var key = state.Changed[_position];
             if (!key.StartsWith(scope) || !told.Add(key.ToArray())) continue;
             into.Sized(key[scope.Length..]);
-            into.Sized(state.Find(key));
+            GossipRequests.WriteSiblings(state.Find(key), core.Limits, into);
         }
         into.PatchInt32(count, told.Count);
         into.PatchInt64(start, _position);

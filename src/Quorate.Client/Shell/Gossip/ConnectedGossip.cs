@@ -216,17 +216,7 @@ internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
     public override IAsyncEnumerable<long> FollowAsync(CancellationToken cancellationToken = default) =>
         rows.FollowAsync(SumOf, cancellationToken);
 
-    /// <summary>Each sibling is what one member has added.</summary>
-    private static long SumOf(byte[] siblings)
-    {
-        long sum = 0;
-        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok;)
-        {
-            r.Bytes(16 + sizeof(long)); // its dot and its stamp
-            sum += new ByteReader(r.Sized()).Int64();
-        }
-        return sum;
-    }
+    private static long SumOf(byte[] siblings) => GossipCounters.Value(siblings);
 }
 
 [Experimental("QUORATE001")]
