@@ -109,7 +109,8 @@ enum Mutant
     DecidedAfterNever, DecidedByAnybody, NeverSaidUnwritten, DecisionForgotten, ReadRowsUnlocked, LockedRowRead, LockedRowChanged,
     LockedRowEnds, LockedLifeEnds, FenceUnlocked, FinishedByAnybody, GivenUpUnasked,
     LocksUncountedAfterRestart, DecisionNamesFirstOnly, DecisionEndsWithSession, DecisionForgottenUnfinished, FinishedTwice,
-    AskedOutcomeDropped, ForgottenIsNever,
+    AskedOutcomeDropped, ForgottenIsNever, FinishBudgeted, QueueItemUnlocked, ReservationIgnored, RetiredDeciderReturns,
+    DecisionScanRestarts, DecisionNamesAnyPartition,
 
     // Convergent data (src/Quorate.Primitives/Convergent)
     AbsentIsRemoved, ContextOvertakesData, DotsOfOldRun, RemovalUnseen,

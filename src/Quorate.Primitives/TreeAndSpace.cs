@@ -17,9 +17,10 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     /// <param name="notes">For people.</param>
     /// <param name="own">Functions of users' own primitives, by their kind.</param>
     /// <param name="views">Of the protocol primary-backup.</param>
+    /// <param name="limits">The limits of the space; by default those of the product.</param>
     public TreeAndSpace(TreeOptions? options = null, INotes? notes = null, IReadOnlyDictionary<string, OwnFunction>? own = null,
-        IViewRules? views = null)
-        : this(new DataTree(options, notes), new RowSpace(PrimitiveKinds.All(own, views)))
+        IViewRules? views = null, SpaceLimits? limits = null)
+        : this(new DataTree(options, notes), new RowSpace(PrimitiveKinds.All(own, views), limits))
     {
     }
 

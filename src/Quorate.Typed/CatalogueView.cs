@@ -16,6 +16,7 @@ internal sealed class CatalogueView(RowSpace space) : ICatalogue
     private CatalogueHead _head = new();
     private IReadOnlyList<GroupRow> _groups = [];
     private readonly SortedDictionary<int, byte[]> _views = [];
+    private readonly UnfinishedDecisions _unfinished = new(space);
     private long _version;
 
     public long Version
@@ -57,8 +58,7 @@ internal sealed class CatalogueView(RowSpace space) : ICatalogue
         return _head.IsGone(partition);
     }
 
-    public void CollectDecided(long newest, List<Decided> into) =>
-        Decisions.Collect(space.RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), newest, into);
+    public void CollectDecided(long newest, List<Decided> into) => _unfinished.Collect(newest, into);
 
     private void Look()
     {

@@ -65,6 +65,9 @@ internal enum NoteKind
     /// <summary>A partition of a group does nothing at this member until the member starts again.</summary>
     PartitionClosed = 1422,
 
+    /// <summary>A prepared transaction cannot be finished, and its rows stay locked.</summary>
+    TransactionStuck = 1425,
+
     /// <summary>The disk failed: this member stops.</summary>
     DiskFailed = 1430,
 

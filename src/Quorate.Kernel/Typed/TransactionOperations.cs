@@ -9,7 +9,8 @@ internal enum TransactionOperation : byte
     /// <summary>
     /// Int32 a count, and so often a <see cref="TransactionPart"/>. Each part sees what those before it have changed: so whoever says what
     /// it has read says that first. Answer: Done: all of them. No: Int32 the first part that could not be done, Byte its answer's
-    /// <see cref="AnswerCode"/>; then nothing was.
+    /// <see cref="AnswerCode"/>; then nothing was. A transaction that has reserved rows appends Int64 its ticket. A part whose row an older
+    /// transaction has reserved ends with <see cref="AnswerCode.Busy"/>.
     /// </summary>
     Run = 1,
 
@@ -24,20 +25,20 @@ internal enum TransactionOperation : byte
 
     /// <summary>
     /// Of the session that prepared it. <see cref="TransactionId"/>; Bool whether it happens. Answer: Done, also when it is over already;
-    /// No when another session prepared it: then the members will finish it.
+    /// No when another session prepared it, or when it needs more than one log entry: then the members will finish it.
     /// </summary>
     Finish = 3,
 
     /// <summary>Of whoever leads the partition, with what the root has decided. As for Finish.</summary>
     Resolve = 4,
 
-    /// <summary>In the root: this session will decide transactions. No arguments. Answer: Done, Int64 its id.</summary>
+    /// <summary>In the root: this session will decide transactions. No arguments. Answer: Done, Int64 the first half of their ids.</summary>
     Begin = 5,
 
     /// <summary>
     /// In the root. <see cref="TransactionId"/>; Bool whether somebody may ask for its outcome although it was heard; Int32 a count, and so
     /// often Int32 a partition that has prepared; then as for Run, with no part at least: what happens in the root. Answer: Done: it
-    /// happens, everywhere. No: as for Run; the part is -1 when somebody was told before that it never happens.
+    /// happens, everywhere. No: as for Run; the part is -1 when it was aborted before, or when one of the partitions is gone.
     /// </summary>
     Decide = 6,
 
@@ -58,10 +59,20 @@ internal enum TransactionOperation : byte
     /// In the root, of whoever leads a partition: it has finished. <see cref="TransactionId"/>; Int32 partition. Answer: Done.
     /// </summary>
     Finished = 9,
+
+    /// <summary>
+    /// Queues a transaction for rows (transactions.md §6). Parts as for Run, of which only the keys count; Int64 its ticket, or 0 to get
+    /// one. Answer: Done, Int64 the ticket: it is the first for all rows. No, Int64 the ticket: it is queued, and the same command with
+    /// that ticket waits for its turn.
+    /// </summary>
+    Reserve = 10,
+
+    /// <summary>Removes this session's reservations. Arguments as for Reserve. Answer: Done.</summary>
+    Release = 11,
 }
 
 /// <summary>A transaction that spans partitions.</summary>
-/// <param name="Session">Of the root, that decides it. No other one can, so nobody can once it is over.</param>
+/// <param name="Session">Identifies the one session of the root that may decide it, as Begin returned it.</param>
 /// <param name="Number">Unique in that session.</param>
 internal readonly record struct TransactionId(long Session, long Number)
 {
@@ -103,7 +114,7 @@ internal readonly ref struct TransactionPart
         var r = new ByteReader(command.Arguments);
         switch ((TransactionOperation)command.Operation)
         {
-            case TransactionOperation.Run:
+            case TransactionOperation.Run or TransactionOperation.Reserve or TransactionOperation.Release:
                 return r;
             case TransactionOperation.Prepare:
                 TransactionId.Read(ref r);
@@ -132,6 +143,9 @@ internal readonly record struct Decided(TransactionId Id, int Partition);
 internal static class TransactionLog
 {
     public const string Name = "transactions";
+
+    /// <summary>The number of rows that one transaction may reserve in one partition.</summary>
+    public const int MostReservedRows = 1_000;
 
     public static ReadOnlySpan<byte> Key => "transactions"u8;
 }

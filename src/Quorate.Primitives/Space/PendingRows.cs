@@ -9,6 +9,9 @@ namespace Quorate.Primitives.Space;
 /// </summary>
 internal sealed class PendingRows(RowTable applied)
 {
+    /// <summary>The most bytes that a change takes in a log entry in addition to its key and value.</summary>
+    public const int ChangeBytes = 34;
+
     private readonly RowTable _rows = new(findsEnds: false);
     private readonly StructPool<Side> _sides = new();
     private readonly Dictionary<long, long> _ended = []; // sessions whose end is prepared, and its sequence number
@@ -38,6 +41,16 @@ internal sealed class PendingRows(RowTable applied)
     public int Count => _rows.Count;
 
     public RowTable Rows => _rows;
+
+    /// <summary>Gets an upper bound of the bytes that the present request's changes take in its log entry.</summary>
+    public long RequestBytes { get; private set; }
+
+    /// <summary>Adds the numbers of the pending rows that a session owns.</summary>
+    public void CollectOwned(long session, List<int> into)
+    {
+        for (int row = _oldest; row != 0; row = _sides[row].Newer)
+            if (_rows[row].Owner == session) into.Add(row);
+    }
 
     /// <summary>Whether this row, of here or of the applied ones, will be there.</summary>
     public bool IsThere(in SpaceRow row) =>
@@ -129,6 +142,7 @@ internal sealed class PendingRows(RowTable applied)
             Queue(touched.Row);
         }
         _touchedCount = 0;
+        RequestBytes = 0;
         FreeAside();
     }
 
@@ -148,6 +162,7 @@ internal sealed class PendingRows(RowTable applied)
             _rows.SetPiece(touched.Row, touched.Before.Value, touched.Before.ValueLength);
             row = touched.Before;
         }
+        RequestBytes = 0;
         FreeAside();
     }
 
@@ -178,6 +193,7 @@ internal sealed class PendingRows(RowTable applied)
             if (_touchedCount == _touched.Length) Array.Resize(ref _touched, _touchedCount * 2);
             _touched[_touchedCount++] = new Touched { Row = row, IsNew = isNew, Existed = IsThere(_rows[row]), Before = _rows[row] };
             side.Touched = _touchedCount;
+            RequestBytes += key.Length + ChangeBytes;
             if (!isNew) _rows.SetPiece(row, 0, 0); // the piece is the touched one's now
         }
         return row;
@@ -215,6 +231,7 @@ internal sealed class PendingRows(RowTable applied)
         _rows.SetValueAside(row, value);
         (r.Owner, r.Marks, r.Version) = (owner, RowMarks.Taken | marks, version);
         touched.What |= what;
+        RequestBytes += value.Length;
     }
 
     private void Write(in Touched touched, ReadOnlySpan<byte> scope, ByteWriter into)

@@ -51,7 +51,7 @@ internal sealed partial class RowSpace
         for (; FirstOf(session) is not 0 and var row; most--)
         {
             if (most <= 0) return false;
-            bool stays = _rows.Locks > 0 && LockOf(_rows.Key(row)) != 0;
+            bool stays = LockVersionOf(_rows.Key(row)) != 0;
             Mutants.Swap(Mutant.LockedRowEnds, ref stays, false);
             if (stays)
             {

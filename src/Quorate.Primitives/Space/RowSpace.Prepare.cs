@@ -228,6 +228,7 @@ internal sealed partial class RowSpace
         SpaceKeys.TrySplit(SpaceKeys.OfDue(due), out var kind, out var name, out var key);
         if (!_primitives.TryGetValue(kind, out var primitive)) return default; // a newer release's: its next leader does it
         _view.BeginCommand(context, kind, name, 0, BeginOfLife(context));
+        _view.LiftBudget(); // a refusal would drop the work for good
         ref var ended = ref _rows[row];
         try
         {

@@ -81,7 +81,8 @@ internal sealed partial class RowSpace
     /// <summary>A row whose time is over waits for a transaction that has it in hand; so long nobody looks again.</summary>
     private const long LockedMillis = 50;
 
-    private long _endsAgainAt;
+    private readonly ByteWriter _resumeKey = new(64);
+    private long _endsAgainAt, _resumeEnds;
 
     private bool IsTimeDue(long running) =>
         _timeTaken == 0 && running >= _endsAgainAt && _rows.AtEnding(_rows.FirstEnding) is not 0 and var first
@@ -119,21 +120,41 @@ internal sealed partial class RowSpace
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
         if (_isLed || before == written) WriteTime(context, now); // else what passed since it was written would count for nothing
-        int most = MostEnded, bytes = context.MaxBytes / 2;
-        for (var place = _rows.FirstEnding; _rows.AtEnding(place) is not 0 and var row; place = _rows.NextEnding(place))
+        EndRows(now, context.MaxBytes / 2);
+    }
+
+    /// <summary>
+    /// Deletes some of the rows whose time is over. Locked rows stay at the head of the order, so after meeting one the next call resumes
+    /// where this one stopped. Otherwise, enough locked rows would keep all other rows from expiring.
+    /// </summary>
+    private void EndRows(long now, int bytes)
+    {
+        bool metLock = _resumeEnds != 0;
+        var place = metLock ? _rows.SeekEnding(_resumeEnds, _resumeKey.Written) : _rows.FirstEnding;
+        _resumeEnds = 0;
+        for (int most = MostEnded; _rows.AtEnding(place) is not 0 and var row && _rows[row].Ends <= now; place = _rows.NextEnding(place))
         {
-            if (_rows[row].Ends > now || most-- == 0 || bytes < 0) return;
+            if (most-- == 0 || bytes < 0)
+            {
+                if (metLock) ResumeAt(row);
+                return;
+            }
             if (!IsOver(row, now)) continue;
             bool stays = _locks.IsHeld(_view, _rows.Key(row));
             Mutants.Swap(Mutant.LockedLifeEnds, ref stays, false);
-            if (stays)
-            {
-                _endsAgainAt = now + LockedMillis;
-                continue;
-            }
+            metLock |= stays;
+            if (stays) continue;
             bytes -= _rows[row].KeyLength + EndedBytes;
             _pending.Delete(_rows.Key(row), isTold: true);
         }
+        if (metLock) _endsAgainAt = now + LockedMillis;
+    }
+
+    private void ResumeAt(int row)
+    {
+        _resumeEnds = _rows[row].Ends;
+        _resumeKey.Clear();
+        _resumeKey.Bytes(_rows.Key(row));
     }
 
     private void WriteTime(in PrepareContext context, long now)
@@ -184,7 +205,7 @@ internal sealed partial class RowSpace
     /// <summary>Who does not lead counts nothing.</summary>
     private void ResetTime()
     {
-        _timeTaken = _endsAgainAt = 0;
+        _timeTaken = _endsAgainAt = _resumeEnds = 0;
         _seen = _asked = default;
         _askedBefore = -1;
     }

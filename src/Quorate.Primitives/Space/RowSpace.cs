@@ -20,12 +20,17 @@ internal sealed partial class RowSpace
     private ulong _digest;
 
     /// <param name="primitives">The functions of each kind; by default those of this release.</param>
-    public RowSpace(Dictionary<PrimitiveKind, IPrimitive>? primitives = null)
+    /// <param name="limits">The limits; by default those of the product.</param>
+    public RowSpace(Dictionary<PrimitiveKind, IPrimitive>? primitives = null, SpaceLimits? limits = null)
     {
+        limits ??= SpaceLimits.Default;
         _primitives = primitives ?? PrimitiveKinds.All();
         _pending = new PendingRows(_rows);
-        _locks = new Locks(new Rows(_rows, _pending), _rows, _pending);
-        _view = new Rows(_rows, _pending, _locks, new Fences(new Rows(_rows, _pending, _locks), _locks));
+        _locks = new Locks(new Rows(_rows, _pending, limits), _rows, _pending);
+        _view = new Rows(_rows, _pending, limits, _locks, new Fences(new Rows(_rows, _pending, limits, _locks), _locks))
+        {
+            Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks),
+        };
     }
 
     /// <summary>
@@ -47,7 +52,8 @@ internal sealed partial class RowSpace
     /// <param name="answer">
     /// Takes the <see cref="AnswerCode"/> and what belongs to it. Behind Locked it is the whole key of a row: <see cref="LockOf"/>.
     /// </param>
-    public void Ask(ReadOnlySpan<byte> question, ByteWriter answer)
+    /// <param name="since">For a read that has waited for a lock, the version that was applied when it first ran.</param>
+    public void Ask(ReadOnlySpan<byte> question, ByteWriter answer, long since = long.MaxValue)
     {
         var r = new ByteReader(question);
         var kind = (PrimitiveKind)r.Byte();
@@ -60,7 +66,7 @@ internal sealed partial class RowSpace
         {
             if (refusal is null)
             {
-                _view.BeginRead(kind, name);
+                _view.BeginRead(kind, name, since);
                 var code = _primitives[kind].Read(operation, ref r, _view, answer);
                 answer.Array[start] = (byte)code; // which may be another array than before
                 if (r.Failed || !r.AtEnd) refusal = WrongArguments;
@@ -83,25 +89,26 @@ internal sealed partial class RowSpace
         answer.Text(refusal);
     }
 
-    /// <summary>One row as applied here: how a watch begins.</summary>
+    /// <summary>Gets one row as applied here, even if a transaction has locked it. A watch begins with it.</summary>
     public bool TryGetRow(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, out Row row)
     {
         row = default;
         if (!SpaceKeys.IsName(name)) return false;
-        _view.BeginRead(kind, name);
-        return _view.TryGet(key, out row);
+        return RowsOf(kind, name).TryGet(key, out row);
     }
 
     /// <summary>
     /// A number that differs when somebody else has this row in hand, or nobody any more (0). For whoever waits for that.
     /// </summary>
-    /// <param name="key">Whole.</param>
+    /// <param name="key">The whole key of a locked row, or of a reservation.</param>
     public long LockOf(ReadOnlySpan<byte> key)
     {
-        if (_rows.Locks == 0) return 0;
-        _view.BeginRead(PrimitiveKind.Transaction, TransactionLog.Key);
-        return _locks.VersionOf(_view, key);
+        if (!key.StartsWith(SpaceKeys.Reservations)) return LockVersionOf(key);
+        return _rows.Find(key) is not 0 and var reservation ? _rows[reservation].Created : 0;
     }
+
+    private long LockVersionOf(ReadOnlySpan<byte> key) =>
+        _rows.Locks == 0 ? 0 : _locks.VersionOf(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), key);
 
     /// <summary>Transactions that wait for their decision here, prepared at this version at the latest.</summary>
     public void CollectPrepared(long newest, List<TransactionId> into)
@@ -146,10 +153,10 @@ internal sealed partial class RowSpace
         into.PatchInt32(at, count);
     }
 
-    /// <summary>The rows of one primitive as applied here, for whoever checks them.</summary>
+    /// <summary>Gets the rows of one primitive as applied here, for the member's own work: without a budget, and ignoring locks.</summary>
     internal Rows RowsOf(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
-        _view.BeginRead(kind, name);
+        _view.BeginMemberRead(kind, name);
         return _view;
     }
 

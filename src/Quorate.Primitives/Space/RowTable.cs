@@ -73,6 +73,16 @@ internal sealed class RowTable
         return row != 0 && _rows[row].Owner == session ? row : 0;
     }
 
+    /// <summary>Gets the place of the first row that a session owns. Rows of other owners follow its last one.</summary>
+    public SortedRows<RowsByOwner>.Place SeekOwned(long session) => _owned!.Seek(session, default);
+
+    public int AtOwned(SortedRows<RowsByOwner>.Place place) => _owned!.At(place);
+
+    public SortedRows<RowsByOwner>.Place NextOwned(SortedRows<RowsByOwner>.Place place) => _owned!.Next(place);
+
+    /// <summary>Gets the place of the first row that ends at this time and has this key, or follows it.</summary>
+    public SortedRows<RowsByEnd>.Place SeekEnding(long ends, ReadOnlySpan<byte> key) => _ending!.Seek(ends, key);
+
     /// <summary>Where the rows begin that have an end, the next one first.</summary>
     public SortedRows<RowsByEnd>.Place FirstEnding => _ending!.Seek(0, default);
 

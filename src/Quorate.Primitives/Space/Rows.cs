@@ -14,12 +14,23 @@ internal sealed class Rows
     private readonly PendingRows _pending;
     private readonly Fences? _fences;
     private readonly ByteWriter _key = new(256), _own = new(256);
-    private int _scope, _rest, _restBytes;
-    private long _runningMillis;
-    private bool _reads;
+    private int _scope, _restBytes, _finishBytes;
+    private long _rest, _runningMillis;
+    private bool _reads, _isBudgeted, _finishes;
 
-    internal Rows(RowTable applied, PendingRows pending, Locks? locks = null, Fences? fences = null) =>
-        (_applied, _pending, Locks, _fences) = (applied, pending, locks, fences);
+    internal Rows(RowTable applied, PendingRows pending, SpaceLimits limits, Locks? locks = null, Fences? fences = null) =>
+        (_applied, _pending, SpaceLimits, Locks, _fences) = (applied, pending, limits, locks, fences);
+
+    public SpaceLimits SpaceLimits { get; }
+
+    /// <summary>Gets the queue of contending transactions, or null for the space's own rows.</summary>
+    internal Reservations? Reservations { get; init; }
+
+    /// <summary>Gets whether locked rows are accessed like all others. Only the member's own work does that.</summary>
+    internal bool IgnoresLocks { get; private set; }
+
+    /// <summary>Gets the applied version at which this read first ran. It need not wait for transactions prepared later.</summary>
+    internal long ReadSince { get; private set; }
 
     /// <summary>Null: these rows are never in a transaction's hand.</summary>
     internal Locks? Locks { get; }
@@ -51,7 +62,7 @@ internal sealed class Rows
     internal static RulesLevel LevelIn(RowTable table) =>
         table.Find(SpaceKeys.WasUsed) is not 0 and var row && table.Value(row) is [var level] ? (RulesLevel)level : RulesLevel.Initial;
 
-    public bool TryGet(ReadOnlySpan<byte> key, out Row row)
+    public bool TryGet(scoped ReadOnlySpan<byte> key, out Row row)
     {
         Spend(1);
         var full = Full(key);
@@ -142,7 +153,7 @@ internal sealed class Rows
     /// False when half of what one call may do is done, or half of a transaction is full: whoever removes row after row ends here, and goes
     /// on with the next command.
     /// </summary>
-    public bool HasRoom => _rest > Budget / 2 && _restBytes > 0;
+    public bool HasRoom => _finishes ? FinishHasRoomFor(0) : _rest > SpaceLimits.RowBudget / 2 && _restBytes > 0;
 
     /// <summary>From here on these are the rows of another primitive. What the call may cost stays one sum.</summary>
     public void Turn(PrimitiveKind kind, ReadOnlySpan<byte> name)
@@ -156,6 +167,20 @@ internal sealed class Rows
     public void TakeBack() => _pending.Rollback();
 
     // ---- Transactions that span partitions (Transactions/)
+
+    /// <summary>Begins to finish a prepared transaction. It has no budget, and its rows are locked by itself alone.</summary>
+    internal void BeginFinish()
+    {
+        _finishes = IgnoresLocks = true;
+        _isBudgeted = false;
+        Mutants.Swap(Mutant.FinishBudgeted, ref _isBudgeted, true);
+    }
+
+    /// <summary>Gets whether the log entry that finishes a transaction can take another change with a value of this size.</summary>
+    internal bool FinishHasRoomFor(int valueBytes) => _pending.RequestBytes + valueBytes <= _finishBytes;
+
+    /// <summary>Makes a read wait for the prepared transactions that add items to this queue.</summary>
+    internal void ThrowIfAdding() => Locks!.ThrowIfAdding(this);
 
     /// <param name="key">Within the primitive.</param>
     /// <param name="alone">To change it; else it must only stay as it is.</param>
@@ -196,27 +221,41 @@ internal sealed class Rows
         Begin(kind, name);
         (_reads, Session, Number, Version, TimeMillis) = (false, context.Session, number, context.Zxid, context.TimeMillis);
         (_restBytes, IsLed) = (context.MaxBytes / 2, context.ClockMillis != 0);
+        _finishBytes = Math.Min(context.MaxBytes, SpaceLimits.FinishBytes) / 4 * 3; // the rest is for the step that crosses the limit
     }
 
-    /// <summary>The space's own rows below this key, for the same command or read as <paramref name="asker"/>.</summary>
+    /// <summary>
+    /// Selects the space's own rows below this key, for the same command or read as <paramref name="asker"/>. They have no budget.
+    /// </summary>
     internal void BeginOwn(Rows asker, ReadOnlySpan<byte> scope)
     {
         _key.Clear();
         _key.Bytes(scope);
-        (_scope, _rest, _restBytes) = (scope.Length, Budget, 0);
+        (_scope, _restBytes, _runningMillis, ReadSince) = (scope.Length, 0, asker._runningMillis, asker.ReadSince);
         (_reads, Session, Number, Version, TimeMillis) = (asker._reads, asker.Session, asker.Number, asker.Version, asker.TimeMillis);
     }
 
-    internal void BeginRead(PrimitiveKind kind, ReadOnlySpan<byte> name)
+    internal void BeginRead(PrimitiveKind kind, ReadOnlySpan<byte> name, long since = long.MaxValue)
     {
         Begin(kind, name);
-        (_reads, Session, Number, Version, TimeMillis) = (true, 0, 0, 0, 0);
+        (_reads, Session, Number, Version, TimeMillis, ReadSince) = (true, 0, 0, 0, 0, since);
     }
+
+    /// <summary>Begins a read by the member itself, which neither a budget nor a lock can stop.</summary>
+    internal void BeginMemberRead(PrimitiveKind kind, ReadOnlySpan<byte> name)
+    {
+        BeginRead(kind, name);
+        LiftBudget();
+        IgnoresLocks = true;
+    }
+
+    /// <summary>Lets this call exceed its budget. It is for the member's own work, which must not fail and bounds itself.</summary>
+    internal void LiftBudget() => _isBudgeted = false;
 
     private void Begin(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
         Turn(kind, name);
-        _rest = Budget;
+        (_rest, _isBudgeted, _finishes, IgnoresLocks) = (SpaceLimits.RowBudget, true, false, false);
     }
 
     private bool TryFind(ReadOnlySpan<byte> from, out Row row)
@@ -270,17 +309,13 @@ internal sealed class Rows
 
     // ---- What one call may cost
 
-    /// <summary>Rows that a function may look at, each change counted as ten: some milliseconds.</summary>
-    private const int Budget = 100_000;
+    /// <summary>The number of row reads that a change counts as in <see cref="SpaceLimits.RowBudget"/>.</summary>
     private const int ChangeCost = 10;
-
-    /// <summary>What a change has in a transaction beside its key and its value, at most.</summary>
-    private const int ChangeBytes = 34;
 
     internal void Spend(int cost)
     {
         _rest -= cost;
-        if (_rest < 0) throw new FunctionException("it would have to look at too many rows at once");
+        if (_rest < 0 && _isBudgeted) throw new FunctionException("it would have to look at too many rows at once");
     }
 
     private void SpendChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -290,7 +325,7 @@ internal sealed class Rows
             throw new FunctionException($"a key may have {SpaceKeys.MaxKeyBytes} bytes, and this one has {key.Length}");
         if (value.Length > Limits.MaxEntryBytes) throw new FunctionException("a value is larger than a log entry");
         Spend(ChangeCost);
-        _restBytes -= key.Length + value.Length + ChangeBytes;
+        _restBytes -= key.Length + value.Length + PendingRows.ChangeBytes;
     }
 }
 

@@ -12,7 +12,7 @@ internal static class SpaceKeys
     /// <summary>Bytes of the longest key within a primitive.</summary>
     public const int MaxKeyBytes = 4 * 1024;
 
-    private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5;
+    private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9;
 
     /// <summary>Marks the space as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Own, Used];
@@ -25,6 +25,9 @@ internal static class SpaceKeys
 
     /// <summary>What the keys of all rows begin with that say what transactions have in hand.</summary>
     public static ReadOnlySpan<byte> Locks => [Own, Lock];
+
+    /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
+    public static ReadOnlySpan<byte> Reservations => [Own, Reservation];
 
     public static bool IsLock(ReadOnlySpan<byte> key) => key is [Own, Lock, ..];
 

@@ -23,7 +23,8 @@ internal interface ICatalogue
     byte[]? ViewOf(int partition);
 
     /// <summary>
-    /// Adds transactions that happen, each with the partitions that have not finished it, decided at this zxid at the latest.
+    /// Adds transactions that happen, each with the partitions that have not finished it, decided at this zxid at the latest. One call
+    /// does a bounded amount of work, and the next call continues where it stopped.
     /// </summary>
     void CollectDecided(long newest, List<Decided> into);
 

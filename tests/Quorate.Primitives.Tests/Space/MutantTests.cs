@@ -90,6 +90,12 @@ public class MutantTests
             new SpreadTransactionTests().What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten(),
         [Mutant.ForgottenIsNever] = () =>
             new SpreadTransactionTests().What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten(),
+        [Mutant.FinishBudgeted] = () => new TransactionLimitTests().The_largest_transaction_that_can_be_prepared_can_be_finished(),
+        [Mutant.DecisionScanRestarts] = () => new TransactionLimitTests().Unfinished_decisions_are_found_among_more_rows_than_the_budget(),
+        [Mutant.RetiredDeciderReturns] = () => new TransactionLimitTests().Records_of_aborts_are_bounded_and_aborts_stay_final(),
+        [Mutant.DecisionNamesAnyPartition] = () => new TransactionLimitTests().A_decision_names_existing_partitions_once_each(),
+        [Mutant.QueueItemUnlocked] = () => new LockedReadTests().A_count_waits_for_a_prepared_item(),
+        [Mutant.ReservationIgnored] = () => new ReservationTests().Transactions_take_turns_in_the_order_of_their_tickets(),
         [Mutant.GapCountsAsSeen] = () => new Convergent.ConvergentTests().What_got_lost_on_the_way_is_no_change_that_was_seen(),
         [Mutant.SeenChangeTakenAgain] = () => new Convergent.ConvergentTests().What_was_removed_does_not_come_back_with_who_was_away(),
         [Mutant.WriteReplacesUnseen] = () => new Convergent.ConvergentTests().Nobody_removes_or_replaces_what_he_has_not_seen(),

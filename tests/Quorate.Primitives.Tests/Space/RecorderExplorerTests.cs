@@ -45,7 +45,7 @@ public sealed class RecorderExplorerTests
 
     private sealed class World
     {
-        private readonly Partition _root = new();
+        private readonly Partition _root = NewRoot();
         private readonly Partition[] _partitions = [new(), new()];
         private readonly bool?[] _heard = new bool?[2];
         private readonly bool[] _resolved = new bool[2];

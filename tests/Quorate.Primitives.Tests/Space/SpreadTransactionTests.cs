@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space;
+using Quorate.Primitives.Tests.Space.Groups;
 
 namespace Quorate.Primitives.Tests.Space;
 
@@ -165,7 +167,7 @@ public sealed class SpreadTransactionTests
     [Fact]
     public void Once_somebody_heard_never_it_is_never_decided()
     {
-        var root = new Partition();
+        var root = NewRoot();
         Assert.Equal(Ada, Ask(root, Ada, TransactionOperation.Begin).Fields.Int64());
         Assert.Equal(AnswerCode.No, Ask(root, Member, TransactionOperation.Ask, s_id.Write).Code);
         Assert.Equal(AnswerCode.No, Decide(root, Ada, s_id, 3).Code);
@@ -208,7 +210,7 @@ public sealed class SpreadTransactionTests
     [Fact]
     public void A_decision_is_known_until_each_partition_has_finished_it()
     {
-        var root = new Partition();
+        var root = NewRoot();
         Ask(root, Ada, TransactionOperation.Begin);
         Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, 3, 4).Code);
         root.End(Ada);
@@ -225,7 +227,7 @@ public sealed class SpreadTransactionTests
     [Fact]
     public void What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten()
     {
-        var root = new Partition();
+        var root = NewRoot();
         long before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
         var (second, third, late) = (s_id with { Number = 2 }, s_id with { Number = 3 }, s_id with { Number = 4 });
         Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, isAsked: true).Code); // all of it in the root
@@ -256,18 +258,26 @@ public sealed class SpreadTransactionTests
         static (AnswerCode, bool IsForgotten) Told(Answer answer) => (answer.Code, answer.Fields.Bool());
     }
 
+    /// <summary>Creates a root whose catalog has the partitions 1 to 4.</summary>
+    internal static Partition NewRoot(SpaceLimits? limits = null)
+    {
+        var catalogue = new CatalogueGround(limits: limits);
+        catalogue.Begin("bank", partitions: 4);
+        return catalogue.Root;
+    }
+
     internal static PlainChange Set(string key, long value, bool isOwned = false, long lifeMillis = 0) =>
         new(DataAction.Set, System.Text.Encoding.ASCII.GetBytes(key), BitConverter.GetBytes(value)) { IsOwned = isOwned,
             LifeMillis = lifeMillis };
 
-    private static PlainChange Check(string key, long version, bool isThere) =>
+    internal static PlainChange Check(string key, long version, bool isThere) =>
         new(DataAction.Check, System.Text.Encoding.ASCII.GetBytes(key), [], isThere ? DataCondition.IsThere : DataCondition.HasVersion,
             version);
 
     private static void Put(Partition partition, string key, long value) =>
         Assert.Equal(AnswerCode.Done, Change(partition, Bob, Set(key, value)));
 
-    private static AnswerCode Change(Partition partition, long session, PlainChange change)
+    internal static AnswerCode Change(Partition partition, long session, PlainChange change)
     {
         var code = AnswerCode.Invalid;
         partition.Send(session, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([change], w), a => code = a.Code);
@@ -275,7 +285,7 @@ public sealed class SpreadTransactionTests
         return code;
     }
 
-    private static void Prepare(Partition partition, long session, TransactionId id, PlainChange[] changes) =>
+    internal static void Prepare(Partition partition, long session, TransactionId id, PlainChange[] changes) =>
         Assert.Equal(AnswerCode.Done, TryPrepare(partition, session, id, changes).Code);
 
     internal static (AnswerCode Code, AnswerCode Part) TryPrepare(
@@ -307,7 +317,7 @@ public sealed class SpreadTransactionTests
     internal static Answer Decide(Partition root, long session, TransactionId id, params int[] partitions) =>
         Decide(root, session, id, isAsked: false, partitions);
 
-    private static Answer Decide(Partition root, long session, TransactionId id, bool isAsked, params int[] partitions) =>
+    internal static Answer Decide(Partition root, long session, TransactionId id, bool isAsked, params int[] partitions) =>
         Ask(root, session, TransactionOperation.Decide, w =>
         {
             id.Write(w);
@@ -325,7 +335,7 @@ public sealed class SpreadTransactionTests
         return answer!;
     }
 
-    private static AnswerCode Get(Partition partition, string key) => (AnswerCode)partition.Ask(PrimitiveKind.Map, "m", 2, w =>
+    internal static AnswerCode Get(Partition partition, string key) => (AnswerCode)partition.Ask(PrimitiveKind.Map, "m", 2, w =>
     {
         default(FenceMark).Write(w);
         w.Text(key);

@@ -24,7 +24,9 @@ internal sealed partial class WorkQueue
         switch ((QueueOperation)operation)
         {
             case QueueOperation.Count:
-                answer.Int64(HeadOf((QueuePart)arguments.Byte(), rows).Items);
+                var part = (QueuePart)arguments.Byte();
+                if (part == QueuePart.Items) rows.ThrowIfAdding();
+                answer.Int64(HeadOf(part, rows).Items);
                 return AnswerCode.Done;
             case QueueOperation.Get:
                 Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space.Groups;
 
 namespace Quorate.Primitives.Space.Transactions;
 
@@ -8,17 +9,16 @@ namespace Quorate.Primitives.Space.Transactions;
 /// <code>
 /// 1, id: Byte a Verdict; then Int32 each partition that has not finished. What never happens is owned by the session that could have
 ///        decided it: without that nobody can, and so nothing need be kept.
-/// 2, session: nothing, and owned by it. It decides transactions.
+/// 2 and 4: see <see cref="Deciders"/>.
 /// 3: Int64 the version at which the last of those was decided that happened and are not known any more.
 /// </code>
 /// </summary>
 internal sealed class Decisions(TransactionParts parts)
 {
-    /// <summary>
-    /// What happened is known for so long after the last partition has finished it, unless its client has heard so and nobody else may
-    /// ask.
-    /// </summary>
-    private const long KeptMillis = 10 * 60 * 1000;
+    /// <summary>The number of partitions, other than the root, that one transaction may span.</summary>
+    public const int MostPartitions = 4_096;
+
+    public const int IdBytes = 1 + 16;
 
     private enum Verdict : byte
     {
@@ -32,18 +32,15 @@ internal sealed class Decisions(TransactionParts parts)
         Forgotten = 3,
     }
 
-    private const byte Decision = 1, Decider = 2, LastForgotten = 3;
-    private const int IdBytes = 1 + 16, DeciderBytes = 1 + 8;
+    private const byte Decision = 1, LastForgotten = 3;
 
     private readonly ByteWriter _value = new(64);
+    private readonly List<int> _partitions = [];
 
     public static AnswerCode Begin(Rows rows, ByteWriter answer)
     {
         rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
-        Span<byte> key = stackalloc byte[DeciderBytes];
-        WriteDecider(key, rows.Session);
-        rows.Put(key, default, rows.Session);
-        answer.Int64(rows.Session);
+        answer.Int64(Deciders.Register(rows));
         return AnswerCode.Done;
     }
 
@@ -53,19 +50,24 @@ internal sealed class Decisions(TransactionParts parts)
         bool isAsked = r.Bool();
         _value.Clear();
         _value.Byte((byte)(isAsked ? Verdict.HappensAndIsAsked : Verdict.Happens));
-        for (int left = r.Count(sizeof(int)); left > 0; left--) _value.Int32(r.Int32());
+        var partitions = r.Bytes(r.Count(sizeof(int)) * sizeof(int));
+        bool checks = rows.IsLed || rows.Level >= RulesLevel.V1;
+        Mutants.Swap(Mutant.DecisionNamesAnyPartition, ref checks, false);
+        bool isGone = checks && !partitions.IsEmpty && IsAnyGone(partitions, rows);
+        _value.Bytes(partitions);
 #if MUTANTS
         if (Mutants.On(Mutant.DecisionNamesFirstOnly)) _value.Length = Math.Min(_value.Length, 1 + sizeof(int));
 #endif
-        Span<byte> key = stackalloc byte[IdBytes], decider = stackalloc byte[DeciderBytes];
-        Write(key, id);
+        Span<byte> key = stackalloc byte[IdBytes];
+        WriteKey(key, id);
         rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
-        WriteDecider(decider, rows.Session);
-        bool isAnswered = rows.TryGet(key, out _), isOthers = id.Session != rows.Session;
+        long decider = Deciders.Of(rows);
+        bool isAnswered = rows.TryGet(key, out _), isOthers = id.Session != decider;
         Mutants.Swap(Mutant.DecidedAfterNever, ref isAnswered, false);
         Mutants.Swap(Mutant.DecidedByAnybody, ref isOthers, false);
-        bool isOver = isAnswered || isOthers;
-        if (!isOver && !rows.TryGet(decider, out _)) throw new FunctionException("who decides transactions says so first");
+        bool isOver = isAnswered || isOthers || isGone;
+        if (!isOver && !Deciders.TryGet(rows, decider, out _, out _))
+            throw new FunctionException("who decides transactions says so first");
         if (isOver)
         {
             r.Bytes(r.Remaining);
@@ -80,15 +82,42 @@ internal sealed class Decisions(TransactionParts parts)
         return code;
     }
 
+    /// <summary>
+    /// Validates the partitions of a decision against the catalog. A decision is kept until each of them has finished it, so it would be
+    /// kept forever for a partition that never existed.
+    /// </summary>
+    private bool IsAnyGone(ReadOnlySpan<byte> partitions, Rows rows)
+    {
+        if (partitions.Length > MostPartitions * sizeof(int))
+            throw new FunctionException($"a transaction spans at most {MostPartitions} partitions, not {partitions.Length / sizeof(int)}");
+        _partitions.Clear();
+        for (var r = new ByteReader(partitions); !r.AtEnd;) _partitions.Add(r.Int32());
+        _partitions.Sort();
+        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogueKey);
+        GroupRow? group = null;
+        for (int i = 0; i < _partitions.Count; i++)
+        {
+            int partition = _partitions[i];
+            if (i > 0 && partition == _partitions[i - 1])
+                throw new FunctionException($"cannot decide the transaction: it names partition {partition} twice");
+            if (group is null || CatalogueRows.IndexOf(group, partition) < 0) group = CatalogueRows.Find(rows, partition);
+            if (group is not null) continue;
+            if (CatalogueRows.Head(rows).IsGone(partition)) return true;
+            throw new FunctionException($"cannot decide the transaction: no group has partition {partition}");
+        }
+        return false;
+    }
+
     public static AnswerCode Settle(ref ByteReader r, Rows rows)
     {
         rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
         Span<byte> key = stackalloc byte[IdBytes];
+        long decider = Deciders.Of(rows);
         for (int left = r.Count(IdBytes - 1); left > 0; left--)
         {
             var id = TransactionId.Read(ref r);
-            Write(key, id);
-            if (id.Session != rows.Session || !rows.TryGet(key, out var row)) continue;
+            WriteKey(key, id);
+            if (id.Session != decider || !rows.TryGet(key, out var row)) continue;
             bool isAsked = row.Value[0] == (byte)Verdict.HappensAndIsAsked;
             Mutants.Swap(Mutant.AskedOutcomeDropped, ref isAsked, false);
             if (isAsked) Keep(rows, key, row.Value[..1]);
@@ -104,7 +133,7 @@ internal sealed class Decisions(TransactionParts parts)
         long owner = 0;
         Mutants.Swap(Mutant.DecisionForgottenUnfinished, ref isFinished, true);
         Mutants.Swap(Mutant.DecisionEndsWithSession, ref owner, rows.Session);
-        rows.Put(key, value, owner, tellsEnd: isFinished, lifeMillis: isFinished ? KeptMillis : 0);
+        rows.Put(key, value, owner, tellsEnd: isFinished, lifeMillis: isFinished ? rows.SpaceLimits.OutcomeMillis : 0);
     }
 
     /// <summary>A decision has been kept for long enough.</summary>
@@ -124,8 +153,8 @@ internal sealed class Decisions(TransactionParts parts)
         var id = TransactionId.Read(ref r);
         long since = r.AtEnd ? long.MaxValue : r.Int64();
         rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
-        Span<byte> key = stackalloc byte[IdBytes], decider = stackalloc byte[DeciderBytes];
-        Write(key, id);
+        Span<byte> key = stackalloc byte[IdBytes];
+        WriteKey(key, id);
         if (rows.TryGet(key, out var row))
         {
             if (Happens(row.Value)) return AnswerCode.Done;
@@ -135,11 +164,36 @@ internal sealed class Decisions(TransactionParts parts)
         bool isForgotten = rows.TryGet([LastForgotten], out var last) && BinaryPrimitives.ReadInt64LittleEndian(last.Value) > since;
         Mutants.Swap(Mutant.ForgottenIsNever, ref isForgotten, false);
         answer.Bool(isForgotten);
-        WriteDecider(decider, id.Session);
-        bool isFenced = rows.TryGet(decider, out _);
-        Mutants.Swap(Mutant.NeverSaidUnwritten, ref isFenced, false);
-        if (isFenced) rows.Put(key, [(byte)(isForgotten ? Verdict.Forgotten : Verdict.Never)], id.Session);
+#if MUTANTS
+        if (!Mutants.On(Mutant.NeverSaidUnwritten))
+#endif
+        Abort(id, isForgotten ? Verdict.Forgotten : Verdict.Never, rows);
         return AnswerCode.No;
+    }
+
+    /// <summary>Ensures that an undecided transaction is never decided: by a record, or by retiring a decider that has too many.</summary>
+    private static void Abort(in TransactionId id, Verdict verdict, Rows rows)
+    {
+        if (!Deciders.TryGet(rows, id.Session, out long session, out var aborts)) return;
+        Span<byte> key = stackalloc byte[IdBytes];
+        if (aborts.Length < rows.SpaceLimits.AbortsPerSession * sizeof(long))
+        {
+            WriteKey(key, id);
+            rows.Put(key, [(byte)verdict], session);
+            if (rows.Level < RulesLevel.V1) return;
+            var more = new ByteWriter(aborts.Length + sizeof(long));
+            more.Bytes(aborts);
+            more.Int64(id.Number);
+            Deciders.SetAborts(rows, id.Session, more.Written);
+            return;
+        }
+        rows.LiftBudget();
+        for (var r = new ByteReader(aborts); !r.AtEnd;)
+        {
+            WriteKey(key, id with { Number = r.Int64() });
+            rows.Delete(key);
+        }
+        Deciders.Retire(rows, id.Session, session);
     }
 
     public static AnswerCode Finish(ref ByteReader r, Rows rows)
@@ -148,7 +202,7 @@ internal sealed class Decisions(TransactionParts parts)
         int partition = r.Int32();
         rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
         Span<byte> key = stackalloc byte[IdBytes];
-        Write(key, id);
+        WriteKey(key, id);
         if (!rows.TryGet(key, out var row) || !Happens(row.Value)) return AnswerCode.Done;
         var left = new ByteWriter(row.Value.Length);
         left.Byte(row.Value[0]);
@@ -163,43 +217,24 @@ internal sealed class Decisions(TransactionParts parts)
         return AnswerCode.Done;
     }
 
-    /// <summary>The decisions that some partition has not finished, as applied here.</summary>
-    public static void Collect(Rows rows, long newest, List<Decided> into)
-    {
-        var scan = rows.Scan([Decision]);
-        while (scan.TryNext(out var row) && row.Key[0] == Decision && into.Count < Most)
-        {
-            if (!Happens(row.Value) || row.Version > newest) continue;
-            var id = new TransactionId(BinaryPrimitives.ReadInt64BigEndian(row.Key[1..]),
-                BinaryPrimitives.ReadInt64BigEndian(row.Key[9..]));
-            for (var rest = row.Value[1..]; rest.Length >= sizeof(int); rest = rest[sizeof(int)..])
-                into.Add(new Decided(id, BinaryPrimitives.ReadInt32LittleEndian(rest)));
-        }
-    }
-
-    /// <summary>As applied here.</summary>
-    public static bool Happens(Rows rows, in TransactionId id)
-    {
-        Span<byte> key = stackalloc byte[IdBytes];
-        Write(key, id);
-        return rows.TryGet(key, out var row) && Happens(row.Value);
-    }
-
-    private const int Most = 1_000;
+    /// <summary>Gets the partitions that have not finished a decision, as Int32 values.</summary>
+    public static ReadOnlySpan<byte> UnfinishedIn(ReadOnlySpan<byte> value) => Happens(value) ? value[1..] : default;
 
     private static bool Happens(ReadOnlySpan<byte> value) =>
         value is [(byte)Verdict.Happens or (byte)Verdict.HappensAndIsAsked, ..];
 
-    private static void Write(Span<byte> key, in TransactionId id)
+    public static void WriteKey(Span<byte> key, in TransactionId id)
     {
         key[0] = Decision;
         BinaryPrimitives.WriteInt64BigEndian(key[1..], id.Session);
         BinaryPrimitives.WriteInt64BigEndian(key[9..], id.Number);
     }
 
-    private static void WriteDecider(Span<byte> key, long session)
+    /// <summary>Reads the id from a row's key. Returns false if the row is not a decision.</summary>
+    public static bool TryReadKey(ReadOnlySpan<byte> key, out TransactionId id)
     {
-        key[0] = Decider;
-        BinaryPrimitives.WriteInt64BigEndian(key[1..], session);
+        bool isDecision = key[0] == Decision;
+        id = isDecision ? new(BinaryPrimitives.ReadInt64BigEndian(key[1..]), BinaryPrimitives.ReadInt64BigEndian(key[9..])) : default;
+        return isDecision;
     }
 }

@@ -8,15 +8,18 @@ namespace Quorate.Primitives.Space.Transactions;
 /// leaders and members that start again have them.
 /// <code>
 /// 1, whole key of a row: Bool whether one has it alone, to change it; then the id of each that has it
+/// 1, <see cref="SpaceKeys.Locks"/>, scope of a work queue: as above, shared by the transactions that add an item to the queue
 /// 2, id: Int64 the session that prepared it; its parts as they came
+/// 3, id: Bool whether it happens; Int32 the steps done. Exists only while finishing takes several log entries
 /// </code>
 /// Nobody reads what is about to change, and nobody changes what was read, until it is known whether the transaction happens.
 /// </summary>
 internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
 {
-    private const byte Held = 1, Prepared = 2;
+    private const byte Held = 1, Prepared = 2, Progress = 3;
     private const int IdBytes = 16;
     private readonly ByteWriter _key = new(256), _value = new(64), _bytes = new(256);
+    private readonly List<int> _owned = [];
 
     /// <summary>The whole key of the row that the last <see cref="LockedException"/> was about.</summary>
     public ByteWriter Met { get; } = new(256);
@@ -29,7 +32,10 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
     /// <param name="changes">Else it is looked at.</param>
     public void ThrowIfHeld(Rows asker, ReadOnlySpan<byte> key, bool changes)
     {
-        if (!Any(asker) || !TryGet(asker, key, out bool alone, out _) || !(changes || alone)) return;
+        if (!Any(asker) || asker.IgnoresLocks || !TryGet(asker, key, out bool alone, out _) || !(changes || alone)) return;
+
+        // The row's value was current when this transaction was prepared, which was during the read. So a read waits only once.
+        if (asker.Reads && VersionOf(asker, key) > asker.ReadSince) return;
 #if MUTANTS
         if (Mutants.On(asker.Reads ? Mutant.LockedRowRead : Mutant.LockedRowChanged)) return;
 #endif
@@ -49,7 +55,7 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
     /// </summary>
     public ReadOnlySpan<byte> Next(Rows asker, ReadOnlySpan<byte> from, bool backwards)
     {
-        if (!Any(asker)) return default;
+        if (!Any(asker) || asker.IgnoresLocks) return default;
         own.BeginOwn(asker, SpaceKeys.Locks);
         KeyOf(from);
         var scan = backwards ? own.ScanBack(_key.Written) : own.Scan(_key.Written);
@@ -68,12 +74,33 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
         if (!Has(holders, id)) WriteId(_value, id);
         if (isHeld) _value.Bytes(holders);
         own.Put(KeyOf(key), _value.Written);
-        Invariant.That(_value.Length == 1 + IdBytes || !(alone || wasAlone), "OneChangesARow", id.ToString());
+        if (_value.Length != 1 + IdBytes && (alone || wasAlone)) throw new InvariantException("OneChangesARow", id.ToString());
+    }
+
+    /// <summary>Records that a transaction adds an item to the asker's queue. This blocks no command, only counts.</summary>
+    public void TakeAdding(Rows asker, in TransactionId id) => Take(asker, AddingKeyOf(asker), alone: false, id);
+
+    public void ReleaseAdding(Rows asker, in TransactionId id) => Release(asker, AddingKeyOf(asker), id);
+
+    /// <summary>Makes a read wait for the transactions that add to the asker's queue and were prepared before the read first ran.</summary>
+    public void ThrowIfAdding(Rows asker)
+    {
+        if (!Any(asker) || !TryGet(asker, AddingKeyOf(asker), out _, out var holders)) return;
+        for (; !holders.IsEmpty; holders = holders[IdBytes..])
+            if (own.TryGet(KeyOf(ReadId(holders)), out var prepared) && prepared.Version <= asker.ReadSince) throw Meet(AddingKeyOf(asker));
+    }
+
+    private ReadOnlySpan<byte> AddingKeyOf(Rows asker)
+    {
+        _bytes.Clear();
+        _bytes.Bytes(SpaceKeys.Locks);
+        _bytes.Bytes(asker.Scope);
+        return _bytes.Written;
     }
 
     public void Release(Rows asker, ReadOnlySpan<byte> key, in TransactionId id)
     {
-        if (!TryGet(asker, key, out _, out var holders)) return;
+        if (!TryGet(asker, key, out _, out var holders) || !Has(holders, id)) return;
         _value.Clear();
         _value.Bool(false);
         for (; !holders.IsEmpty; holders = holders[IdBytes..])
@@ -104,6 +131,25 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
     {
         own.BeginOwn(asker, SpaceKeys.Locks);
         own.Delete(KeyOf(id));
+        if (own.TryGet(KeyOf(id, Progress), out _)) own.Delete(KeyOf(id, Progress));
+    }
+
+    /// <summary>Gets how far earlier log entries have finished a transaction, or null if none has begun to.</summary>
+    public FinishProgress? ProgressOf(Rows asker, in TransactionId id)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        if (!own.TryGet(KeyOf(id, Progress), out var row)) return null;
+        var r = new ByteReader(row.Value);
+        return new FinishProgress(r.Bool(), r.Int32());
+    }
+
+    public void SetProgress(Rows asker, in TransactionId id, FinishProgress progress)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        _value.Clear();
+        _value.Bool(progress.Happens);
+        _value.Int32(progress.Steps);
+        own.Put(KeyOf(id, Progress), _value.Written);
     }
 
     /// <summary>Of the row that says who has this one; 0: nobody has it.</summary>
@@ -122,7 +168,7 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
     /// <param name="session">Which ends.</param>
     public void KeepRowsOf(Rows asker, long session)
     {
-        if (!Any(asker)) return;
+        if (!Any(asker) || TryKeepOwned(asker, session)) return;
         own.BeginOwn(asker, SpaceKeys.Locks);
         bool found = own.TryGetFrom([Held], out var row);
         while (found && row.Key[0] == Held)
@@ -132,6 +178,26 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
         }
     }
 
+    /// <summary>
+    /// Looks up the lock of each row that the session owns. Returns false, with part of the work done, if the session owns more rows than
+    /// there are locks: walking the locks is cheaper then.
+    /// </summary>
+    private bool TryKeepOwned(Rows asker, long session)
+    {
+        int left = applied.Locks + pending.Rows.Locks;
+        for (var place = applied.SeekOwned(session); applied.AtOwned(place) is not 0 and var row; place = applied.NextOwned(place))
+        {
+            if (applied[row].Owner != session) break;
+            if (left-- == 0) return false;
+            if (IsHeld(asker, applied.Key(row))) pending.Disown(applied.Key(row), session);
+        }
+        _owned.Clear();
+        pending.CollectOwned(session, _owned);
+        foreach (int row in _owned)
+            if (IsHeld(asker, pending.Rows.Key(row))) pending.Disown(pending.Rows.Key(row), session);
+        return true;
+    }
+
     /// <summary>Transactions that were prepared here at this version at the latest, as applied here.</summary>
     public void Collect(Rows asker, long newest, List<TransactionId> into)
     {
@@ -139,8 +205,7 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
         own.BeginOwn(asker, SpaceKeys.Locks);
         var scan = own.Scan([Prepared]);
         while (into.Count < MostCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
-            if (row.Version <= newest)
-                into.Add(new(BinaryPrimitives.ReadInt64BigEndian(row.Key[1..]), BinaryPrimitives.ReadInt64BigEndian(row.Key[9..])));
+            if (row.Version <= newest) into.Add(ReadId(row.Key[1..]));
     }
 
     private const int MostCollected = 1_000;
@@ -161,8 +226,10 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
         return false;
     }
 
-    private static bool Is(ReadOnlySpan<byte> holder, in TransactionId id) =>
-        BinaryPrimitives.ReadInt64BigEndian(holder) == id.Session && BinaryPrimitives.ReadInt64BigEndian(holder[8..]) == id.Number;
+    private static bool Is(ReadOnlySpan<byte> holder, in TransactionId id) => ReadId(holder) == id;
+
+    private static TransactionId ReadId(ReadOnlySpan<byte> bytes) =>
+        new(BinaryPrimitives.ReadInt64BigEndian(bytes), BinaryPrimitives.ReadInt64BigEndian(bytes[8..]));
 
     private static void WriteId(ByteWriter into, in TransactionId id)
     {
@@ -178,10 +245,10 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
         return _key.Written;
     }
 
-    private ReadOnlySpan<byte> KeyOf(in TransactionId id)
+    private ReadOnlySpan<byte> KeyOf(scoped in TransactionId id, byte what = Prepared)
     {
         _key.Clear();
-        _key.Byte(Prepared);
+        _key.Byte(what);
         WriteId(_key, id);
         return _key.Written;
     }

@@ -32,6 +32,8 @@ internal sealed class Transaction : IPrimitive
             case TransactionOperation.Settle: return Decisions.Settle(ref arguments, rows);
             case TransactionOperation.Ask: return Decisions.Ask(ref arguments, rows, answer);
             case TransactionOperation.Finished: return Decisions.Finish(ref arguments, rows);
+            case TransactionOperation.Reserve: return rows.Reservations!.Reserve(ref arguments, rows, answer);
+            case TransactionOperation.Release: return rows.Reservations!.Release(ref arguments, rows);
             default: throw new FunctionException("the leader's release does not know this of transactions");
         }
     }

@@ -6,13 +6,60 @@ namespace Quorate.Primitives.Space.Transactions;
 /// <summary>Runs commands to several primitives so that all happen, or none (primitives.md §10).</summary>
 internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> primitives)
 {
-    private readonly ByteWriter _answer = new(256);
+    private readonly ByteWriter _answer = new(256), _arguments = new(256);
 
-    /// <param name="r">Int32 a count, and so often a <see cref="TransactionPart"/>.</param>
+    /// <param name="r">Int32 a count, and so often a <see cref="TransactionPart"/>; optionally Int64 a ticket.</param>
     /// <param name="rows">What they change.</param>
     /// <param name="answer">With No: which part could not be done, and its code.</param>
     /// <param name="waits">A part that another transaction has in hand lets the whole command wait; else it ends with Busy.</param>
     public AnswerCode Run(ref ByteReader r, Rows rows, ByteWriter answer, bool waits = true)
+    {
+        if (!rows.IsLed) return RunParts(ref r, rows, answer, waits);
+        var parts = r;
+        for (int left = r.Int32(); left > 0 && r.Ok; left--) TransactionPart.Read(ref r);
+        long ticket = r.AtEnd ? Reservations.NoTicket : r.Int64();
+        if (r.Failed) return AnswerCode.Invalid; // the space reports it
+        int blocked = rows.Reservations!.FindBlockedPart(parts, ticket, rows);
+        Mutants.Swap(Mutant.ReservationIgnored, ref blocked, -1);
+        if (blocked < 0) return RunParts(ref parts, rows, answer, waits);
+        answer.Int32(blocked);
+        answer.Byte((byte)AnswerCode.Busy);
+        return AnswerCode.No;
+    }
+
+    /// <summary>Writes one change of a prepared part. Its condition and fence were checked when it was prepared.</summary>
+    public void Write(in TransactionPart part, in DataChange change, Rows rows)
+    {
+        BeginUnfenced();
+        _arguments.Int32(1);
+        (change with { Condition = DataCondition.Always }).Write(_arguments);
+        RunUnfenced(part, rows);
+    }
+
+    /// <summary>Adds the item of a prepared part, given the arguments that follow its fence.</summary>
+    public void AddItem(in TransactionPart part, ReadOnlySpan<byte> arguments, Rows rows)
+    {
+        BeginUnfenced();
+        _arguments.Bytes(arguments);
+        RunUnfenced(part, rows);
+    }
+
+    private void BeginUnfenced()
+    {
+        _arguments.Clear();
+        default(FenceMark).Write(_arguments);
+    }
+
+    private void RunUnfenced(in TransactionPart part, Rows rows)
+    {
+        rows.Turn(part.Kind, part.Name);
+        _answer.Clear();
+        var r = new ByteReader(_arguments.Written);
+        if (primitives[part.Kind].Command(part.Operation, ref r, rows, _answer) != AnswerCode.Done)
+            throw Refusal(part, "a prepared change cannot be written. This is a bug in Quorate: please report it");
+    }
+
+    private AnswerCode RunParts(ref ByteReader r, Rows rows, ByteWriter answer, bool waits)
     {
         int count = r.Int32();
         for (int i = 0; i < count; i++)

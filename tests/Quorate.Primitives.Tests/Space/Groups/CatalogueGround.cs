@@ -1,12 +1,13 @@
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space;
 using Quorate.Primitives.Space.Groups;
 
 namespace Quorate.Primitives.Tests.Space.Groups;
 
 /// <summary>The catalogue in a partition of two members, and those who use it.</summary>
-internal sealed class CatalogueGround(IViewRules? views = null)
+internal sealed class CatalogueGround(IViewRules? views = null, SpaceLimits? limits = null)
 {
-    public Partition Root { get; } = new(new TreeAndSpace(views: views), new TreeAndSpace(views: views));
+    public Partition Root { get; } = new(new TreeAndSpace(views: views, limits: limits), new TreeAndSpace(views: views, limits: limits));
 
     public CatalogueHead Head => CatalogueRows.Head(Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8));
 
