@@ -9,8 +9,17 @@ internal sealed partial class MemberStore
 
     private SaveSeats? _savingSeats;
     private long _seatsAt;
+    private GossipGroupFile? _gossipGroups;
 
     public required Seats Seats { get; init; }
+
+    /// <summary>Reads the saved list of gossip groups. It is called once, at start-up.</summary>
+    public GossipGroupFile OpenGossipGroups()
+    {
+        _gossipGroups = new GossipGroupFile(_disk, Folder, _notes);
+        _gossipGroups.Load();
+        return _gossipGroups;
+    }
 
     /// <summary>
     /// Nothing of this partition is needed any more, and its room is free for others. First the seat must be on the disk as over: a start

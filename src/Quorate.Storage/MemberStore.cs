@@ -145,6 +145,7 @@ internal sealed partial class MemberStore : IDisposable
         TakeCompletions();
         SaveSeen();
         SaveSeats();
+        _gossipGroups?.Pump(now);
         Journal.Pump(now);
         Mapped?.Pump(now);
         TakeCompletions(); // a door that syncs on the strand has finished already
@@ -160,7 +161,7 @@ internal sealed partial class MemberStore : IDisposable
 
     /// <summary>Everything is on the disk, or never will be.</summary>
     public bool IsClosed => Journal.IsClosed && Snapshots.ReadsUnderWay == 0 && _saving is null && _savingSeats is null
-        && Mapped is not { IsClosed: false };
+        && _gossipGroups is not { IsSaving: true } && Mapped is not { IsClosed: false };
 
     /// <summary>
     /// The line with which a group of one voter stops (§2.4): nobody else holds what is lost. Null when this partition has no damage.
@@ -207,7 +208,8 @@ internal sealed partial class MemberStore : IDisposable
     private void TakeCompletions()
     {
         while (_disk.TryComplete(out var work))
-            if (!GiveMapped(work) && !Journal.Take(work) && !TakeSaved(work) && !TakeSeats(work)) Snapshots.Take(work);
+            if (!GiveMapped(work) && !Journal.Take(work) && !TakeSaved(work) && !TakeSeats(work)
+                && _gossipGroups?.Take(work, _now) != true) Snapshots.Take(work);
         Mapped?.TakeCompletions();
     }
 

@@ -114,21 +114,8 @@ internal sealed class Seats
     }
 }
 
-/// <summary>Puts the new file in the place of the old one in one step.</summary>
-internal sealed class SaveSeats(string folder, byte[] bytes, long version) : DiskWork
+/// <summary>Writes one version of the seats.</summary>
+internal sealed class SaveSeats(string folder, byte[] bytes, long version) : ReplaceFile(folder, StorePaths.Seats(folder), bytes)
 {
     public long Version { get; } = version;
-
-    public override void Run(IDisk disk)
-    {
-        string path = StorePaths.Seats(folder), part = path + StorePaths.Part;
-        using (var file = disk.Open(part, create: true))
-        {
-            file.Truncate(0);
-            file.Write(0, bytes);
-            file.Sync();
-        }
-        disk.Rename(part, path);
-        disk.SyncDirectory(folder);
-    }
 }

@@ -10,6 +10,7 @@ namespace Quorate.Storage;
 /// DATA/disk/identity.DIRECTORY-ID             what the identity was before: as long as it is there, its journal is kept
 /// DATA/disk/DIRECTORY-ID/NUMBER.segment       the ring (§1)
 /// DATA/disk/DIRECTORY-ID/seats                partitions of groups that this directory holds (partitions.md §4)
+/// DATA/disk/DIRECTORY-ID/gossip               names of the gossip groups, for a start without a quorum
 /// DATA/disk/DIRECTORY-ID/reserve              room for the next snapshot (§3.3)
 /// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.snapshot             written here
 /// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.installed.snapshot   a leader's (§4.4)
@@ -46,6 +47,8 @@ internal static class StorePaths
     public static string FormerMappedMark(string root) => Path.Join(root, "mapped");
 
     public static string Seats(string folder) => Path.Join(folder, "seats");
+
+    public static string GossipGroups(string folder) => Path.Join(folder, "gossip");
 
     public static string Folder(string root, ulong directory) => Path.Join(root, directory.ToString("x16", CultureInfo.InvariantCulture));
 

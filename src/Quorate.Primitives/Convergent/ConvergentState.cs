@@ -5,28 +5,6 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Convergent;
 
-/// <summary>What one writer wrote, and nobody has written over it who knew it.</summary>
-internal readonly ref struct Sibling
-{
-    /// <summary>Bytes of a sibling without its value.</summary>
-    public const int HeaderBytes = Dot.Bytes + sizeof(long) + sizeof(int);
-
-    public Dot Dot { get; init; }
-
-    /// <summary>A hybrid clock: for whoever wants the last writer.</summary>
-    public long Stamp { get; init; }
-    public ReadOnlySpan<byte> Value { get; init; }
-
-    public void Write(ByteWriter into)
-    {
-        Dot.Write(into);
-        into.Int64(Stamp);
-        into.Sized(Value);
-    }
-
-    public static Sibling Read(scoped ref ByteReader r) => new() { Dot = Dot.Read(ref r), Stamp = r.Int64(), Value = r.Sized() };
-}
-
 /// <summary>
 /// Entries that every replica changes at once, and that become the same everywhere (README.md). An entry has a sibling for each writer that
 /// did not know of the others. Maps, registers, sets, flags and counters are all such entries.
@@ -47,6 +25,11 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     private readonly RowTable _rows = MakeRows();
     private readonly List<Dot> _replaced = [];
     private readonly ByteWriter _value = new(256), _change = new(256);
+
+    public long Replica => replica;
+
+    /// <summary>Gets a number that grows with each local change, and whenever a merge changes an entry.</summary>
+    public long Version { get; private set; }
 
     public CausalContext Seen { get; } = new();
 
@@ -80,7 +63,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>Writes a value over these siblings, or over all that are here. Returns the change, for the others.</summary>
     public ReadOnlySpan<byte> Write(scoped ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> value, long stamp, IReadOnlyList<Dot>? over)
     {
-        var here = DotsOf(Find(key));
+        var here = Sibling.DotsOf(Find(key));
         var replaced = over ?? here;
         Mutants.Swap(Mutant.WriteReplacesUnseen, ref replaced, here);
         long number = Seen.LastOf(replica) + 1, above = Math.Max(stamp, NewestOf(Find(key)) + 1);
@@ -99,7 +82,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     public bool HasRoom(ReadOnlySpan<byte> key, IReadOnlyList<Dot>? over)
     {
         if (over is null) return true;
-        int left = DotsOf(Find(key)).Count(d => !over.Contains(d));
+        int left = Sibling.DotsOf(Find(key)).Count(d => !over.Contains(d));
         Mutants.Swap(Mutant.SiblingsWithoutEnd, ref left, 0);
         return left < MostSiblings;
     }
@@ -120,7 +103,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>Removes these siblings, or all that are here. What another one writes meanwhile stays.</summary>
     public ReadOnlySpan<byte> Remove(scoped ReadOnlySpan<byte> key, IReadOnlyList<Dot>? over)
     {
-        BeginChange(key, over ?? DotsOf(Find(key)));
+        BeginChange(key, over ?? Sibling.DotsOf(Find(key)));
         _change.Bool(false);
         return Take();
     }
@@ -160,7 +143,15 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return share;
     }
 
-    /// <summary>Takes a change in, from whoever made it, as often and in whatever order it comes. False when it cannot be read.</summary>
+    /// <summary>Merges changes up to the end of the reader. Returns false if one is malformed.</summary>
+    public bool MergeAll(scoped ref ByteReader r)
+    {
+        while (!r.AtEnd)
+            if (!Merge(ref r)) return false;
+        return true;
+    }
+
+    /// <summary>Merges a change, however often and in whatever order it arrives. Returns false if it is malformed.</summary>
     public bool Merge(scoped ref ByteReader r)
     {
         var key = r.Sized();
@@ -171,9 +162,10 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         bool isNew = added.Dot != default && !Seen.Has(added.Dot);
         Mutants.Swap(Mutant.SeenChangeTakenAgain, ref isNew, added.Dot != default);
 #if MUTANTS
-        if (Mutants.On(Mutant.RemovalTakesUnseen) && added.Dot == default) _replaced.AddRange(DotsOf(Find(key)));
+        if (Mutants.On(Mutant.RemovalTakesUnseen) && added.Dot == default) _replaced.AddRange(Sibling.DotsOf(Find(key)));
 #endif
-        Begin(key, dot => !_replaced.Contains(dot), isNew ? added : default);
+        _replaced.Sort();
+        Store(key, dot => _replaced.BinarySearch(dot) < 0, isNew ? added : default);
         bool remembers = true;
         Mutants.Swap(Mutant.RemovalUnseen, ref remembers, false);
         if (remembers)
@@ -190,18 +182,31 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <param name="seen">What the other one has seen.</param>
     public void Merge(ReadOnlySpan<byte> key, ReadOnlySpan<byte> theirs, CausalContext seen)
     {
-        var listed = DotsOf(theirs);
-        Begin(key, dot => listed.Contains(dot) || !IsRemoved(dot, seen), default);
+        var listed = Sibling.DotsOf(theirs);
+        Store(key, dot => listed.Contains(dot) || !IsRemoved(dot, seen), default);
         for (var r = new ByteReader(theirs); !r.AtEnd;)
         {
             var sibling = Sibling.Read(ref r);
             if (Seen.Has(sibling.Dot)) continue;
-            Begin(key, static _ => true, sibling);
+            Store(key, static _ => true, sibling);
             Seen.Add(sibling.Dot);
         }
     }
 
-    private static bool IsRemoved(Dot dot, CausalContext seen)
+    /// <summary>Removes those siblings of an entry that another replica has removed.</summary>
+    public void Drop(ReadOnlySpan<byte> key, HashSet<Dot> removed) => Store(key, dot => !removed.Contains(dot), default);
+
+    /// <summary>Writes a change that adds one sibling and replaces none.</summary>
+    public static void WriteAddition(ByteWriter into, ReadOnlySpan<byte> key, Sibling sibling)
+    {
+        into.Sized(key);
+        into.Int32(0);
+        into.Bool(true);
+        sibling.Write(into);
+    }
+
+    /// <summary>Returns whether a replica with this context, which does not hold the dot, has removed it.</summary>
+    public static bool IsRemoved(Dot dot, CausalContext seen)
     {
         bool isRemoved = seen.Has(dot);
         Mutants.Swap(Mutant.AbsentIsRemoved, ref isRemoved, true);
@@ -212,58 +217,31 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     public static int LeafOf(ReadOnlySpan<byte> key) => RowSpace.BucketOf(Hash64.Of(key, 0));
 
-    /// <summary>Appends the hash and the print of each entry of a leaf.</summary>
-    public void WritePrints(int leaf, ByteWriter into)
-    {
-        int at = into.Length, count = 0;
-        into.Int32(0);
-        for (var place = _rows.SeekBucket(leaf); IsIn(leaf, _rows.AtBucket(place)); place = _rows.NextInBuckets(place))
-        {
-            int row = _rows.AtBucket(place);
-            into.UInt64(_rows[row].Hash);
-            into.UInt32((uint)PrintOf(row));
-            count++;
-        }
-        into.PatchInt32(at, count);
-    }
+    /// <summary>Returns the entries of a leaf from this key on.</summary>
+    public LeafEntries EntriesOf(int leaf, ReadOnlySpan<byte> from) => new(_rows, leaf, from);
 
-    /// <summary>Adds the hashes of all entries that differ from this list, as <see cref="WritePrints"/> wrote it elsewhere.</summary>
-    public void FindDifferences(int leaf, scoped ref ByteReader prints, List<ulong> into)
-    {
-        var theirs = new SortedDictionary<ulong, uint>();
-        for (int left = prints.Count(sizeof(ulong) + sizeof(uint)); left > 0; left--)
-        {
-            ulong hash = prints.UInt64();
-            theirs[hash] = prints.UInt32();
-        }
-        for (var place = _rows.SeekBucket(leaf); IsIn(leaf, _rows.AtBucket(place)); place = _rows.NextInBuckets(place))
-        {
-            int row = _rows.AtBucket(place);
-            if (!theirs.Remove(_rows[row].Hash, out uint print) || print != (uint)PrintOf(row)) into.Add(_rows[row].Hash);
-        }
-        into.AddRange(theirs.Keys);
-    }
-
-    /// <summary>The entry whose key has this hash.</summary>
+    /// <summary>Finds the entry whose key has this hash.</summary>
     public bool TryFind(ulong hash, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> siblings)
     {
-        int leaf = RowSpace.BucketOf(hash), row;
-        var place = _rows.SeekBucket(leaf);
-        while (IsIn(leaf, row = _rows.AtBucket(place)) && _rows[row].Hash != hash) place = _rows.NextInBuckets(place);
-        bool isThere = IsIn(leaf, row);
-        key = isThere ? _rows.Key(row) : default;
-        siblings = isThere ? _rows.Value(row) : default;
-        return isThere;
+        key = siblings = default;
+        for (var entries = EntriesOf(RowSpace.BucketOf(hash), []); key.IsEmpty && entries.MoveNext();)
+        {
+            if (entries.Hash != hash) continue;
+            key = entries.Key;
+            siblings = entries.Siblings;
+        }
+        return !key.IsEmpty;
     }
 
-    private bool IsIn(int leaf, int row) => row != 0 && RowSpace.BucketOf(_rows[row].Hash) == leaf;
-
-    private ulong PrintOf(int row)
+    /// <summary>Returns what an entry adds to the sums of the tree.</summary>
+    public static ulong PrintOf(ulong keyHash, ReadOnlySpan<byte> siblings)
     {
-        ulong print = Hash64.Of(_rows.Value(row), _rows[row].Hash);
-        Mutants.Swap(Mutant.PrintOfKeyAlone, ref print, _rows[row].Hash);
+        ulong print = Hash64.Of(siblings, keyHash);
+        Mutants.Swap(Mutant.PrintOfKeyAlone, ref print, keyHash);
         return print;
     }
+
+    private ulong PrintOf(int row) => PrintOf(_rows[row].Hash, _rows.Value(row));
 
     // ---- Changes
 
@@ -271,21 +249,21 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     {
         _change.Clear();
         _change.Sized(key);
-        _change.Int32(over.Count);
-        foreach (var dot in over) dot.Write(_change);
+        Dot.WriteList(_change, over);
     }
 
     private ReadOnlySpan<byte> Take()
     {
         var r = new ByteReader(_change.Written);
         Merge(ref r);
+        Version++;
         return _change.Written;
     }
 
     /// <summary>
     /// The entry keeps some of its siblings and may get one more. They stand in the order of their dots: equal ones are equal bytes.
     /// </summary>
-    private void Begin(ReadOnlySpan<byte> key, Predicate<Dot> keeps, Sibling added)
+    private void Store(ReadOnlySpan<byte> key, Predicate<Dot> keeps, Sibling added)
     {
         int row = _rows.Find(key);
         bool adds = added.Dot != default;
@@ -303,6 +281,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
             if (keeps(sibling.Dot)) sibling.Write(_value);
         }
         if (adds) added.Write(_value);
+        if (IsCounter(key)) DropReplacedShares();
         if (row == 0 && _value.Length == 0) return;
         ulong before = row == 0 ? 0 : PrintOf(row);
         int leaf = row == 0 ? LeafOf(key) : RowSpace.BucketOf(_rows[row].Hash);
@@ -314,19 +293,32 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         if (before == after) return;
         Tree.Change(leaf, before, after);
         Changed.Add(key);
+        Version++;
     }
 
-    private static List<Dot> DotsOf(ReadOnlySpan<byte> siblings)
+    /// <summary>
+    /// Keeps only the last sibling of each replica (README.md, rule 12). A change names only the sibling before it, so after a lost change
+    /// an older one would stay, and be counted again.
+    /// </summary>
+    private void DropReplacedShares()
     {
-        var dots = new List<Dot>();
-        for (var r = new ByteReader(siblings); !r.AtEnd;) dots.Add(Sibling.Read(ref r).Dot);
-        return dots;
+        int kept = 0;
+        for (var r = new ByteReader(_value.Written); !r.AtEnd;)
+        {
+            int start = r.Position;
+            long owner = Sibling.Read(ref r).Dot.Replica;
+            var next = r;
+            if (!r.AtEnd && next.Int64() == owner) continue;
+            _value.Written[start..r.Position].CopyTo(_value.WrittenMutable[kept..]);
+            kept += r.Position - start;
+        }
+        _value.Length = kept;
     }
 
     private static long NewestOf(ReadOnlySpan<byte> siblings)
     {
         long newest = 0;
         for (var r = new ByteReader(siblings); !r.AtEnd;) newest = Math.Max(newest, Sibling.Read(ref r).Stamp);
-        return newest;
+        return Math.Min(newest, long.MaxValue - 1);
     }
 }

@@ -7,6 +7,9 @@ internal readonly record struct Dot(long Replica, long Number) : IComparable<Dot
 {
     public const int Bytes = 16;
 
+    /// <summary>No replica counts this far. A higher number is ignored, so arithmetic on numbers cannot overflow.</summary>
+    public const long MaxNumber = 1L << 62;
+
     /// <param name="member">Whose process it is.</param>
     /// <param name="life">
     /// Drawn by chance when it began: a number on its disk would come again with another disk, or an older copy.
@@ -22,4 +25,17 @@ internal readonly record struct Dot(long Replica, long Number) : IComparable<Dot
     }
 
     public static Dot Read(scoped ref ByteReader r) => new(r.Int64(), r.Int64());
+
+    public static void WriteList(ByteWriter into, IReadOnlyList<Dot> dots)
+    {
+        into.Int32(dots.Count);
+        for (int i = 0; i < dots.Count; i++) dots[i].Write(into);
+    }
+
+    public static List<Dot> ReadList(scoped ref ByteReader r)
+    {
+        var dots = new List<Dot>();
+        for (int left = r.Count(Bytes); left > 0; left--) dots.Add(Read(ref r));
+        return dots;
+    }
 }

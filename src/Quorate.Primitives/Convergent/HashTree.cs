@@ -9,7 +9,9 @@ internal sealed class HashTree
     /// <summary>Leaves of a branch, and branches.</summary>
     public const int Width = 128;
 
-    private readonly ulong[] _leaves = new ulong[Width * Width], _branches = new ulong[Width];
+    public const int Leaves = Width * Width;
+
+    private readonly ulong[] _leaves = new ulong[Leaves], _branches = new ulong[Width];
 
     public ulong Sum { get; private set; }
 

@@ -274,6 +274,7 @@ internal sealed partial class GroupHost
 
     public void Retire(Instant now)
     {
+        Gossip?.Retire();
         foreach (var partition in _all) partition.Within(now, static (p, now) => p.Host!.Tell(now, new Retire()));
     }
 
@@ -283,6 +284,7 @@ internal sealed partial class GroupHost
     /// <summary>The member stops.</summary>
     public void Stop()
     {
+        Gossip?.Stop();
         foreach (var partition in _all) HangUp(partition);
         _levels.Close();
     }

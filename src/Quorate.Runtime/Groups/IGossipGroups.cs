@@ -8,10 +8,19 @@ internal interface IGossipGroups
     /// <summary>Gets an estimate of the heap bytes that all gossip groups use at this member.</summary>
     long MemoryBytes { get; }
 
+    /// <summary>Gets a value indicating whether, after <see cref="Retire"/>, no other member still needs data from this one.</summary>
+    bool IsHandedOver { get; }
+
     /// <summary>Handles a frame from another member. Returns false if the frame is malformed.</summary>
     bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body);
 
     void Pump(Instant now);
+
+    /// <summary>Stops serving clients, and asks the other members to fetch what only this member has.</summary>
+    void Retire();
+
+    /// <summary>Logs a warning for each group that was not handed over. The member is about to exit.</summary>
+    void Stop();
 
     /// <summary>
     /// Returns whether this member has fetched what every reachable member held when their link came up. Later writes do not reset it.

@@ -1,103 +1,131 @@
+using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
+using Quorate.Typed.Gossip;
 
 namespace Quorate.Simulation.Convergent;
 
-/// <summary>One member of a group of protocol `gossip`, and what its users do there.</summary>
-internal sealed class ConvergentNode
+/// <summary>A simulated member that runs the product's <see cref="GossipGroups"/> with one group.</summary>
+internal sealed class ConvergentNode : IGossipHost, INotes
 {
-    private const long PumpMicros = 20_000;
+    public const string Group = "g";
+
+    private const long TickMicros = 20_000;
 
     private readonly ConvergentWorld _world;
+    private readonly ConvergentUser _user;
     private readonly long _wallOffsetMillis;
-    private Prng _chance;
-    private ulong _run;
+    private bool _knowsGroup;
 
     public ConvergentNode(ConvergentWorld world, byte number, ulong seed)
     {
-        (_world, Number, _chance) = (world, number, new Prng(seed));
-        _wallOffsetMillis = _chance.Chance(0.3) ? _chance.Between(-3_600_000, 3_600_000) : _chance.Between(-50, 50);
-        Core = Begin();
-        world.Schedule.After(PumpMicros, Pump);
+        var chance = new Prng(seed);
+        (_world, Number, Seed, _user) = (world, number, new SimSeed(chance.Next()), new ConvergentUser(this, world.Oracle, chance.Next()));
+        _wallOffsetMillis = chance.Chance(0.3) ? chance.Between(-3_600_000, 3_600_000) : chance.Between(-50, 50);
+        Groups = new GossipGroups(this, world.Limits);
+        world.Schedule.After(0, Tick);
     }
 
     public byte Number { get; }
 
-    public long Now => _world.Schedule.NowMicros;
+    public GossipGroups Groups { get; private set; }
 
-    public ConvergentCore Core { get; private set; }
+    public ConvergentState State => Groups.Find(Group)!.State;
 
-    public long Replica { get; private set; }
+    /// <summary>Gets how often the process was killed. What it did before a kill may be lost.</summary>
+    public int Kills { get; private set; }
 
-    /// <summary>It does nothing before this time.</summary>
+    /// <summary>Gets a value indicating whether the process has exited, so that its links are down.</summary>
+    public bool IsDown { get; private set; }
+
+    /// <summary>Gets a value indicating whether its links carry only the messages of release 0.1.</summary>
+    public bool IsLegacy { get; init; }
+
     public long PausedUntil { get; set; }
 
-    /// <summary>What it has begun to remember at its last start; before it, nothing that it did counts.</summary>
-    public long BeganAt { get; private set; }
+    /// <summary>Gets or sets the time until which its links are full.</summary>
+    public long BusyUntil { get; set; }
 
-    /// <summary>The process is killed, and with it its memory.</summary>
-    public void Restart() => Core = Begin();
+    public ReplicaId Self => new(Number);
 
-    public void Receive(byte from, byte[] message)
+    public ISeed Seed { get; }
+
+    public INotes Notes => this;
+
+    private long Now => _world.Schedule.NowMicros;
+
+    /// <summary>Kills the process and starts it again so quickly that no peer sees its link go down.</summary>
+    public void Kill()
     {
-        string before = _world.Trace.Verbose ? All() : "";
-        if (!Core.Receive(from, message)) throw new BreachException("MessagesAreRead", $"n{Number} cannot read what n{from} sent");
-        if (_world.Trace.Verbose && All() is var after && after != before) Say($"hears n{from}: {after}");
+        Kills++;
+        Start();
     }
 
-    private string All() => string.Join(' ', Enumerable.Range(0, ConvergentOracle.Keys).Select(k => $"{k}{Text(DotsAt([(byte)k]))}"));
+    public void Exit() => IsDown = true;
 
-    private ConvergentCore Begin()
+    public void Start()
     {
-        ulong run = ++_run;
-        Mutants.Swap(Mutant.DotsOfOldRun, ref run, 1ul);
-        Replica = Dot.ReplicaOf(new ReplicaId(Number), run);
-        BeganAt = Now;
-        if (_world.Trace.Verbose) Say($"begins, run {run}");
-        return new ConvergentCore(Replica, _chance.Next());
+        Say("starts");
+        (Groups, _knowsGroup, IsDown) = (new GossipGroups(this, _world.Limits), false, false);
+        Pump();
     }
 
-    private void Pump()
+    public void Receive(byte from, byte[] frame)
     {
-        _world.Schedule.After(PumpMicros, Pump);
-        if (_world.Schedule.NowMicros < PausedUntil) return;
-        if (_world.IsLoaded && _chance.Chance(0.25)) Act();
-        Core.Pump(new Instant(_world.Schedule.NowMicros, 0), _world.PeersOf(this));
-        foreach (var (to, bytes) in Core.Outbox) _world.Send(this, to, bytes);
-        Core.Outbox.Clear();
+        if (IsDown) return;
+        if (!Groups.OnFrame(new ReplicaId(from), frame))
+            throw new BreachException("MessagesAreRead", $"n{Number} cannot read what n{from} sent");
+        if (Now >= PausedUntil) Pump();
     }
 
-    /// <summary>A user here writes, removes or counts.</summary>
-    private void Act()
+    public IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups()
     {
-        byte[] key = [(byte)_chance.Below(ConvergentOracle.Keys)];
-        long stamp = Math.Max(0, (1_700_000_000_000 + _wallOffsetMillis + _world.Schedule.NowMicros / 1000) << 16);
-        var before = DotsAt(key);
-        if (key[0] < ConvergentOracle.Counters)
-        {
-            long amount = _chance.Between(-2, 10);
-            Core.Tell(Core.State.Add(key, amount, stamp));
-            _world.Oracle.Counted(this, key[0], amount);
-            return;
-        }
-        if (_chance.Chance(0.3)) Core.Tell(Core.State.Remove(key, null));
-        else
-        {
-            Core.Tell(Core.State.Write(key, BitConverter.GetBytes(_chance.Next()), stamp, null));
-            _world.Oracle.Wrote(this, new Dot(Replica, Core.State.Seen.LastOf(Replica)));
-        }
-        foreach (var dot in before) _world.Oracle.Removed(this, dot);
-        if (_world.Trace.Verbose) Say($"changes entry {key[0]}: {Text(before)} becomes {Text(DotsAt(key))}");
+        if (_knowsGroup) return null;
+        _knowsGroup = true;
+        return [(Group, 1)];
     }
 
-    private void Say(string what) => _world.Trace.Line(Now, $"n{Number}", what);
+    public void ListPeers(List<GossipPeer> into) => _world.ListPeers(this, into);
 
-    private static string Text(List<Dot> dots) =>
-        $"[{string.Join(' ', dots.Select(static d => $"{d.Replica >> 48}.{d.Replica & 0xFFFF}:{d.Number}"))}]";
+    public bool IsBusy(byte peer) => Now < BusyUntil;
 
-    public List<Dot> DotsAt(ReadOnlySpan<byte> key)
+    public void Send(byte peer, string group, uint epoch, ReadOnlySpan<byte> message)
     {
-        var dots = new List<Dot>();
-        for (var r = new ByteReader(Core.State.Find(key)); !r.AtEnd;) dots.Add(Sibling.Read(ref r).Dot);
-        return dots;
+        var frame = new ByteWriter(message.Length + 16);
+        frame.Text(group);
+        frame.UInt32(epoch);
+        frame.Bytes(message);
+        _world.Send(this, peer, (GossipMessage)message[0], frame.Written.ToArray());
     }
+
+    public void Note(NoteKind kind, int level, string text)
+    {
+        if (kind == NoteKind.PartitionClosed && level == 0) throw new BreachException("GroupsStayOpen", $"n{Number}: {text}");
+    }
+
+    /// <summary>Executes a request as a client's connection does. Returns the answer after its code, or null if it was refused.</summary>
+    public byte[]? Execute(GossipFrame kind, byte[] key, ByteWriter arguments)
+    {
+        var answer = new ByteWriter(64);
+        var reader = new ByteReader(arguments.Written);
+        if (!Groups.Execute(Group, new GossipRequest { Kind = kind, Key = key }, ref reader, answer))
+            throw new BreachException("MessagesAreRead", $"n{Number} cannot read a request of kind {kind}");
+        return answer.Written[0] == (byte)AnswerCode.Done ? answer.Written[1..].ToArray() : null;
+    }
+
+    public void Say(string what)
+    {
+        if (_world.Trace.Verbose) _world.Trace.Line(Now, $"n{Number}", what);
+    }
+
+    private void Tick()
+    {
+        _world.Schedule.After(TickMicros, Tick);
+        if (IsDown || Now < PausedUntil) return;
+        Pump();
+        if (!_world.IsLoaded || Groups.WhyUnavailable(Group) is not null) return;
+        _user.Act();
+        if (Groups.NextWake <= Now) Pump();
+    }
+
+    private void Pump() => Groups.Pump(new Instant(Now, 1_700_000_000_000 + _wallOffsetMillis + Now / 1000));
 }

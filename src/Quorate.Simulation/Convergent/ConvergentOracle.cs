@@ -1,59 +1,131 @@
-using System.Buffers.Binary;
+using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 
 namespace Quorate.Simulation.Convergent;
 
 /// <summary>
-/// What users did, and what must have come of it when all hear each other again. What only a process knew that was killed since may be
-/// lost.
+/// Records what users did, and checks what came of it. What a process did before it was killed may be lost; what it did before an orderly
+/// stop may not.
 /// </summary>
 internal sealed class ConvergentOracle
 {
-    /// <summary>Entries, the first of which are counters.</summary>
-    public const byte Keys = 12, Counters = 3;
+    /// <summary>The counter to which only positive amounts are added.</summary>
+    public const int Rising = 0;
 
-    private readonly List<(ConvergentNode By, long At, Dot Dot)> _written = [], _removed = [];
-    private readonly List<(ConvergentNode By, long At, byte Counter, long Amount)> _counted = [];
+    private readonly List<(Author By, Dot Dot)> _written = [], _removed = [];
+    private readonly List<(Author By, int Counter, long Amount)> _counted = [];
+    private long _risen;
 
-    public long Operations => _written.Count + _removed.Count + _counted.Count;
+    private readonly record struct Author(ConvergentNode Node, int Kills)
+    {
+        public bool Survived => Node.Kills == Kills;
+    }
 
-    public void Wrote(ConvergentNode by, Dot dot) => _written.Add((by, by.Now, dot));
+    public IReadOnlyList<byte[]> Counters { get; } = [.. Enumerable.Range(0, 3).Select(static i => Key(PrimitiveKind.Counter, i))];
 
-    public void Removed(ConvergentNode by, Dot dot) => _removed.Add((by, by.Now, dot));
+    /// <summary>Gets the keys of map entries. Some share a leaf, so that pages end within it.</summary>
+    public IReadOnlyList<byte[]> Entries { get; } =
+        [.. Enumerable.Range(0, 16).Select(static i => Key(PrimitiveKind.Map, i)), .. InLeafOf(Key(PrimitiveKind.Map, 0)).Take(5)];
 
-    public void Counted(ConvergentNode by, byte counter, long amount) => _counted.Add((by, by.Now, counter, amount));
+    public long Operations { get; private set; }
 
-    /// <summary>Null: all hold the same, byte for byte.</summary>
-    public static string? Difference(IReadOnlyList<ConvergentNode> nodes)
+    public void Wrote(ConvergentNode by, Dot dot) => _written.Add((Record(by), dot));
+
+    public void Removed(ConvergentNode by, List<Dot> dots)
+    {
+        foreach (var dot in dots) _removed.Add((Record(by), dot));
+    }
+
+    public void Counted(ConvergentNode by, int counter, long amount)
+    {
+        _counted.Add((Record(by), counter, amount));
+        if (counter == Rising) _risen += amount;
+    }
+
+    /// <summary>Returns null if all hold the same, byte for byte.</summary>
+    public string? Difference(IReadOnlyList<ConvergentNode> nodes)
     {
         foreach (var node in nodes)
         {
-            if (node.Core.State.Tree.Sum != nodes[0].Core.State.Tree.Sum) return $"n{node.Number} holds something else than n1";
-            for (byte key = 0; key < Keys; key++)
-                if (!node.Core.State.Find([key]).SequenceEqual(nodes[0].Core.State.Find([key])))
-                    throw new BreachException("SumsAreOfTheData", $"n{node.Number} and n1 have one sum, and differ in {key}");
+            if (node.State.Tree.Sum != nodes[0].State.Tree.Sum) return $"n{node.Number} holds something else than n1";
+            foreach (byte[] key in Counters.Concat(Entries))
+                if (!node.State.Find(key).SequenceEqual(nodes[0].State.Find(key)))
+                    throw new BreachException("SumsAreOfTheData", $"n{node.Number} and n1 differ in {Convert.ToHexString(key)}");
         }
         return null;
     }
 
+    /// <summary>Checks, at any time, that a counter has not counted more than was added.</summary>
+    public void JudgeRising(ConvergentNode node, ReadOnlySpan<byte> siblings)
+    {
+        if (SumOfAll(siblings) is var sum && sum > _risen)
+            throw new BreachException("CountersCount", $"n{node.Number} counts {sum}, and only {_risen} was added");
+    }
+
+    /// <summary>Checks a member after all have converged.</summary>
     public void Judge(ConvergentNode node)
     {
-        var held = new HashSet<Dot>();
-        for (byte key = Counters; key < Keys; key++) held.UnionWith(node.DotsAt([key]));
-        var removed = _removed.Select(static r => r.Dot).ToHashSet();
-        foreach (var (by, at, dot) in _removed)
-            if (at >= by.BeganAt && held.Contains(dot)) throw new BreachException("NothingComesBack", $"{dot} was removed by n{by.Number}");
-        foreach (var (by, at, dot) in _written)
-            if (at >= by.BeganAt && !removed.Contains(dot) && !held.Contains(dot))
-                throw new BreachException("NothingIsLost", $"{dot} was written by n{by.Number}, and nobody wrote over it");
-        for (byte counter = 0; counter < Counters; counter++)
+        var held = HeldAt(node);
+        foreach (var (by, dot) in _removed)
+            if (by.Survived && held.Contains(dot)) throw new BreachException("NothingComesBack", $"{dot} was removed by n{by.Node.Number}");
+        JudgeHolds(node, _written.Count, "NothingIsLost");
+        JudgeRising(node, node.State.Find(Counters[Rising]));
+        if (_counted.Exists(static c => !c.By.Survived)) return;
+        for (int counter = 0; counter < Counters.Count; counter++)
         {
-            if (_counted.Exists(static c => c.At < c.By.BeganAt)) break; // what was added by who forgot it may be there or not
-            long sum = 0;
-            for (var r = new ByteReader(node.Core.State.Find([counter])); !r.AtEnd;)
-                sum += BinaryPrimitives.ReadInt64LittleEndian(Sibling.Read(ref r).Value);
-            long added = _counted.Where(c => c.Counter == counter).Sum(static c => c.Amount);
+            long sum = SumOfAll(node.State.Find(Counters[counter])), added = _counted.Where(c => c.Counter == counter).Sum(c => c.Amount);
             if (sum != added) throw new BreachException("CountersCount", $"counter {counter} is {sum}, and {added} was added");
         }
+    }
+
+    /// <summary>Gets the number of writes so far, for <see cref="JudgeHolds"/>.</summary>
+    public int Writes => _written.Count;
+
+    /// <summary>Checks that a member holds each of the first writes, unless it was replaced or removed.</summary>
+    public void JudgeHolds(ConvergentNode node, int writes, string promise)
+    {
+        var held = HeldAt(node);
+        held.UnionWith(_removed.Select(static r => r.Dot));
+        foreach (var (by, dot) in _written.Take(writes))
+            if (by.Survived && !held.Contains(dot))
+                throw new BreachException(promise, $"n{node.Number} lacks {dot}, which n{by.Node.Number} wrote and no user replaced");
+    }
+
+    /// <summary>Takes the converged state as the new beginning: from now on all of it must stay.</summary>
+    public void Settle(ConvergentNode node)
+    {
+        var author = new Author(node, node.Kills);
+        _written.Clear();
+        _written.AddRange(HeldAt(node).Select(dot => (author, dot)));
+        _removed.RemoveAll(static r => !r.By.Survived);
+        _counted.Clear();
+        for (int counter = 0; counter < Counters.Count; counter++)
+            _counted.Add((author, counter, SumOfAll(node.State.Find(Counters[counter]))));
+    }
+
+    private Author Record(ConvergentNode by)
+    {
+        Operations++;
+        return new Author(by, by.Kills);
+    }
+
+    private SortedSet<Dot> HeldAt(ConvergentNode node) => [.. Entries.SelectMany(key => Sibling.DotsOf(node.State.Find(key)))];
+
+    /// <summary>Adds up every sibling, as a client of release 0.1 does.</summary>
+    private static long SumOfAll(ReadOnlySpan<byte> siblings)
+    {
+        long sum = 0;
+        for (var r = new ByteReader(siblings); !r.AtEnd;) sum += GossipCounters.Share(Sibling.Read(ref r).Value);
+        return sum;
+    }
+
+    private static byte[] Key(PrimitiveKind kind, int number) => [(byte)kind, (byte)'k', 0, .. BitConverter.GetBytes(number)];
+
+    private static IEnumerable<byte[]> InLeafOf(byte[] first)
+    {
+        int leaf = ConvergentState.LeafOf(first);
+        byte[] key = [.. first];
+        for (int number = 1_000; ; number++)
+            if (BitConverter.TryWriteBytes(key.AsSpan(^sizeof(int)), number) && ConvergentState.LeafOf(key) == leaf) yield return [.. key];
     }
 }

@@ -1,22 +1,31 @@
+using Quorate.Primitives.Convergent;
 using Quorate.Simulation.Faults;
 using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Convergent;
 
 /// <summary>
-/// A world of members that all change the same data, cut off from each other, with lost and late messages, clocks that are hours apart, and
-/// processes that are killed. When faults end all must come to the same, and it must be what the users did.
+/// Simulates members that all change the same gossip group, with limits so small that every seed reaches them.
+/// <code>
+/// 1. Faults: partitions, full links, lost, late and repeated messages, clocks that are hours apart, and killed processes.
+/// 2. Without faults all must converge to what the users did.
+/// 3. A rolling restart under load, driven by "handed over" and "caught up" while half of the changes are dropped, must lose nothing.
+/// </code>
 /// </summary>
 internal sealed class ConvergentWorld
 {
-    private const long Second = 1_000_000, AgreeWithin = 30 * Second, LongestDelay = 3 * Second;
+    private const long Second = 1_000_000, AgreeWithin = 30 * Second, LongestDelay = 3 * Second, LongestRetry = 4 * Second;
+
+    /// <summary>What a message may have beyond its limits: the sums of all branches, or one value, and its own fields.</summary>
+    private const int SlackBytes = HashTree.Width * sizeof(ulong) + 128;
 
     private readonly SimOptions _options;
     private readonly List<ConvergentNode> _nodes = [];
     private readonly bool[,] _isCut;
     private readonly double _loss;
-    private readonly bool _kills;
+    private readonly bool _kills, _seesCuts;
     private Prng _chance;
+    private bool _hasFaults = true;
 
     public ConvergentWorld(ulong seed, SimOptions options)
     {
@@ -26,18 +35,22 @@ internal sealed class ConvergentWorld
         int nodes = (int)_chance.Between(2, 7);
         _isCut = new bool[nodes + 1, nodes + 1];
         _loss = _chance.Chance(0.5) ? _chance.Below(30) / 100.0 : 0;
-        _kills = _chance.Chance(0.4);
-        for (byte i = 1; i <= nodes; i++) _nodes.Add(new ConvergentNode(this, i, _chance.Next()));
+        (_kills, _seesCuts) = (_chance.Chance(0.4), _chance.Chance(0.5));
+        Limits = _chance.Chance(0.3) ? GossipLimits.Default : new GossipLimits
+        {
+            PageBytes = 64 << (int)_chance.Below(7), ContextBytes = 32 << (int)_chance.Below(6),
+            QueueBytes = 4_096 << (int)_chance.Below(3), EntryBytes = 1_024 << (int)_chance.Below(3),
+        };
+        double legacy = _chance.Chance(0.3) ? 0.5 : 0;
+        for (byte i = 1; i <= nodes; i++) _nodes.Add(new ConvergentNode(this, i, _chance.Next()) { IsLegacy = _chance.Chance(legacy) });
     }
 
     public Schedule Schedule { get; } = new();
     public Trace Trace { get; }
     public ConvergentOracle Oracle { get; } = new();
     public FaultTally Faults { get; } = new();
+    public GossipLimits Limits { get; }
     public bool IsLoaded { get; private set; } = true;
-
-    /// <summary>Whom this one believes to be linked: it does not know at once that a link is cut.</summary>
-    public IReadOnlyList<byte> PeersOf(ConvergentNode node) => [.. _nodes.Where(n => n != node).Select(static n => n.Number)];
 
     public void Run()
     {
@@ -46,40 +59,69 @@ internal sealed class ConvergentWorld
             Strike();
             RunFor(_chance.Between(Second / 20, Second / 2));
         }
-        IsLoaded = false;
+        _hasFaults = false;
         Array.Clear(_isCut);
-        RunFor(LongestDelay); // what is late comes first
-        for (long until = Schedule.NowMicros + AgreeWithin; ConvergentOracle.Difference(_nodes) is { } differs; RunFor(Second / 10))
-            if (Schedule.NowMicros >= until) throw new BreachException("Convergence", differs);
+        Converge(LongestDelay + LongestRetry);
+        Oracle.Settle(_nodes[0]);
+        IsLoaded = true;
+        foreach (var node in _nodes) Restart(node);
+        Converge(0);
+    }
+
+    public void ListPeers(ConvergentNode of, List<GossipPeer> into)
+    {
+        foreach (var node in _nodes)
+            if (node != of && !node.IsDown && !(_seesCuts && _isCut[of.Number, node.Number]))
+                into.Add(new GossipPeer(node.Number, of.IsLegacy || node.IsLegacy));
+    }
+
+    public void Send(ConvergentNode from, byte to, GossipMessage kind, byte[] frame)
+    {
+        if (kind is not (GossipMessage.Leaves or GossipMessage.Items) && frame.Length > Limits.PageBytes + Limits.ContextBytes + SlackBytes)
+            throw new BreachException("MessagesFit", $"n{from.Number} sends {kind} of {frame.Length} bytes with {Limits}");
+        if (_isCut[from.Number, to]) return;
+        if (_chance.Chance(_hasFaults ? _loss : kind == GossipMessage.Changes ? 0.5 : 0))
+        {
+            Faults.Struck(FaultKind.MessageLost, 0);
+            return;
+        }
+        long late = !_hasFaults ? 500 : _chance.Chance(0.1) ? _chance.Below(2 * Second) : _chance.Between(50, 2_000);
+        Schedule.After(late, () => Hear(from, to, frame));
+        if (_hasFaults && _chance.Chance(0.05)) Schedule.After(late + _chance.Below(Second), () => Hear(from, to, frame));
+    }
+
+    private void Hear(ConvergentNode from, byte to, byte[] frame)
+    {
+        Trace.Add(Schedule.NowMicros, from.Number, to, frame.Length);
+        if (!from.IsDown) _nodes[to - 1].Receive(from.Number, frame);
+    }
+
+    private void Converge(long afterMicros)
+    {
+        IsLoaded = false;
+        RunFor(afterMicros);
+        RunUntil("Convergence", Second / 10, () => Oracle.Difference(_nodes));
         foreach (var node in _nodes) Oracle.Judge(node);
     }
 
-    public void Send(ConvergentNode from, byte to, byte[] bytes)
+    private void Restart(ConvergentNode node)
     {
-        foreach (var node in _nodes)
-        {
-            if (node == from || (to != 0 && node.Number != to) || _isCut[from.Number, node.Number]) continue;
-            if (IsLoaded && _chance.Chance(_loss))
-            {
-                Faults.Struck(FaultKind.MessageLost, 0);
-                continue;
-            }
-            long late = IsLoaded && _chance.Chance(0.1) ? _chance.Below(2 * Second) : _chance.Between(50, 2_000);
-            Schedule.After(late, () => Hear(node, from, bytes));
-            if (IsLoaded && _chance.Chance(0.05)) Schedule.After(late + _chance.Below(Second), () => Hear(node, from, bytes));
-        }
-    }
-
-    private void Hear(ConvergentNode node, ConvergentNode from, byte[] bytes)
-    {
-        Trace.Add(Schedule.NowMicros, from.Number, node.Number, bytes.Length);
-        node.Receive(from.Number, bytes);
+        RunFor(_chance.Below(Second / 2));
+        node.Say("begins to stop");
+        node.Groups.Retire();
+        RunUntil("HandOverEnds", 1_000, () => node.Groups.IsHandedOver ? null : $"n{node.Number} has not handed its data over");
+        node.Exit();
+        RunFor(Second / 10);
+        int writes = Oracle.Writes;
+        node.Start();
+        RunUntil("CatchUpEnds", 1_000, () => node.Groups.IsCaughtUp(ConvergentNode.Group) ? null : $"n{node.Number} has not caught up");
+        Oracle.JudgeHolds(node, writes, "CaughtUpHasAll");
     }
 
     private void Strike()
     {
         int one = (int)_chance.Below(_nodes.Count), other = (int)_chance.Below(_nodes.Count);
-        switch (_chance.Below(5))
+        switch (_chance.Below(6))
         {
             case 0: // two halves
                 ulong side = _chance.Next();
@@ -92,17 +134,27 @@ internal sealed class ConvergentWorld
                 Faults.Struck(FaultKind.PartialPartition, 0);
                 break;
             case 2:
-                _nodes[one].PausedUntil = Schedule.NowMicros + _chance.Below(3 * Second);
+                _nodes[one].PausedUntil = Schedule.NowMicros + _chance.Below(LongestDelay);
                 Faults.Struck(FaultKind.Pause, 0);
                 break;
             case 3 when _kills:
-                _nodes[one].Restart();
+                _nodes[one].Kill();
                 Faults.Struck(FaultKind.Kill, 0);
+                break;
+            case 4:
+                _nodes[one].BusyUntil = Schedule.NowMicros + _chance.Below(LongestDelay);
                 break;
             default:
                 Array.Clear(_isCut);
                 break;
         }
+    }
+
+    /// <summary>Runs until nothing is missing any more, which must happen in time.</summary>
+    private void RunUntil(string promise, long stepMicros, Func<string?> missing)
+    {
+        for (long until = Schedule.NowMicros + AgreeWithin; missing() is { } what; RunFor(stepMicros))
+            if (Schedule.NowMicros >= until) throw new BreachException(promise, what);
     }
 
     private void RunFor(long micros)

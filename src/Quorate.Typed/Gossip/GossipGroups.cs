@@ -2,22 +2,26 @@ using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 using Quorate.Runtime;
 using Quorate.Runtime.Groups;
-using Quorate.Transport;
 
 namespace Quorate.Typed.Gossip;
 
 /// <summary>
-/// The groups of protocol `gossip` at one member. The catalogue says which there are, and by which epoch a name is another group than it
-/// was.
+/// The groups of protocol `gossip` at one member. The host says which there are; a name with another epoch is another group. Every call
+/// into a group's replica passes through here, so that its failure closes only that group.
 /// </summary>
-internal sealed class GossipGroups(Member member, ICatalogue catalogue) : IGossipGroups
+internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGossipGroups
 {
-    private readonly SortedDictionary<string, Group> _groups = new(StringComparer.OrdinalIgnoreCase);
-    private readonly List<byte> _peers = [];
-    private Group[] _all = []; // the same, to be walked over in each turn
-    private long _version;
+    private readonly SortedDictionary<string, GossipGroup> _groups = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<GossipPeer> _linked = [];
+    private GossipPeer[] _peers = [];
+    private GossipSendQueue[] _queues = [];
+    private GossipGroup[] _all = []; // the same groups, to be walked in each turn without allocating
+    private long _groupChanges;
+    private bool _isRetiring, _isStopped;
 
-    private sealed record Group(string Name, uint Epoch, ConvergentCore Core);
+    public GossipGroups(Member member, ICatalogue catalogue) : this(new MemberGossipHost(member, catalogue), GossipLimits.Default)
+    {
+    }
 
     public Instant Now { get; private set; }
 
@@ -26,55 +30,68 @@ internal sealed class GossipGroups(Member member, ICatalogue catalogue) : IGossi
         get
         {
             long wake = Instant.Never;
-            foreach (var group in _all) wake = Math.Min(wake, group.Core.NextWake);
+            foreach (var group in _all) wake = Math.Min(wake, group.Core?.NextWake ?? Instant.Never);
+            foreach (var queue in _queues) wake = Math.Min(wake, queue.NextWake);
             return wake;
         }
     }
 
-    /// <summary>Another number whenever an entry that somebody may watch has changed, or a group.</summary>
+    /// <summary>Gets a number that differs whenever a watched entry or a group has changed.</summary>
     public long Changes
     {
         get
         {
-            long changes = _version;
-            foreach (var group in _all) changes = unchecked(changes + group.Core.State.Changed.End);
+            long changes = _groupChanges;
+            foreach (var group in _all) changes = unchecked(changes + (group.Core?.State.Changed.End ?? 0));
             return changes;
         }
     }
 
-    /// <summary>Null: there is no such group, as far as this member knows.</summary>
-    public ConvergentCore? Find(string group) => _groups.TryGetValue(group, out var found) ? found.Core : null;
+    public long MemoryBytes
+    {
+        get
+        {
+            long bytes = 0;
+            foreach (var group in _all) bytes += group.Core?.MemoryBytes ?? 0;
+            foreach (var queue in _queues) bytes += queue.Bytes;
+            return bytes;
+        }
+    }
 
-    public long MemoryBytes => _all.Sum(static g => g.Core.State.Bytes + 128L * g.Core.State.Count);
+    public bool IsHandedOver => Array.TrueForAll(_all, static g => g.Core is not { IsHandedOver: false });
 
-    public bool IsCaughtUp(string group) => Find(group) is { } core && _peers.TrueForAll(core.Matched.Contains);
+    /// <summary>Returns the group's replica, or null if this member knows no such group or has closed it.</summary>
+    public ConvergentCore? Find(string group) => _groups.GetValueOrDefault(group)?.Core;
 
-    public bool HoldsUnsharedData(string group) => Find(group) is { State.Count: > 0 } core && !_peers.Exists(core.Matched.Contains);
+    public bool IsCaughtUp(string group) => _groups.GetValueOrDefault(group) is { Core: null or { IsCaughtUp: true } };
 
-    public string? WhyClosed(string group) => null;
+    public bool HoldsUnsharedData(string group) => Find(group) is { HoldsUnsharedData: true };
+
+    public string? WhyClosed(string group) => _groups.GetValueOrDefault(group)?.Failure;
 
     /// <summary>Returns why this member does not answer the group's clients now, or null if it does.</summary>
-    public string? WhyUnavailable(string group) => WhyClosed(group);
+    public string? WhyUnavailable(string group) => _isRetiring ? "this member is stopping: use another member"
+        : WhyClosed(group) is null ? null
+        : $"the gossip group \"{group}\" is closed at this member after an internal failure: use another member, and see this one's log";
 
-    /// <summary>Executes a client's request and appends the answer. Returns false if the request is malformed.</summary>
-    public bool Execute(string group, scoped in GossipRequest request, ref ByteReader r, ByteWriter answer) =>
-        GossipRequests.Execute(Find(group)!, request with { Stamp = Now.WallMillis << 16 }, ref r, answer);
-
-    public void Pump(Instant now)
+    /// <summary>
+    /// Executes a client's request on a group that is available here, and appends the answer. Returns false if the request is malformed.
+    /// </summary>
+    public bool Execute(string name, scoped in GossipRequest request, ref ByteReader r, ByteWriter answer)
     {
-        Now = now;
-        if (_version != catalogue.Version) Review();
-        if (_all.Length == 0) return;
-        _peers.Clear();
-        foreach (var m in member.Sessions.Configuration.Members)
-            if (m.Id != member.Options.Self && member.Mesh.IsUp(m.Id)) _peers.Add(m.Id.Value);
-        foreach (var (name, epoch, core) in _all)
+        var group = _groups[name];
+        int start = answer.Length;
+        try
         {
-            core.Pump(now, _peers);
-            foreach (var (to, bytes) in core.Outbox)
-                foreach (byte peer in _peers)
-                    if (to == 0 || to == peer) Send(new ReplicaId(peer), name, epoch, bytes);
-            core.Outbox.Clear();
+            return GossipRequests.Execute(group.Core!, request with { Stamp = Now.WallMillis << 16 }, ref r, answer);
+        }
+        catch (Exception failure) when (GossipGroup.Contains(failure))
+        {
+            group.Close(failure); // a change that it made is discarded with the replica, so the client may repeat it elsewhere
+            answer.Length = start;
+            answer.Byte((byte)AnswerCode.Busy);
+            answer.Text(WhyUnavailable(name)!);
+            return true;
         }
     }
 
@@ -83,35 +100,101 @@ internal sealed class GossipGroups(Member member, ICatalogue catalogue) : IGossi
         var r = new ByteReader(body);
         string name = r.Text();
         uint epoch = r.UInt32();
-        if (r.Failed) return false;
-        // One that this member does not know yet, or any more: what is missing is found when it does.
-        return !_groups.TryGetValue(name, out var group) || group.Epoch != epoch || group.Core.Receive(from.Value, r.Bytes(r.Remaining));
-    }
-
-    /// <summary>Whoever has too much unsent hears it at a comparison.</summary>
-    private void Send(ReplicaId to, string group, uint epoch, byte[] bytes)
-    {
-        if (member.Mesh.IsBusy(to) || member.Mesh.Begin(to, FrameKind.Convergent) is not { } w) return;
-        w.Text(group);
-        w.UInt32(epoch);
-        w.Bytes(bytes);
-        member.Mesh.End(to);
-    }
-
-    private void Review()
-    {
-        _version = catalogue.Version;
-        var present = catalogue.Groups.Where(static g => g.Protocol == GroupRow.Gossip).ToArray();
-        foreach (string gone in _groups.Where(own => !Array.Exists(present, g => (g.Name, g.Epoch) == (own.Key, own.Value.Epoch)))
-            .Select(static g => g.Key).ToArray()) _groups.Remove(gone);
-        Span<byte> seed = stackalloc byte[16];
-        foreach (var group in present)
+        if (r.Failed || name.Length > GroupRow.MostNameBytes) return false;
+        var message = r.Bytes(r.Remaining);
+        if (_groups.GetValueOrDefault(name) is not { Core: { } core } group || group.Epoch != epoch)
         {
-            if (_groups.ContainsKey(group.Name)) continue;
-            member.Seed.Fill(seed);
-            long replica = Dot.ReplicaOf(member.Options.Self, BitConverter.ToUInt64(seed[8..]));
-            _groups.Add(group.Name, new Group(group.Name, group.Epoch, new ConvergentCore(replica, BitConverter.ToUInt64(seed))));
+            if (PullAnswers.Absent(message) is { } absent) Enqueue(from.Value, name, epoch, absent);
+            return true;
         }
+        try
+        {
+            return core.Receive(from.Value, message);
+        }
+        catch (Exception failure) when (GossipGroup.Contains(failure))
+        {
+            group.Close(failure);
+            return true;
+        }
+    }
+
+    public void Pump(Instant now)
+    {
+        Now = now;
+        if (host.TakeChangedGroups() is { } groups) Review(groups);
+        ReviewPeers();
+        foreach (var group in _all) Pump(group, now);
+        foreach (var queue in _queues) queue.Flush(now.Micros);
+    }
+
+    public void Retire()
+    {
+        _isRetiring = true;
+        foreach (var group in _all) group.Core?.Retire();
+    }
+
+    public void Stop()
+    {
+        if (_isStopped) return;
+        _isStopped = true;
+        foreach (var group in _all)
+            if (group.Core is { IsHandedOver: false })
+                host.Notes.Note(NoteKind.Stopping, 2, $"gossip group {group.Name}: no other member confirmed this member's data in time, "
+                    + "so some of it may be lost. Stop a member only when its status says that it is safe to stop");
+    }
+
+    private void Pump(GossipGroup group, Instant now)
+    {
+        if (group.Core is not { } core) return;
+        try
+        {
+            core.Pump(now);
+            foreach (var (to, message) in core.Outbox) Enqueue(to, group.Name, group.Epoch, message);
+            core.Outbox.Clear();
+        }
+        catch (Exception failure) when (GossipGroup.Contains(failure))
+        {
+            group.Close(failure);
+        }
+    }
+
+    private void Enqueue(byte to, string group, uint epoch, byte[] message)
+    {
+        foreach (var queue in _queues)
+            if (to == 0 || to == queue.Peer) queue.Add(group, epoch, message);
+    }
+
+    private void ReviewPeers()
+    {
+        _linked.Clear();
+        host.ListPeers(_linked);
+        if (System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_linked).SequenceEqual(_peers)) return;
+        _peers = [.. _linked];
+        _queues = [.. _peers.Select(QueueOf)];
+        foreach (var group in _all) group.Core?.SetPeers(_peers);
+    }
+
+    private GossipSendQueue QueueOf(GossipPeer peer) =>
+        Array.Find(_queues, queue => queue.Peer == peer.Id) ?? new GossipSendQueue(host, peer.Id, limits);
+
+    private void Review(IReadOnlyList<(string Name, uint Epoch)> present)
+    {
+        _groupChanges++;
+        foreach (var group in _all)
+            if (!present.Contains((group.Name, group.Epoch))) _groups.Remove(group.Name);
+        foreach (var (name, epoch) in present)
+            if (!_groups.ContainsKey(name)) _groups.Add(name, new GossipGroup(name, epoch, NewReplica(), host.Notes));
         _all = [.. _groups.Values];
+    }
+
+    private ConvergentCore NewReplica()
+    {
+        Span<byte> seed = stackalloc byte[16];
+        host.Seed.Fill(seed);
+        ulong life = BitConverter.ToUInt64(seed[8..]);
+        Mutants.Swap(Mutant.DotsOfOldRun, ref life, 1ul);
+        var core = new ConvergentCore(Dot.ReplicaOf(host.Self, life), BitConverter.ToUInt64(seed)) { Limits = limits };
+        core.SetPeers(_peers);
+        return core;
     }
 }

@@ -122,8 +122,7 @@ internal static class GossipRequests
     private static List<Dot>? ReadReplaced(ref ByteReader r)
     {
         bool isGiven = r.Bool();
-        var dots = new List<Dot>();
-        for (int left = r.Count(Dot.Bytes); left > 0; left--) dots.Add(Dot.Read(ref r));
+        var dots = Dot.ReadList(ref r);
         return isGiven ? dots : null;
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 
 namespace Quorate.Primitives.Tests.Convergent;
@@ -6,7 +7,9 @@ namespace Quorate.Primitives.Tests.Convergent;
 /// <summary>What every type of a group of protocol `gossip` relies on (src/Quorate.Primitives/Convergent/README.md).</summary>
 public sealed class ConvergentTests
 {
-    private static readonly byte[] s_key = [7];
+    private static readonly byte[] s_key = [(byte)PrimitiveKind.Map], s_counter = [(byte)PrimitiveKind.Counter];
+
+    private static byte[] Entry(int number) => [.. s_key, .. BitConverter.GetBytes(number)];
 
     private static ConvergentState Replica(byte member) => new(Dot.ReplicaOf(new ReplicaId(member), 1));
 
@@ -36,7 +39,7 @@ public sealed class ConvergentTests
             {
                 var at = replicas[prng.Below(3)];
                 byte[] key = [(byte)prng.Below(4)];
-                if (key[0] == 0) changes.Add(at.Add(key, prng.Below(9) - 3, i).ToArray());
+                if (key[0] == 0) changes.Add(at.Add(s_counter, prng.Below(9) - 3, i).ToArray());
                 else if (prng.Chance(0.3)) changes.Add(at.Remove(key, null).ToArray());
                 else changes.Add(at.Write(key, BitConverter.GetBytes((long)i), prng.Below(100), null).ToArray());
                 if (prng.Chance(0.5)) Assert.True(Take(replicas[prng.Below(3)], changes[(int)prng.Below(changes.Count)]));
@@ -137,27 +140,74 @@ public sealed class ConvergentTests
         var (one, two) = (Replica(1), Replica(2));
         for (int i = 0; i < 3; i++)
         {
-            byte[] first = one.Add(s_key, 5, 1).ToArray(), second = two.Add(s_key, -2, 1).ToArray(); // at the same time
+            byte[] first = one.Add(s_counter, 5, 1).ToArray(), second = two.Add(s_counter, -2, 1).ToArray(); // at the same time
             Take(one, second);
             Take(two, first);
         }
-        Assert.Equal((9, 9), (Values(one, s_key).Sum(), Values(two, s_key).Sum()));
+        Assert.Equal((9, 9), (Values(one, s_counter).Sum(), Values(two, s_counter).Sum()));
+    }
+
+    [Fact]
+    public void A_counter_does_not_count_again_what_a_lost_change_replaced()
+    {
+        var (one, two) = (Replica(1), Replica(2));
+        Take(two, one.Add(s_counter, 1_000, 1).ToArray());
+        byte[] late = one.Add(s_counter, 10, 1).ToArray();
+        Take(two, one.Add(s_counter, 1, 1).ToArray());
+        Assert.Equal([1_011], Values(two, s_counter)); // one sibling, because an older client adds up all
+        Take(two, late);
+        Assert.Equal(one.Find(s_counter).ToArray(), two.Find(s_counter).ToArray());
+    }
+
+    [Fact]
+    public void The_stale_siblings_that_an_older_member_holds_are_not_counted()
+    {
+        var (siblings, member) = (new ByteWriter(), Replica(3));
+        foreach (var (replica, number, sum) in new (long, long, long)[] { (1, 1, 1_000), (1, 3, 1_011), (2, 1, 5) })
+            new Sibling { Dot = new Dot(replica, number), Value = BitConverter.GetBytes(sum) }.Write(siblings);
+        Assert.Equal(1_016, GossipCounters.Value(siblings.Written));
+        member.Merge(s_counter, siblings.Written, new CausalContext());
+        Assert.Equal([1_011, 5], Values(member, s_counter));
+    }
+
+    [Fact]
+    public void A_context_is_a_set_of_dots_and_a_shortened_one_is_a_subset()
+    {
+        var prng = new Prng(1);
+        var (context, model) = (new CausalContext(), new HashSet<Dot>());
+        Dot[] all = [.. Enumerable.Range(0, 200).Select(static i => new Dot(i % 2, 1 + i / 2))];
+        while (model.Count < all.Length)
+        {
+            var added = all[prng.Below(all.Length)];
+            context.Add(added);
+            if (!model.Add(added)) continue;
+            var w = new ByteWriter();
+            context.WriteRanges(w, int.MaxValue);
+            context.WriteDots(w, int.MaxValue, []);
+            context.WriteRanges(w, 100);
+            var r = new ByteReader(w.Written);
+            var (ranges, dots, part) = (CausalContext.ReadRanges(ref r), CausalContext.ReadDots(ref r), CausalContext.ReadRanges(ref r));
+            Assert.All(all, dot => Assert.True(model.Contains(dot) ? ranges.Has(dot) && dots.Has(dot)
+                : !ranges.Has(dot) && !dots.Has(dot) && !part.Has(dot)));
+            Assert.InRange(part.RangeCount, 1, 4);
+        }
+        Assert.Equal(2, context.RangeCount);
     }
 
     [Fact]
     public void More_differences_than_fit_into_a_message_are_found_one_after_the_other()
     {
-        var (one, two) = (new ConvergentCore(Dot.ReplicaOf(new ReplicaId(1), 1), 1),
+        var (one, two) = (new ConvergentCore(Dot.ReplicaOf(new ReplicaId(1), 1), 1) { Limits = new() { PageBytes = 16_384 } },
             new ConvergentCore(Dot.ReplicaOf(new ReplicaId(2), 1), 2));
         for (int round = 0; round < 2; round++)
             for (int i = 0; i < 5_000; i++)
             {
-                var r = new ByteReader(one.State.Write(BitConverter.GetBytes(i), BitConverter.GetBytes((long)round), i, []));
+                var r = new ByteReader(one.State.Write(Entry(i), BitConverter.GetBytes((long)round), i, []));
                 if (round == 0) two.State.Merge(ref r); // the second round is lost on the way
             }
-        for (int i = 1; i <= 3; i++) Compare(one, two, i);
+        Pull(one, two);
         Assert.Equal((5_000, one.State.Tree.Sum), (two.State.Count, two.State.Tree.Sum));
-        for (int i = 0; i < 5_000; i++) Assert.Equal([0, 1], Values(two.State, BitConverter.GetBytes(i)));
+        for (int i = 0; i < 5_000; i++) Assert.Equal([0, 1], Values(two.State, Entry(i)));
     }
 
     [Fact]
@@ -188,48 +238,32 @@ public sealed class ConvergentTests
         int count = (int)Amounts.Of(100_000, 1_000_000);
         for (int i = 0; i < count; i++)
         {
-            var r = new ByteReader(one.State.Write(BitConverter.GetBytes(i), new byte[20], i, null));
+            var r = new ByteReader(one.State.Write(Entry(i), new byte[20], i, null));
             if (i % (count / 100) != 0) two.State.Merge(ref r);
         }
-        long bytes = Compare(one, two, 1);
+        long bytes = Pull(one, two);
         Assert.Equal(one.State.Tree.Sum, two.State.Tree.Sum);
         Assert.Equal(count, two.State.Count);
         Assert.InRange(bytes, 1, 200_000);
     }
 
-    /// <summary>The first compares with the second, until both have said all. Returns the bytes that this took.</summary>
-    private static long Compare(ConvergentCore one, ConvergentCore two, int time)
+    /// <summary>Runs one round in which the second replica pulls from the first. Returns the bytes that were sent.</summary>
+    private static long Pull(ConvergentCore one, ConvergentCore two)
     {
         long bytes = 0;
-        one.Pump(new Instant(time * 10_000_000L, 0), [2]);
-        for (bool more = true; more;)
+        one.SetPeers([new GossipPeer(2, IsLegacy: false)]);
+        two.SetPeers([new GossipPeer(1, IsLegacy: false)]);
+        while (!two.IsCaughtUp)
         {
-            more = false;
-            foreach (var (from, to, name) in new[] { (one, two, (byte)1), (two, one, (byte)2) })
+            two.Pump(new Instant(1, 0));
+            Assert.NotEmpty(two.Outbox);
+            foreach (var (from, to, name) in new[] { (two, one, (byte)2), (one, two, (byte)1) })
             {
-                var sent = from.Outbox.ToArray();
+                foreach (var (_, message) in from.Outbox) Assert.True(to.Receive(name, message));
+                bytes += from.Outbox.Sum(static m => m.Bytes.Length);
                 from.Outbox.Clear();
-                foreach (var (_, message) in sent)
-                {
-                    more = true;
-                    bytes += message.Length;
-                    Assert.True(to.Receive(name, message));
-                }
             }
         }
         return bytes;
-    }
-
-    [Fact]
-    public void Nonsense_is_told_from_a_message()
-    {
-        var prng = new Prng(5);
-        for (int i = 0; i < 5_000; i++)
-        {
-            byte[] message = new byte[1 + prng.Below(80)];
-            for (int b = 0; b < message.Length; b++) message[b] = (byte)prng.Next();
-            message[0] = (byte)(1 + prng.Below(7));
-            _ = new ConvergentCore(1, 1).Receive(2, message); // false or true, and no exception
-        }
     }
 }

@@ -1,0 +1,30 @@
+using Quorate.Primitives.Space;
+
+namespace Quorate.Primitives.Convergent;
+
+/// <summary>Enumerates the entries of one leaf in the order of their keys. No entry may be added or removed meanwhile.</summary>
+internal ref struct LeafEntries(RowTable rows, int leaf, ReadOnlySpan<byte> from)
+{
+    private readonly ReadOnlySpan<byte> _from = from;
+    private SortedRows<RowsByBucket>.Place _place = rows.SeekBucket(leaf);
+    private int _row;
+
+    public readonly ReadOnlySpan<byte> Key => rows.Key(_row);
+
+    public readonly ReadOnlySpan<byte> Siblings => rows.Value(_row);
+
+    /// <summary>Gets the hash of the key.</summary>
+    public readonly ulong Hash => rows[_row].Hash;
+
+    public bool MoveNext()
+    {
+        do
+        {
+            _row = rows.AtBucket(_place);
+            if (_row == 0 || RowSpace.BucketOf(Hash) != leaf) return false;
+            _place = rows.NextInBuckets(_place);
+        }
+        while (Key.SequenceCompareTo(_from) < 0);
+        return true;
+    }
+}

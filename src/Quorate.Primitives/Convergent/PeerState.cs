@@ -1,0 +1,53 @@
+namespace Quorate.Primitives.Convergent;
+
+/// <summary>A member whose link is up.</summary>
+/// <param name="Id">The member's id.</param>
+/// <param name="IsLegacy">Whether it knows only the messages of release 0.1.</param>
+internal readonly record struct GossipPeer(byte Id, bool IsLegacy);
+
+/// <summary>What a replica knows about one peer since their link came up.</summary>
+internal sealed class PeerState
+{
+    private const long Nothing = -1;
+
+    private readonly ConvergentCore _core;
+    private long _replica, _confirmed = Nothing, _confirmedAt;
+
+    public PeerState(ConvergentCore core, byte id, ulong seed)
+    {
+        (_core, Id) = (core, id);
+        Pull = new PullRound(core, this, seed);
+        Legacy = new LegacyComparison(core, this);
+    }
+
+    public byte Id { get; }
+
+    public bool IsLegacy { get; set; }
+
+    public PullRound Pull { get; }
+
+    public LegacyComparison Legacy { get; }
+
+    public PeerSync Sync => IsLegacy ? Legacy : Pull;
+
+    public bool IsStopping { get; set; }
+
+    /// <summary>Gets a value indicating whether the peer answered that it does not have the group.</summary>
+    public bool IsAbsent { get; private set; }
+
+    /// <summary>Records which replica runs at the peer. What an earlier one confirmed was lost with its memory.</summary>
+    public void Observe(long replica)
+    {
+        IsAbsent = false;
+        if (replica != _replica) (_replica, _confirmed, IsStopping) = (replica, Nothing, false);
+    }
+
+    public void ObserveAbsence() => (IsAbsent, _confirmed) = (true, Nothing);
+
+    /// <summary>Records that the peer has everything that this replica held at that version.</summary>
+    public void Confirm(long version) => (_confirmed, _confirmedAt) = (Math.Max(_confirmed, version), _core.NowMicros);
+
+    public bool Has(long version) => _confirmed >= version;
+
+    public bool HasConfirmedSince(long micros) => _confirmed != Nothing && _confirmedAt >= micros;
+}
