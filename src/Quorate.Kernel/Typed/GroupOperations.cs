@@ -372,6 +372,9 @@ internal sealed record GroupRow
 
     public const int MostReplicas = Limits.MaxVoters;
 
+    /// <summary>The number of replicas of a group whose <see cref="Replicas"/> is 0, if the cluster has that many members.</summary>
+    public const int DefaultReplicas = 3;
+
     /// <summary>The group that every client has without asking: the root's own space.</summary>
     public const string DefaultName = "default";
 
@@ -384,7 +387,15 @@ internal sealed record GroupRow
     /// <summary>As in settings.</summary>
     public required string Protocol { get; init; }
     public required int PartitionCount { get; init; }
+
+    /// <summary>
+    /// Gets the number of replicas that the operator asked for, or 0 for the default: <see cref="DefaultReplicas"/>, or as many as the
+    /// cluster has members. The actual replicas of a partition are <see cref="GroupPartition.Present"/>.
+    /// </summary>
     public required int Replicas { get; init; }
+
+    /// <summary>Gets a value indicating whether the operator explicitly asked for one replica.</summary>
+    public bool IsSingleCopyByRequest => Replicas == 1;
 
     /// <summary>Where its members keep it (storage.md §5): where they keep everything else, or where less survives.</summary>
     public string Storage { get; init; } = Disk;

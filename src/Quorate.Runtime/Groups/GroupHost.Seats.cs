@@ -24,11 +24,8 @@ internal sealed partial class GroupHost
     private readonly HashSet<string> _unknown = [];        // groups of storage levels that this release does not know
     private long _seenCatalogue = -1, _seenSaved = -1, _reviewAt = Instant.Never;
 
-    /// <summary>
-    /// A member alone says all words of a review at once. Where there are others, their words bring the next review; here a word a second
-    /// would be said, and a founding of more than five partitions be taken for stuck, again and again.
-    /// </summary>
-    private bool _saysAll;
+    /// <summary>For each partition, the last command that reported on its seat. A report is not repeated while it is pending.</summary>
+    private readonly Dictionary<int, long> _reports = [];
 
     private void Review(Instant now)
     {
@@ -36,7 +33,7 @@ internal sealed partial class GroupHost
         if (!isRootNews && _catalogue.Version == _seenCatalogue && _levels.SavedSeats == _seenSaved && now.Micros < _reviewAt) return;
         _rootServed = _member.Sessions.Serving;
         (_seenCatalogue, _seenSaved, _reviewAt) = (_catalogue.Version, _levels.SavedSeats, Instant.Never);
-        _saysAll = !_client.IsBusy && _member.Sessions.Configuration.Members.Length == 1;
+        if (!_client.IsBusy) _reports.Clear();
         bool usesGroups = _catalogue.Version != 0;
         Mutants.Swap(Mutant.FormatRaisedByHolders, ref usesGroups, _member.Store.Seats.All.Count > 0);
         _member.Store.UsesGroups |= usesGroups; // before the first one is made (partitions.md §8)
@@ -135,8 +132,8 @@ internal sealed partial class GroupHost
     private void Say(Instant now, GroupOperation operation, int partition, ulong directory, uint epoch = 0)
     {
         _reviewAt = now.Micros + AgainMicros;
-        if (_client.IsBusy && !_saysAll) return;
-        _client.Say(operation, w =>
+        if (_client.IsPending(_reports.GetValueOrDefault(partition))) return;
+        _reports[partition] = _client.Say(operation, w =>
         {
             w.Int32(partition);
             w.Byte(_member.Options.Self.Value);

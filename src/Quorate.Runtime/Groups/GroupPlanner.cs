@@ -16,8 +16,11 @@ internal sealed class GroupPlanner(
     /// <summary>So often it is looked whether something should move though no group has changed.</summary>
     private const long IdleMicros = 1_000_000;
 
-    /// <summary>So long a founding waits for its members before others are asked.</summary>
+    /// <summary>How long an offer may make no progress before it is replaced, if a member that it waits for cannot answer.</summary>
     private const long StuckMicros = 5_000_000;
+
+    /// <summary>The same limit if all awaited members are reachable. Their disks may only be slow.</summary>
+    private const long SlowMicros = 30_000_000;
 
     /// <summary>So long a partition that is deleted by force may still be ended by members that come up.</summary>
     private const long SettleMicros = 2_000_000;
@@ -165,14 +168,22 @@ internal sealed class GroupPlanner(
     private bool Plan(Instant now, GroupRow group) => group.State switch
     {
         GroupState.Wanted => Offer(group),
-        GroupState.Offered => IsStuck(now, group) && Offer(group),
+        GroupState.Offered => IsStuck(now, group.Name, group, group.Partitions) && Offer(group),
         GroupState.Listed => group.Partitions.Any(p => Renew(now, group, p)),
         GroupState.Leaving => IsLeft(group) ? LastsFor(now, group, "left", HoldAfterDeletion) && Forget(group)
             : group.Partitions.Any(p => SpeakForRemoved(group, p)) || (group.IsForced && Abandon(now, group)),
         _ => false,
     };
 
-    private bool IsStuck(Instant now, GroupRow group) => LastsFor(now, group, "offered " + group.Partitions[0].Number, StuckMicros);
+    /// <summary>Determines whether an offer must be replaced. Each confirmation by a member restarts the wait.</summary>
+    private bool IsStuck(Instant now, string what, GroupRow group, IReadOnlyList<GroupPartition> offered)
+    {
+        var members = levels.MembersFor(group);
+        bool canFinish = offered.All(p => p.Formed.Members.All(m => p.Said.Contains(m.Id.Value) || CanConfirm(m)));
+        string progress = $"offered {offered[0].Number}, confirmed {offered.Sum(static p => p.Said.Count)}";
+        return LastsFor(now, what, progress, canFinish ? SlowMicros : StuckMicros);
+        bool CanConfirm(ConfiguredMember m) => IsHere(m.Id) && members.Names(m.Id, m.Directory);
+    }
 
     /// <summary>Nobody is left in any partition who could confirm a lock to somebody.</summary>
     private bool IsLeft(GroupRow group) => group.Partitions.All(p => IsLeft(group, p));
@@ -255,7 +266,7 @@ internal sealed class GroupPlanner(
         if (p.State == GroupState.Listed) return false;
         if (p.State == GroupState.Leaving && SpeakForRemoved(group, p)) return true;
         string which = $"{group.Name}/{p.Number}";
-        bool isDue = p.State == GroupState.Offered ? LastsFor(now, which, "offered", StuckMicros)
+        bool isDue = p.State == GroupState.Offered ? IsStuck(now, which, group, [p])
             : IsLeft(group, p) && LastsFor(now, which, "left", HoldAfterLoss);
         if (!isDue) return false;
         int stay = member.Sessions.Configuration.Members.Count(m => !group.Drained.Contains(m.Id.Value)); // some were removed, maybe

@@ -5,43 +5,75 @@ using Quorate.Runtime.Membership;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// This member as a client of a partition, mostly of the root: so it tells the catalogue what it has done, by the same way as any other
-/// change. A session is opened when there is something to say, and closed behind the last answer. What is lost on the way is said again
-/// by whoever wanted it: each word may be repeated.
+/// Sends this member's own commands to a partition, usually to the catalogue in the root, by the same path as a client's commands.
+/// Commands are pipelined in order over one session, which is closed when it has been idle for a while. A command that is in flight when
+/// the session breaks is not sent again: its caller repeats it, so every command must be safe to repeat.
 /// </summary>
 internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
 {
+    /// <summary>The most commands that wait for their answers. The partition keeps each answer until it is confirmed.</summary>
+    public const int MaxInFlight = 64;
+
     private const int TimeoutMillis = 10_000;
 
-    /// <summary>So long nothing is said again that was lost.</summary>
-    private const long PauseMicros = 250_000;
+    /// <summary>How long an unused session stays open. A partition that has a session cannot rest (partitions.md §2).</summary>
+    private const long IdleMicros = 1_000_000;
 
-    /// <summary>So often it is looked whether this member serves again.</summary>
-    private const long LookMicros = 25_000;
+    /// <summary>The shortest time between two attempts to open a session.</summary>
+    private const long ReopenMicros = 250_000;
 
-    private readonly Queue<Word> _words = new();
+    /// <summary>How often the client checks whether this member accepts writes again.</summary>
+    private const long PollMicros = 25_000;
+
+    private readonly Queue<OwnCommand> _unsent = new(), _inFlight = new();
     private Link? _link;
-    private long _notBefore, _said;
+    private long _notBefore, _openedAt = long.MinValue, _usedAt, _lastNumber;
 
-    /// <summary>Something is to be said, or its answer is awaited.</summary>
-    public bool IsBusy => _words.Count > 0 || _link is { IsOver: false };
+    /// <summary>Gets a value indicating whether a command is queued or waits for its answer.</summary>
+    public bool IsBusy => _unsent.Count + _inFlight.Count > 0;
 
-    public long NextWake => _words.Count > 0 && _link is not { IsOver: false } ? _notBefore : Instant.Never;
+    /// <summary>Gets the time of the next attempt to send. An awaited answer or handshake causes a turn by itself.</summary>
+    public long NextWake => HasSendable ? _notBefore : Instant.Never;
 
     /// <summary>
-    /// The newest word whose answer came: this member has applied it, and so everything that the catalogue knew when it was said.
+    /// Gets the number of the newest command that was answered. This member has applied it, and therefore everything that the partition
+    /// had committed when the command was queued.
     /// </summary>
     public long Answered { get; private set; }
 
-    /// <summary>An operation on the catalogue, with its arguments. The number of this word, which may get lost.</summary>
+    private bool HasSendable => _unsent.Count > 0 && _inFlight.Count < MaxInFlight && _link is not { IsAttached: false };
+
+    /// <summary>Determines whether the command with this number is queued or waits for its answer. Number 0 is never pending.</summary>
+    public bool IsPending(long number) => (_inFlight.TryPeek(out var oldest) || _unsent.TryPeek(out oldest)) && number >= oldest.Number;
+
+    /// <summary>Queues an operation on the catalogue.</summary>
+    /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
     public long Say(GroupOperation operation, Action<ByteWriter> arguments) =>
         Say(PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)operation, arguments, null);
 
-    /// <param name="operation">On a transaction that spans partitions.</param>
-    /// <param name="arguments">Writes them.</param>
-    /// <param name="heard">Hears the answer; never, when the word is lost.</param>
-    public void Say(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null) =>
+    /// <summary>Queues an operation on a transaction that spans partitions.</summary>
+    /// <param name="operation">The operation.</param>
+    /// <param name="arguments">Writes its arguments.</param>
+    /// <param name="heard">Receives the answer. It is not called if the command is lost.</param>
+    /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
+    public long Say(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null) =>
         Say(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments, heard);
+
+    public void Pump(Instant now)
+    {
+        if (HasSendable)
+        {
+            if (now.Micros < _notBefore) return;
+            if (!sessions.Serving || !sessions.WindowOpen) _notBefore = now.Micros + PollMicros;
+            else if (_link is null) Open(now);
+            else Send(now, _link);
+        }
+        else if (_link is { IsAttached: true } link && !IsBusy && now.Micros - _usedAt >= IdleMicros && sessions.WindowOpen)
+        {
+            _link = null;
+            sessions.CloseSession(link);
+        }
+    }
 
     private long Say(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard)
     {
@@ -50,34 +82,64 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
         w.Text(name);
         w.Byte(operation);
         arguments(w);
-        _words.Enqueue(new Word(++_said, w.Written.ToArray(), heard));
-        return _said;
+        _unsent.Enqueue(new OwnCommand(++_lastNumber, w.Written.ToArray(), heard));
+        return _lastNumber;
     }
 
-    private sealed record Word(long Number, byte[] Bytes, Action<AnswerCode>? Heard);
-
-    public void Pump(Instant now)
+    private void Open(Instant now)
     {
-        if (_words.Count == 0 || _link is { IsOver: false } || now.Micros < _notBefore) return;
-        bool isServed = sessions.Serving && sessions.WindowOpen;
-        _notBefore = now.Micros + (isServed ? PauseMicros : LookMicros);
-        if (!isServed) return;
-        _link = new Link(this);
-        sessions.Open(_link, TimeoutMillis);
+        _notBefore = _openedAt + ReopenMicros;
+        if (now.Micros < _notBefore) return;
+        _openedAt = now.Micros;
+        sessions.Open(_link = new Link(this), TimeoutMillis);
     }
 
-    /// <summary>One session, as the sessions see its connection.</summary>
+    private void Send(Instant now, Link link)
+    {
+        _usedAt = now.Micros;
+        sessions.Touch(link);
+        while (HasSendable && sessions.WindowOpen)
+        {
+            var command = _unsent.Dequeue();
+            _inFlight.Enqueue(command);
+            var w = new ByteWriter(command.Bytes.Length + 24);
+            w.Int32(SpaceRequest.MarkerOf(rules.Level));
+            w.Int64(command.Number);
+            w.Int64(Answered);
+            w.Bytes(command.Bytes);
+            sessions.Write(link, w.Written);
+        }
+    }
+
+    private void OnAnswer(ReadOnlySpan<byte> result)
+    {
+        var command = _inFlight.Dequeue();
+        Answered = command.Number;
+        var r = new ByteReader(result);
+        r.Int64();
+        command.Heard?.Invoke((AnswerCode)r.Byte());
+    }
+
+    private void OnBroken(Link link)
+    {
+        if (link != _link) return; // it was being closed, and had nothing in flight
+        _link = null;
+        _inFlight.Clear();
+    }
+
+    private void OnClosed(Link link) => sessions.Gone(link);
+
+    private sealed record OwnCommand(long Number, byte[] Bytes, Action<AnswerCode>? Heard);
+
+    /// <summary>The connection of one session.</summary>
     private sealed class Link(OwnClient client) : SessionConnection
     {
-        private long _number;
-        private Word? _asked;
-
-        public bool IsOver { get; private set; }
+        public bool IsAttached { get; private set; }
 
         public override void OnHandshake(in HandshakeResult result)
         {
-            if (result.Verdict == HandshakeVerdict.Attached) GoOn();
-            else IsOver = true;
+            IsAttached = result.Verdict == HandshakeVerdict.Attached;
+            if (!IsAttached) client.OnBroken(this);
         }
 
         public override void BeforeApply()
@@ -87,15 +149,8 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
 
         public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
         {
-            if (result.IsEmpty) IsOver = true; // it was closed
-            else
-            {
-                client.Answered = _asked!.Number;
-                var r = new ByteReader(result);
-                r.Int64();
-                _asked.Heard?.Invoke((AnswerCode)r.Byte());
-                GoOn();
-            }
+            if (result.IsEmpty) client.OnClosed(this);
+            else client.OnAnswer(result);
         }
 
         public override void OnSynced(long token)
@@ -103,29 +158,6 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
             // It asks for none.
         }
 
-        public override void HangUp(string reason) => IsOver = true;
-
-        /// <summary>Says the next word, or closes.</summary>
-        private void GoOn()
-        {
-            if (!client._words.TryDequeue(out var word))
-            {
-                client.Close(this);
-                return;
-            }
-            _asked = word;
-            var w = new ByteWriter(word.Bytes.Length + 24);
-            w.Int32(client.Marker);
-            w.Int64(++_number);
-            w.Int64(_number - 1);
-            w.Bytes(word.Bytes);
-            client.Write(this, w.Written);
-        }
+        public override void HangUp(string reason) => client.OnBroken(this);
     }
-
-    private int Marker => SpaceRequest.MarkerOf(rules.Level);
-
-    private void Write(Link link, ReadOnlySpan<byte> request) => sessions.Write(link, request);
-
-    private void Close(Link link) => sessions.CloseSession(link);
 }

@@ -23,7 +23,9 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
 
     private readonly SortedDictionary<int, ViewWatch> _watches = []; // of this leadership
     private readonly Dictionary<int, (byte[]? Row, bool Asked)> _told = [];
-    private long _next, _proposedAt, _judged = -1;
+    private readonly Dictionary<int, (long Command, long At)> _proposed = []; // the last proposal for each partition
+    private readonly Dictionary<int, (long Command, byte[] Bytes)> _asked = []; // the last question of each replica
+    private long _next, _judged = -1;
     private bool _isNeeded; // by some group
 
     public long NextWake => _told.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
@@ -34,8 +36,16 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         _told[partition] = (_told.GetValueOrDefault(partition).Row, true);
         if (ViewRequest.Decode(question.Span) is not { } request) return;
         if (request.Kind == ViewRequestKind.Report) Report(now, partition, request, question.Span);
-        else Say(partition, question.Span);
+        else if (!IsPending(partition, question.Span))
+        {
+            byte[] bytes = question.Span.ToArray();
+            _asked[partition] = (Say(partition, bytes), bytes);
+        }
     }
+
+    /// <summary>Determines whether the same question is still on its way. A replica repeats it until the row changes.</summary>
+    private bool IsPending(int partition, ReadOnlySpan<byte> question) =>
+        _asked.TryGetValue(partition, out var last) && client.IsPending(last.Command) && question.SequenceEqual(last.Bytes);
 
     /// <summary>A report of another member. False when it cannot be read.</summary>
     public bool OnFrame(Instant now, ReadOnlySpan<byte> body)
@@ -84,9 +94,11 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     {
         if (now.Micros < _next) return;
         _next = now.Micros + LookMicros;
+        if (!client.IsBusy) _asked.Clear();
         if (!member.Sessions.Leading)
         {
             _watches.Clear();
+            _proposed.Clear();
             return;
         }
         foreach (var group in catalogue.Groups)
@@ -131,10 +143,10 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
 
     private void Look(Instant now, int partition, View row)
     {
-        if (WatchOf(now, partition).Next(now.Micros, row) is not { } proposed
-            || (client.IsBusy && now.Micros - _proposedAt < PatienceMicros)) return;
-        _proposedAt = now.Micros;
-        Say(partition, proposed.Encode().Span);
+        if (WatchOf(now, partition).Next(now.Micros, row) is not { } proposed) return;
+        if (_proposed.TryGetValue(partition, out var last) && (client.IsPending(last.Command) || now.Micros - last.At < PatienceMicros))
+            return;
+        _proposed[partition] = (Say(partition, proposed.Encode().Span.ToArray()), now.Micros);
     }
 
     private ViewWatch WatchOf(Instant now, int partition)
@@ -161,13 +173,9 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         if (member.Sessions.Leading) WatchOf(now, partition).Hear(now.Micros, request);
     }
 
-    private void Say(int partition, ReadOnlySpan<byte> request)
+    private long Say(int partition, byte[] request) => client.Say(GroupOperation.View, w =>
     {
-        byte[] bytes = request.ToArray();
-        client.Say(GroupOperation.View, w =>
-        {
-            w.Int32(partition);
-            w.Sized(bytes);
-        });
-    }
+        w.Int32(partition);
+        w.Sized(request);
+    });
 }

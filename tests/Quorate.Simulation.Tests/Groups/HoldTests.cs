@@ -13,6 +13,7 @@ public class HoldTests
         var world = new NeighbourWorld(3);
         world.Form(3);
         foreach (var client in world.Clients) client.AtOnce = 0;
+        world.Until(() => world.Members.All(static m => m.Member.Groups!.All.All(static p => p.Sessions.Serving)), "the first proofs come");
         for (int i = 0; i < 60; i++)
         {
             world.Run(50_000);

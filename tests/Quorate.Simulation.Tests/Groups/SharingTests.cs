@@ -36,11 +36,17 @@ public class SharingTests
     {
         var world = new NeighbourWorld(3) { SnapshotBytes = AllOfIt, TrailingBytes = AllOfIt, RecentBytes = AllOfIt };
         var (away, leader, partitions) = LeaveBehind(world, Writes);
-        foreach (int idle in partitions[..^1]) world.ClientOf(idle).Close();
+        var (idle, used) = (partitions[..^1], partitions[^1]);
+        foreach (int p in idle) world.ClientOf(p).Close();
         world.Run(200_000);
         away.Start();
-        world.Until(() => Applied(away, partitions[^1]) >= Applied(leader, partitions[^1]), "it has caught up there", stepMicros: 100);
-        Assert.InRange(partitions[..^1].Sum(p => Applied(away, p)), Writes / 10, Writes); // a fifth is theirs
+        // Idle partitions skip every other heartbeat. The pause lets the member answer the first heartbeats of all three together.
+        world.Until(() => away.Member.Groups!.All.All(static p => p.Host!.Begun) && away.Member.Mesh.IsUp(leader.Member.Options.Self),
+            "it is linked", stepMicros: 100);
+        away.PausedUntil = world.Schedule.NowMicros + 100_000;
+        long before = idle.Sum(p => Received(away, p));
+        world.Until(() => Received(away, used) >= Applied(leader, used), "it has caught up there", stepMicros: 100);
+        Assert.InRange(idle.Sum(p => Received(away, p)) - before, Writes / 10, Writes); // a fifth is theirs
         world.Until(() => partitions.All(p => Applied(away, p) >= Applied(leader, p)), "it has caught up everywhere");
     }
 
@@ -66,7 +72,7 @@ public class SharingTests
     [Fact]
     public void A_snapshot_is_chosen_when_its_turn_comes()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighbourWorld(3) { RecentBytes = AllOfIt }; // the stall must not hold up entries that are read to be applied
         var (away, leader, partitions) = LeaveBehind(world, writes: 60);
         leader.Disk.Stall(DiskQueue.Reads, world.Schedule.NowMicros + 1_500_000); // the first body gets no further
         away.Start();
@@ -101,13 +107,19 @@ public class SharingTests
         var clients = world.Clients.Where(c => leader.Member.Groups!.Find(c.Partition)!.Sessions.Leading).ToList();
         foreach (var c in clients) (c.AtOnce, c.ValueBytes, c.Keys, c.PauseMicros) = (2, 12 * 1024, writes, 0);
         var from = clients.ConvertAll(static c => c.Written);
-        world.Until(() => !clients.Where((c, i) => c.Written < from[i] + writes).Any(), "they have written");
-        foreach (var client in clients) client.AtOnce = 0;
+        world.Until(() =>
+        {
+            // The partitions write at different rates. Each stops by itself, so that their backlogs are equal.
+            foreach (var done in clients.Where((c, i) => c.AtOnce > 0 && c.Written >= from[i] + writes)) done.AtOnce = 0;
+            return clients.TrueForAll(static c => c.AtOnce == 0);
+        }, "they have written", stepMicros: 500);
         world.Run(500_000);
         return (away, leader, [.. clients.Select(static c => c.Partition)]);
     }
 
     private static int Leads(SimMember member) => member.Member.Groups!.All.Count(static p => p.Sessions.Leading);
+
+    private static long Received(SimMember member, int partition) => member.Store!.Journal.Find(partition)!.Map.Last;
 
     private static long Applied(SimMember member, int partition) => member.Member.Groups?.Find(partition)?.Sessions.AppliedIndex ?? 0;
 }
