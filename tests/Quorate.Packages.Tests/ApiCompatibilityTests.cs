@@ -25,11 +25,17 @@ public class ApiCompatibilityTests(Outside outside)
         Assert.Contains("error CP000", failure.Message, StringComparison.Ordinal);
     }
 
-    private Task<string> ValidateAsync(string package, string baseline) => outside.RunAsync(
-        Outside.Checkout, "dotnet", "pack", Path.Combine("src", package), "-c", Outside.Configuration, "--no-build", "-v", "normal",
-        "-o", outside.PathOf("validated", baseline), "-p:EnablePackageValidation=true",
-        "-p:ApiCompatEnableRuleCannotChangeParameterName=true",
-        "-p:PackageValidationBaselinePath=" + Path.Combine(s_release, "packages", baseline + ".0.1.0.nupkg"));
+    private Task<string> ValidateAsync(string package, string baseline)
+    {
+        // The SDK skips the validation if this file is newer than the assembly, whatever the baseline is.
+        string project = Path.Combine(Outside.Checkout, "src", package);
+        File.Delete(Path.Combine(project, "obj", Outside.Configuration, "net10.0", "Microsoft.NET.ApiCompat.ValidatePackage.semaphore"));
+        return outside.RunAsync(
+            Outside.Checkout, "dotnet", "pack", project, "-c", Outside.Configuration, "--no-build", "-v", "normal",
+            "-o", outside.PathOf("validated", baseline), "-p:EnablePackageValidation=true",
+            "-p:ApiCompatEnableRuleCannotChangeParameterName=true",
+            "-p:PackageValidationBaselinePath=" + Path.Combine(s_release, "packages", baseline + ".0.1.0.nupkg"));
+    }
 
     /// <summary>Skips a theory when the packages of the release are not available.</summary>
     private sealed class ReleaseTheoryAttribute : TheoryAttribute
