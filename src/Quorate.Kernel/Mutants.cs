@@ -125,6 +125,9 @@ enum Mutant
     RecoveredEpochsGoOn, RemovedMemberAwaited, AbandonedWithoutForce,
     RestsWithClients, OneInheritsAll, NobodyStandsIn, EntriesByNumber, SnapshotsAsTheyCame, WaitingSnapshotGrowsOld,
 
+    // Readiness and redundancy (design/partitions.md §9)
+    ReadyWithoutPartitions, ReadyWithoutRootVote, ReadyAwaitsLostPartition, SafeToStopCountsLinks, HealthCountsLinks,
+
     // Work queues and barriers (design/primitives.md §9)
     QueueTakerPassesWhoWaits, QueueGivingUpCounts, QueueRetriesInStep, QueueCompletedByAnybody, QueueItemHeldFromHearing,
     QueueAdderPassesWhoWaits, BarrierCountsWhoLeft, BarrierEnteredAgain,

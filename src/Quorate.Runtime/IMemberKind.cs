@@ -22,6 +22,9 @@ internal interface IMemberKind
     /// <summary>Clients are served.</summary>
     bool Serving { get; }
 
+    /// <summary>Gets a value indicating whether everything beside the root has caught up since the start.</summary>
+    bool HasCaughtUp => true;
+
     /// <summary>The members that count; none where that is not known.</summary>
     ClusterConfiguration Configuration { get; }
 

@@ -23,6 +23,9 @@ internal sealed partial class Member
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
     public RulesWatch Rules => field ??= new RulesWatch(this);
 
+    /// <summary>Gets the readiness of this member and its view of the cluster's redundancy.</summary>
+    public Health.HealthMonitor Health => field ??= new Health.HealthMonitor(this);
+
     /// <summary>Whose disk is full.</summary>
     public RoomWatch Room => Root.Room;
 

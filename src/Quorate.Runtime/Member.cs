@@ -72,6 +72,9 @@ internal sealed partial class Member : IFormationStore, IDisposable
     /// <summary>Its clients are served.</summary>
     public bool Serving => !_closing && Formed && _kind.Serving;
 
+    /// <summary>Gets a value indicating whether the member has caught up since it started (partitions.md §9.3).</summary>
+    public bool HasCaughtUp => _kind.HasCaughtUp;
+
     public string PeerAddress { get; private set; } = "";
 
     /// <summary>The members that the settings list.</summary>

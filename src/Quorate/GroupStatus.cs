@@ -22,6 +22,6 @@ public sealed record GroupStatus
     /// <summary>Partitions of which a replica moves from one member to another.</summary>
     public int Moving { get; init; }
 
-    /// <summary>Why the group does not get on; empty when nothing is wrong.</summary>
+    /// <summary>Gets what is wrong with the group at any member, such as a missing leader, voter or copy, or an empty string.</summary>
     public string Trouble { get; init; } = "";
 }

@@ -37,6 +37,28 @@ public sealed record MemberStatus
     public int? MayFail { get; init; }
 
     /// <summary>
+    /// Gets how many members may fail now, whichever they are, while every partition of every group keeps serving. Unlike
+    /// <see cref="MayFail"/>, it counts only replicas that have their data. It is -1 if something does not serve, and
+    /// <see langword="null"/> for older releases, register groups and rings.
+    /// </summary>
+    public int? ClusterMayFail { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether every group keeps serving and keeps its data if this member stops now. It is
+    /// <see langword="null"/> for older releases, register groups and rings.
+    /// </summary>
+    public bool? SafeToStop { get; init; }
+
+    /// <summary>Gets the reason why <see cref="SafeToStop"/> is false, or an empty string.</summary>
+    public string WhyNotSafeToStop { get; init => field = value ?? ""; } = "";
+
+    /// <summary>Gets what this member still needs after its start before it is ready, or an empty string once it has caught up.</summary>
+    public string WaitingFor { get; init => field = value ?? ""; } = "";
+
+    /// <summary>Gets the members that came back without their data and have not regained their vote in the cluster.</summary>
+    public IReadOnlyList<int> WithoutVote { get; init => field = value ?? []; } = [];
+
+    /// <summary>
     /// forming, standalone, leader, follower, candidate, learner or removed; peer where nobody leads, and aside while it is not in its group.
     /// </summary>
     public required string Role { get; init; }

@@ -10,20 +10,28 @@ internal static class StatusCommand
     {
         var json = new Option<bool>("--json") { Description = "JSON instead of the tables" };
         var verbose = new Option<bool>("--verbose") { Description = "what the protocol says of itself, too" };
-        var command = new Command("status", "Shows what a member says of itself and of its cluster.") { json, verbose };
+        var safeToStop = new Option<bool>("--safe-to-stop")
+        {
+            Description = "only whether the member can be stopped now without harm to any group: exit code 0 if so, otherwise 1",
+        };
+        var command = new Command("status", "Shows what a member says of itself and of its cluster.") { json, verbose, safeToStop };
         var http = new AskingOptions(command);
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
             bool whole = true;
             var asking = http.Of(parsed);
+            bool asksStop = parsed.GetValue(safeToStop);
+            if (asksStop && asking.Places.Count > 1)
+                throw new CommandException("--safe-to-stop answers for one member at a time: give --http a single address");
             foreach (var place in asking.Places)
             {
                 try
                 {
                     var (status, text) = await Member.StatusAsync(asking, place).ConfigureAwait(false);
                     if (parsed.GetValue(json)) Console.Write(text);
+                    else if (asksStop) Console.WriteLine(StatusText.SafeToStop(status));
                     else Show(status, parsed.GetValue(verbose));
-                    whole &= status.Serving;
+                    whole &= asksStop ? status.SafeToStop == true : status.Serving;
                 }
                 catch (CommandException silent) when (asking.Places.Count > 1)
                 {

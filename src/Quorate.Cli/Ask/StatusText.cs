@@ -27,6 +27,7 @@ internal static class StatusText
             yield break;
         }
         if (HasLeader(s)) yield return (s.Protocol == "pbft" ? "primary" : "leader", LeaderOf(s));
+        if (s.ClusterMayFail is { } mayFail) yield return ("redundancy", $"{MayFail(mayFail)}; {SafeToStop(s)}");
         yield return ("log", $"committed {Text(s.Commit)}, applied {Text(s.Applied)}, zxid {s.Zxid}, storage {s.Storage}"
             + RoomOf(s) + DamageOf(s));
         yield return ("clients", $"{Text(s.Connections)} connections here at {s.ZooKeeper}, {Text(s.Watches)} watches; "
@@ -35,6 +36,22 @@ internal static class StatusText
         yield return ("cluster", VersionOf(s, verbose));
         if (verbose) yield return (s.Protocol, Words(s));
     }
+
+    /// <summary>Says whether the member that was asked can be stopped now, and why not.</summary>
+    public static string SafeToStop(MemberStatus s) => s.SafeToStop switch
+    {
+        true => $"member {Text(s.Id)} is safe to stop",
+        false => $"member {Text(s.Id)} is not safe to stop: {s.WhyNotSafeToStop}",
+        null => $"member {Text(s.Id)} cannot tell whether it is safe to stop: it runs an older release, a register group or a ring",
+    };
+
+    private static string MayFail(int members) => members switch
+    {
+        < 0 => "not everything serves",
+        0 => "no member may fail",
+        1 => "1 member may fail",
+        _ => $"{Text(members)} members may fail",
+    };
 
     public static string[] Columns(MemberStatus s) =>
     [

@@ -63,9 +63,9 @@ internal static class Server
             member.Start();
             OperatorKey.Prepare(options);
             side = opening is null ? null : await opening.ConfigureAwait(false);
-            await Task.WhenAny(member.Serving, member.Ended, Asked(asked)).ConfigureAwait(false);
+            await Task.WhenAny(member.Ready, member.Ended, Asked(asked)).ConfigureAwait(false);
             string secure = member is QuorateMember { SecureClients: { Length: > 0 } bound } ? " tls=" + bound : "";
-            if (member.Serving.IsCompleted && !asked.IsCancellationRequested)
+            if (member.Ready.IsCompleted && !asked.IsCancellationRequested)
                 log.Ready(string.Create(CultureInfo.InvariantCulture,
                     $"ready: id={options.Id} zookeeper={member.ZooKeeper} http={side?.Bound ?? "none"}{secure}"));
             await Task.WhenAny(member.Ended, Asked(asked)).ConfigureAwait(false);

@@ -65,6 +65,9 @@ internal enum NoteKind
     /// <summary>A partition of a group does nothing at this member until the member starts again.</summary>
     PartitionClosed = 1422,
 
+    /// <summary>A partition in memory or in mapped files lost its data, and starts again empty.</summary>
+    PartitionEmptied = 1424,
+
     /// <summary>A prepared transaction cannot be finished, and its rows stay locked.</summary>
     TransactionStuck = 1425,
 

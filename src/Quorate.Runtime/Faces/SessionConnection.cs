@@ -101,6 +101,9 @@ internal interface ISessions
     /// <summary>This member may serve clients now (sessions.md §6.2). While false: no handshake is begun, and every connection has been hung up.</summary>
     bool Serving { get; }
 
+    /// <summary>Gets the reason that is logged for clients while <see cref="Serving"/> is false. It names a group's partition.</summary>
+    string NotServingReason => ClosingReasons.NotServing;
+
     /// <summary>This member leads and its prepare is open.</summary>
     bool Leading { get; }
 

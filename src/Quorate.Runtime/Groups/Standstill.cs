@@ -1,5 +1,5 @@
-using System.Globalization;
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Health;
 
 namespace Quorate.Runtime.Groups;
 
@@ -10,8 +10,6 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal static class Standstill
 {
-    private const int Named = 8;
-
     /// <param name="group">Which.</param>
     /// <param name="isAway">This member cannot be reached.</param>
     /// <param name="isClosed">This member is there, and does not serve its replica.</param>
@@ -32,12 +30,22 @@ internal static class Standstill
             awaited.UnionWith(away.Select(static m => m.Id.Value));
         }
         if (stopped.Count == 0) return "";
-        string more = stopped.Count > Named ? string.Create(CultureInfo.InvariantCulture, $" and {stopped.Count - Named} more") : "";
-        string which = stopped.Count == 1 ? $"partition {Listed(stopped)} waits" : $"partitions {Listed(stopped.Take(Named))}{more} wait";
-        return awaited.Count == 1 ? $"{which} for member {Listed(awaited)}, which is away: start it"
-            : $"{which} for members that are away: start {Listed(awaited)}";
+        string which = Phrases.Partitions(stopped, "waits", "wait");
+        return awaited.Count == 1 ? $"{which} for member {awaited.Min}, which is away: start it"
+            : $"{which} for members that are away: start {string.Join(", ", awaited)}";
     }
 
-    private static string Listed<T>(IEnumerable<T> numbers) where T : IFormattable =>
-        string.Join(", ", numbers.Select(static n => n.ToString(null, CultureInfo.InvariantCulture)));
+    /// <summary>Describes the partitions on disk that cannot elect a leader again, because too many voters lost their data.</summary>
+    /// <returns>The description, or an empty string if there are none.</returns>
+    public static string OfLostQuorums(GroupRow group, IEnumerable<PartitionHealth> partitions)
+    {
+        // Partitions in memory start again by themselves, and primary-backup has its own message.
+        if (group.IsForgetful || group.Protocol == GroupRow.PrimaryBackup) return "";
+        PartitionHealth[] lost = [.. partitions.Where(static p => p.HasLostQuorum)];
+        if (lost.Length == 0) return "";
+        var emptied = lost.SelectMany(static p => p.Replicas).Where(static r => r.Condition == ReplicaCondition.WithoutVote)
+            .Select(static r => r.Id).Distinct().OrderBy(static id => id.Value);
+        return $"{Phrases.Partitions([.. lost.Select(static p => p.Number)])} cannot elect a leader, because the data of "
+            + $"{Phrases.Members(emptied)} is lost: empty no other data directory, and see \"Lost machines\" in docs/operations.md";
+    }
 }

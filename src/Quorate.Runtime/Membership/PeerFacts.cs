@@ -1,5 +1,6 @@
 using System.Text;
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Health;
 using Quorate.Transport;
 
 namespace Quorate.Runtime.Membership;
@@ -22,6 +23,9 @@ internal readonly record struct PeerFact(ulong Life, string Client, ulong Featur
 
     /// <summary>Partitions of groups that it holds and the catalogue does not know.</summary>
     public (int Partition, string Group)[] Unlisted { get; init; } = [];
+
+    /// <summary>Gets the state of its replicas, or <see langword="null"/> if it has reported none.</summary>
+    public MemberReport? Report { get; init; }
 
     /// <summary>What its operator says of it; none where its release knows no labels.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
@@ -59,6 +63,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     private const int MaxTextBytes = 256, MaxLabelsBytes = Labels.Most * 2 * (Labels.MostChars + 1);
     private readonly PeerFact?[] _facts = new PeerFact?[256];
     private readonly bool[] _said = new bool[256]; // since its link came up
+    private readonly bool[] _dropped = new bool[256]; // the newest facts did not fit into its link
     private PeerFact _own = own;
 
     private enum Tag : byte
@@ -79,6 +84,9 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
         /// <summary>Once for each: Int32 the partition, then its group.</summary>
         Unlisted = 10,
+
+        /// <summary>A <see cref="MemberReport"/>.</summary>
+        Report = 11,
     }
 
     /// <summary>Of the life that begins now.</summary>
@@ -132,6 +140,20 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Say();
     }
 
+    /// <summary>Announces the state of this member's replicas.</summary>
+    public void Say(MemberReport report)
+    {
+        _own = _own with { Report = report };
+        Say();
+    }
+
+    /// <summary>Sends the facts again to the members whose link was full at the last attempt.</summary>
+    public void SayAgainWhereDropped()
+    {
+        for (byte id = 1; id < 255; id++)
+            if (_dropped[id]) Say(new ReplicaId(id));
+    }
+
     /// <summary>To everybody whose link stands.</summary>
     public void Say()
     {
@@ -149,6 +171,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void Say(ReplicaId peer)
     {
         var w = mesh.Begin(peer, FrameKind.Facts);
+        _dropped[peer.Value] = w is null && mesh.IsUp(peer);
         if (w is null) return;
         Write(w, Tag.Life, _own.Life);
         Write(w, Tag.Features, _own.Features);
@@ -159,6 +182,11 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         if (_own.Labels.Count > 0) Write(w, Tag.Labels, Labels.Text(_own.Labels));
         foreach (var (partition, why) in _own.Closed) Write(w, Tag.Closed, partition, why);
         foreach (var (partition, group) in _own.Unlisted) Write(w, Tag.Unlisted, partition, group);
+        if (_own.Report is { } report)
+        {
+            w.Byte((byte)Tag.Report);
+            w.Sized(report.Bytes);
+        }
         mesh.End(peer);
     }
 
@@ -186,7 +214,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
                 fact = fact with { Closed = [.. fact.Closed, (number.Int32(), Shown(value))] };
             else if (tag == Tag.Unlisted && value.Length <= sizeof(int) + MaxTextBytes)
                 fact = fact with { Unlisted = [.. fact.Unlisted, (number.Int32(), Shown(value))] };
-            if (number.Failed) return false;
+            else if (tag == Tag.Report) fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
+            if (number.Failed || (tag == Tag.Report && fact.Report is null)) return false;
         }
         if (r.Failed) return false;
         if (_facts[from.Id.Value]?.Client != fact.Client) Changes++;

@@ -14,6 +14,10 @@ internal sealed partial class SessionHost
 
     public bool Serving { get; private set; }
 
+    /// <inheritdoc/>
+    public string NotServingReason =>
+        field ??= _mesh.Partition == 0 ? Faces.ClosingReasons.NotServing : $"partition {_mesh.Partition} does not serve at this member";
+
     /// <summary>
     /// When this partition must be asked at the latest, before a client is read, whether it still may serve. The past: in each turn.
     /// </summary>
@@ -39,7 +43,7 @@ internal sealed partial class SessionHost
         Rules.Reached(Rule.HungUpUnnamed, !Configuration.Names(Self, _origin.Directory));
         Rules.Reached(Rule.HungUpBehindItsProof, Now.Micros < _standing.MayServeUntilMicros && Configuration.Names(Self, _origin.Directory) && !_installing);
         _notes.Note(NoteKind.NotServing, 2, $"not serving: {WhyNot()}");
-        HangUpAll("this member does not serve");
+        HangUpAll(NotServingReason);
         if (Share is not null && Now.Micros >= _standing.MayServeUntilMicros) EmptyWrites();
     }
 

@@ -49,7 +49,7 @@ internal sealed partial class SessionHost
             var c = _live[i];
             long heard = c.TouchedAt <= proven ? c.TouchedAt : c.TouchedBefore;
             long until = heard + c.TimeoutMillis * Instant.MicrosPerMilli + _options.ServeWithoutLeaderMicros;
-            if (c.Session != 0 && Now.Micros >= until) HangUp(c, "this member does not serve");
+            if (c.Session != 0 && Now.Micros >= until) HangUp(c, NotServingReason);
         }
     }
 

@@ -45,6 +45,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     public ReplicaHost? Host => _partition?.Host;
     public IReplicaState State => Sessions;
     public bool Serving => Sessions.Serving;
+    public bool HasCaughtUp => _member!.Health.Readiness.HasCaughtUp;
     public ClusterConfiguration Configuration => Sessions.Configuration;
 
     /// <summary>What is applied passes the one in the own log later.</summary>
@@ -149,6 +150,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         DialConfigured();
         NoteDifference();
         _groups?.Pump(now);
+        _member!.Health.Pump(now);
         if (_peers is { HasBegun: false }) BeginWatching(now);
         _peers?.Pump(now);
         _messages?.Pump(now);
@@ -222,7 +224,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     }
 
     public bool Retired => (Partition.Standing.Role != Role.Leader || Configuration.VoterCount <= 1)
-        && _groups is not { LeadsOthers: true };
+        && _groups is not { LeadsOthers: true } && _groups?.Gossip is not { IsHandedOver: false };
 
     /// <summary>Hangs every client up.</summary>
     public void Stop()

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Runtime.Health;
 
 namespace Quorate.Http;
 
@@ -64,17 +65,23 @@ internal static class ClusterSummary
         foreach (var m in s.Members)
             if (m is { Linked: true, Lags: true, Behind: { } behind }) yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
         if (s.Damaged > 0) yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being brought back";
-        foreach (var g in s.Groups)
-        {
-            string silent = g.Silent == 1 ? "1 partition does not serve here" : $"{Text(g.Silent)} partitions do not serve here";
-            if (g is { Silent: > 0, State: not "deleting" }) yield return $"group {g.Name}: {silent}";
-            if (g.Trouble.Length > 0) yield return $"group {g.Name}: {g.Trouble}";
-        }
+        foreach (int id in s.WithoutVote) yield return $"member {Text(id)} has not regained its vote";
+        if (s.WaitingFor.Length > 0) yield return $"this member is not ready: it is waiting for {s.WaitingFor}";
+        string[] groups = [.. s.Groups.Select(TroubleOf).OfType<string>()];
+        if (groups.Length > 0) yield return Phrases.Few(groups, "; ");
     }
 
-    private static string Tolerance(MemberStatus s) => s.MayFail switch
+    private static string? TroubleOf(GroupStatus g)
     {
-        null => "",
+        string silent = g.Silent == 1 ? "1 partition does not serve here" : $"{Text(g.Silent)} partitions do not serve here";
+        string[] all = [g is { Silent: > 0, State: not "deleting" } ? silent : "", g.Trouble];
+        string text = string.Join("; ", all.Where(static t => t.Length > 0));
+        return text.Length > 0 ? $"group {g.Name}: {text}" : g.State == "making" ? $"group {g.Name} is being created" : null;
+    }
+
+    private static string Tolerance(MemberStatus s) => (s.ClusterMayFail ?? s.MayFail) switch
+    {
+        null or < 0 => "",
         0 => "; one more may not fail",
         1 => "; one more may fail",
         { } n => $"; {Text(n)} more may fail",

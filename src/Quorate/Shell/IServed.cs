@@ -6,6 +6,9 @@ public interface IServed : IAsyncDisposable
     /// <summary>Completes when clients are served for the first time.</summary>
     Task Serving { get; }
 
+    /// <summary>Gets a task that completes when the member serves and has caught up in all of its groups.</summary>
+    Task Ready => Serving;
+
     /// <summary>Completes when the member has stopped; with what stopped it, or null when it was asked to.</summary>
     Task<Exception?> Ended { get; }
 
@@ -22,6 +25,9 @@ public interface IServed : IAsyncDisposable
 
     /// <summary>In a quorum, and caught up.</summary>
     bool IsServing { get; }
+
+    /// <summary>Gets a value indicating whether the member serves now and has caught up since it started.</summary>
+    bool IsReady => IsServing;
 
     /// <summary>
     /// Opens everything and begins. Throws <see cref="QuorateConfigurationException"/> with one clear line; then nothing is left open.

@@ -10,6 +10,9 @@ internal record LoopFigures
 
     public bool Serving { get; init; }
 
+    /// <summary>Gets a value indicating whether the member has caught up since it started.</summary>
+    public bool CaughtUp { get; init; }
+
     public MemberLinks Links { get; init; } = MemberLinks.None;
 
     /// <summary>

@@ -55,9 +55,14 @@ internal sealed record MemberFigures : LoopFigures
     /// <summary>Partitions of groups that are held here; once a second.</summary>
     public IReadOnlyList<PartitionFigures> Partitions { get; init; } = [];
 
-    /// <summary>Groups that do not get on, and partitions that move: the same at every member.</summary>
+    /// <summary>Gets the number of groups whose status shows trouble; updated once a second.</summary>
     public int TroubledGroups { get; init; }
     public int MovingPartitions { get; init; }
+
+    /// <summary>Gets how many members may fail while everything keeps serving; updated once a second.</summary>
+    public int ClusterMayFail { get; init; } = -1;
+    public bool SafeToStop { get; init; }
+    public long EmptiedPartitions { get; init; }
 
     public long RecordedBytes { get; init; }
     public long RecordGaps { get; init; }

@@ -50,6 +50,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private readonly IRunnable _kind;
     private readonly NoteLog _log;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private SocketNetwork? _network;
     private FileDisk? _disk;
@@ -81,6 +82,9 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     /// <summary>Completes when clients are served for the first time.</summary>
     public Task Serving => _serving.Task;
+
+    /// <summary>Gets a task that completes when the member serves and has caught up.</summary>
+    public Task Ready => _ready.Task;
 
     /// <summary>Completes when the member has stopped; with what stopped it, or null when it was asked to.</summary>
     public Task<Exception?> Ended => _ended.Task;
@@ -159,6 +163,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         _disk = new FileDisk(_network.Bell.Ring);
         _turn = _kind.Open();
         _turn.Served = _serving.SetResult;
+        _turn.BecameReady = _ready.SetResult;
         _strand = new Strand(_network, _turn, Notes, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture)) { Ended = OnEnded };
         _turn.Strand = _strand;
         _turn.Member.Start(BootClock.Now());

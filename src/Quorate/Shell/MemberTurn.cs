@@ -43,6 +43,9 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
     /// <summary>Raised on the main loop, once, when the member serves for the first time.</summary>
     public Action? Served { get; set; }
 
+    /// <summary>Raised on the main loop, once, when the member serves and has caught up.</summary>
+    public Action? BecameReady { get; set; }
+
     /// <summary>The disk said no to a journal write: the member stopped itself.</summary>
     public DiskException? Failed { get; private set; }
 
@@ -108,18 +111,24 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
     private void Publish(Instant now)
     {
         figures.Watch();
-        bool serving = member.Serving;
-        if (now.Micros < _nextFigures && serving == _figures.Serving) return;
+        var (serving, caughtUp) = (member.Serving, member.HasCaughtUp);
+        if (now.Micros < _nextFigures && serving == _figures.Serving && caughtUp == _figures.CaughtUp) return;
         _nextFigures = now.Micros + FigureMicros;
         var watch = Strand!.Watch;
         Volatile.Write(ref _figures, figures.Look(now) with
         {
             AtMicros = now.Micros, Serving = serving, SlowTurns = watch.SlowTurns, LongestTurnMicros = watch.LongestMicros,
-            AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(),
+            AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(), CaughtUp = caughtUp,
         });
-        if (!serving || Served is not { } served) return;
-        Served = null;
-        Strand.IsStarting = false;
-        served();
+        if (!serving) return;
+        if (Served is { } served)
+        {
+            Served = null;
+            Strand.IsStarting = false;
+            served();
+        }
+        if (!caughtUp || BecameReady is not { } becameReady) return;
+        BecameReady = null;
+        becameReady();
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Quorate.Http;
 using Quorate.Own;
 using Quorate.Runtime;
+using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Recorder;
 using Quorate.Transport.Doors;
@@ -24,6 +25,12 @@ public sealed partial class QuorateMember : IServed
 
     /// <summary>Completes when clients are served for the first time.</summary>
     public Task Serving => _runner.Serving;
+
+    /// <summary>
+    /// Gets a task that completes when the member serves and has caught up: no reachable member has data or a vote for it any more, in
+    /// any group. In a rolling restart, wait for this task before you stop the next member.
+    /// </summary>
+    public Task Ready => _runner.Ready;
 
     /// <summary>Completes when the member has stopped; with what stopped it, or null when it was asked to.</summary>
     public Task<Exception?> Ended => _runner.Ended;
@@ -59,6 +66,9 @@ public sealed partial class QuorateMember : IServed
 
     /// <summary>In a quorum, and caught up, and new clients can connect.</summary>
     public bool IsServing => _runner.IsServing && Figures.TakesClients;
+
+    /// <summary>Gets a value indicating whether <see cref="IsServing"/> holds and the member has caught up since it started.</summary>
+    public bool IsReady => IsServing && Figures.CaughtUp;
 
     /// <summary>Who leads; 0 when that is not known here.</summary>
     public int Leader => Figures.Leader;
@@ -224,6 +234,7 @@ public sealed partial class QuorateMember : IServed
     private MemberStatus Describe(Member member)
     {
         var (sessions, standing, identity, formed) = (member.Sessions, member.Standing, member.Store.Identity, member.Formed);
+        var health = ClusterHealth.Of(member);
         return new MemberStatus
         {
             Id = Options.Id, Protocol = Options.Protocol, Words = WordsOf(member), Role = MemberViews.RoleOf(member),
@@ -237,7 +248,9 @@ public sealed partial class QuorateMember : IServed
             Directory = identity.Directory.ToString("x16", CultureInfo.InvariantCulture), Run = identity.Starts,
             ZooKeeper = member.ClientAddress, Peer = member.PeerAddress, UptimeSeconds = _runner.UptimeSeconds,
             Version = QuorateVersion.Text, Time = MemberViews.TimeOf(_clock.Now.WallMillis), Members = MemberViews.Of(member, Http),
-            Groups = GroupViews.Of(member),
+            Groups = GroupViews.Of(member, health), WaitingFor = member.Health.Readiness.WaitingFor,
+            ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop, WhyNotSafeToStop = health.WhyNeeded,
+            WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
     }
 

@@ -1,5 +1,6 @@
 using Quorate.Primitives.Tree;
 using Quorate.Runtime;
+using Quorate.Runtime.Health;
 using Quorate.Runtime.Recorder.Doors;
 
 namespace Quorate.Shell;
@@ -43,24 +44,26 @@ internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tre
             RecordedBytes = recording?.Written ?? 0, RecordGaps = recording?.Gaps ?? 0,
             RecordOpeningMicros = recording?.OpeningMicros ?? 0,
             Links = MemberLinks.Of(sessions.Configuration, member.Options.Self, member.Mesh, _last.Links),
-            Words = Told(now),
+            Words = Told(now), EmptiedPartitions = member.Health.Emptied.Count,
         });
     }
 
     // Once a second, too: there may be many.
     private MemberFigures WithGroups(Instant now, MemberFigures figures)
     {
-        if (member.Groups is not { } groups || groups.Catalogue.Version == 0) return figures;
-        if (now.Micros < _nextGroups)
+        if (now.Micros < _nextGroups && figures.TakesClients == _last.TakesClients)
             return figures with
             {
                 Partitions = _last.Partitions, TroubledGroups = _last.TroubledGroups, MovingPartitions = _last.MovingPartitions,
+                ClusterMayFail = _last.ClusterMayFail, SafeToStop = _last.SafeToStop,
             };
         _nextGroups = now.Micros + WordsMicros;
+        var health = ClusterHealth.Of(member);
         return figures with
         {
-            Partitions = PartitionFigures.Of(member), TroubledGroups = groups.Catalogue.Groups.Count(g => g.Trouble.Length > 0),
-            MovingPartitions = groups.Catalogue.Groups.Sum(g => g.Partitions.Count(p => p.IsMoving)),
+            Partitions = PartitionFigures.Of(member), TroubledGroups = health.Groups.Count(static g => g.Trouble.Length > 0),
+            MovingPartitions = health.Groups.Sum(static g => g.Row.Partitions.Count(static p => p.IsMoving)),
+            ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop,
         };
     }
 

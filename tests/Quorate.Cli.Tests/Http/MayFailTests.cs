@@ -1,4 +1,4 @@
-using Quorate.Http;
+using Quorate.Runtime.Health;
 
 namespace Quorate.Cli.Tests.Http;
 
@@ -13,7 +13,7 @@ public class MayFailTests
         }), rule: rule);
 
     private static int MayFail(ClusterConfiguration configuration, params int[] gone) =>
-        MemberViews.MayFail(configuration, id => !gone.Contains(id.Value));
+        FailureTolerance.Of(configuration, id => !gone.Contains(id.Value));
 
     [Fact]
     public void Majorities()

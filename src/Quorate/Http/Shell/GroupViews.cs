@@ -1,25 +1,33 @@
 using Quorate.Http.Data;
 using Quorate.Kernel.Typed;
 using Quorate.Runtime;
+using Quorate.Runtime.Health;
 using Quorate.Shell;
 
 namespace Quorate.Http;
 
 /// <summary>
-/// The partition groups as a member sees them: the catalogue as it is applied here, and its own replicas. Made on its main loop.
+/// The partition groups as a member sees them: the catalogue, the health of all replicas, and its own. Made on its main loop.
 /// </summary>
 internal static class GroupViews
 {
-    public static IReadOnlyList<GroupStatus> Of(Member member)
+    public static IReadOnlyList<GroupStatus> Of(Member member, ClusterHealth health)
     {
-        if (member.Groups is not { } groups || groups.Catalogue.Version == 0) return [];
+        if (health.Groups.Count == 0) return [];
         var held = PartitionFigures.Of(member).ToLookup(p => p.Group, StringComparer.OrdinalIgnoreCase);
-        return [.. groups.Catalogue.Groups.Select(row => Of(row, [.. held[row.Name]], member.Options.Self))];
+        return [.. health.Groups.Select(g => Of(g.Row, g.Trouble, [.. held[g.Row.Name]], member.Options.Self))];
     }
 
-    private static GroupStatus Of(GroupRow row, PartitionFigures[] held, ReplicaId self) => new()
+    /// <summary>Replaces the trouble that the catalogue records by what this member's status shows.</summary>
+    public static async Task<IReadOnlyList<QuorateGroupView>> WithHealthAsync(QuorateMember member, IReadOnlyList<QuorateGroupView> groups)
     {
-        Name = row.Name, Protocol = row.Protocol, Partitions = row.PartitionCount, Trouble = row.Trouble,
+        var known = await member.AskAsync(static m => ClusterHealth.Of(m).Groups).ConfigureAwait(false);
+        return [.. groups.Select(g => known.FirstOrDefault(k => k.Row.Name == g.Name) is { } k ? g with { Trouble = k.Trouble } : g)];
+    }
+
+    private static GroupStatus Of(GroupRow row, string trouble, PartitionFigures[] held, ReplicaId self) => new()
+    {
+        Name = row.Name, Protocol = row.Protocol, Partitions = row.PartitionCount, Trouble = trouble,
         State = GroupJson.NameOf(row.State switch
         {
             GroupState.Listed => QuorateGroupState.Serving,

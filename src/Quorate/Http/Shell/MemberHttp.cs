@@ -30,7 +30,10 @@ internal static class MemberHttp
     }
 
     private static HttpRoute[] OfTree(QuorateMember member, ChangeGuard guard) =>
-        [.. new TreeApi(member, guard).Routes, .. new DataApi(new MemberClient(member), guard).Routes];
+    [
+        .. new TreeApi(member, guard).Routes, .. new DataApi(new MemberClient(member), guard).Routes,
+        new("/health/safe-to-stop", HttpRoute.Reads, context => SafeToStopAsync(context, member)),
+    ];
 
     public static QuorateOptions OptionsOf(IServed member) => MemberRunner.Of(member).Options;
 
@@ -43,22 +46,27 @@ internal static class MemberHttp
 
     private static HttpRoute[] Common(IServed member, Func<string> metrics)
     {
-        RequestDelegate ready = Probe(() => member.IsLive && member.IsServing, "serving", "not serving");
+        RequestDelegate ready = context =>
+            Probe(context, member.IsLive && member.IsReady, "serving", member.IsLive && member.IsServing ? "catching up" : "not serving");
         return
         [
             new("/health", HttpRoute.Reads, ready),
-            new("/health/live", HttpRoute.Reads, Probe(() => member.IsLive, "live", "the main loop does not turn")),
+            new("/health/live", HttpRoute.Reads, context => Probe(context, member.IsLive, "live", "the main loop does not turn")),
             new("/health/ready", HttpRoute.Reads, ready),
             new("/metrics", HttpRoute.Reads, context => Reply.TextAsync(context, 200, metrics(), PrometheusText)),
             new("/api/status", HttpRoute.Reads, context => StatusAsync(context, member)),
         ];
     }
 
-    private static RequestDelegate Probe(Func<bool> holds, string yes, string no) => context =>
+    private static Task Probe(HttpContext context, bool holds, string yes, string no) =>
+        Reply.TextAsync(context, holds ? 200 : 503, (holds ? yes : no) + "\n");
+
+    private static Task SafeToStopAsync(HttpContext context, IServed member) => Reply.AnswerAsync(context, 503, async () =>
     {
-        bool well = holds();
-        return Reply.TextAsync(context, well ? 200 : 503, (well ? yes : no) + "\n");
-    };
+        var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
+        await Probe(context, status.SafeToStop == true, "safe to stop", "not safe to stop: " + status.WhyNotSafeToStop)
+            .ConfigureAwait(false);
+    });
 
     public static Task StatusAsync(HttpContext context, IServed member) => Reply.AnswerAsync(context, 503, async () =>
     {

@@ -2,6 +2,7 @@ using System.Globalization;
 using Quorate.Kernel.Typed;
 using Quorate.Protocols.Quorums;
 using Quorate.Runtime;
+using Quorate.Runtime.Health;
 using Quorate.Transport;
 
 namespace Quorate.Http;
@@ -21,7 +22,7 @@ internal static class MemberViews
     public static MemberStatus WithQuorum(MemberStatus status, ClusterConfiguration configuration) => status with
     {
         VotersNeeded = VotersNeeded(configuration),
-        MayFail = MayFail(configuration, id => status.Members.Any(m => m.Id == id.Value && m.Linked)),
+        MayFail = FailureTolerance.Of(configuration, id => status.Members.Any(m => m.Id == id.Value && m.Linked)),
     };
 
     /// <summary>Voters that must be there to decide; null where votes are not counted by heads.</summary>
@@ -32,24 +33,6 @@ internal static class MemberViews
         QuorumKind.Flexible => Math.Max(configuration.Rule.Election, configuration.Rule.Write),
         _ => null,
     };
-
-    /// <summary>How many of the voters that are there may fail, whichever they are, while the rest decides; -1: not even all can.</summary>
-    internal static int MayFail(ClusterConfiguration configuration, Func<ReplicaId, bool> isThere)
-    {
-        ReplicaId[] there = [.. configuration.Members.Where(m => m.Voter && isThere(m.Id)).Select(m => m.Id)];
-        int least = there.Length + 1;
-        // There are at most nine voters, and every choice of those that fail is looked at: weights and zones make some worse than others.
-        for (int failed = 0; failed < 1 << there.Length; failed++)
-            if (!Decide(configuration, there, failed)) least = Math.Min(least, int.PopCount(failed));
-        return least - 1;
-    }
-
-    private static bool Decide(ClusterConfiguration configuration, ReplicaId[] there, int failed)
-    {
-        var rest = new Present([.. there.Where((_, i) => (failed >> i & 1) == 0)]);
-        return QuorumSystem.Reached(configuration, QuorumPhase.Election, rest) >= 1
-            && QuorumSystem.Reached(configuration, QuorumPhase.Write, rest) >= 1;
-    }
 
     /// <summary>Wall milliseconds as JSON has times.</summary>
     public static string TimeOf(long wallMillis) =>
@@ -98,9 +81,4 @@ internal static class MemberViews
     }
 
     private static long? Known(long? bytes) => bytes < 0 ? null : bytes;
-
-    private readonly struct Present(ReplicaId[] there) : IVoterValues
-    {
-        public long ValueOf(ConfiguredMember voter) => there.Contains(voter.Id) ? 1 : 0;
-    }
 }

@@ -54,7 +54,8 @@ internal sealed class DataApi
 
     private static async Task ListGroupsAsync(HttpContext context, MemberClient member)
     {
-        var groups = await member.Open().Groups.ListAsync().ConfigureAwait(false);
+        var listed = await member.Open().Groups.ListAsync().ConfigureAwait(false);
+        var groups = await GroupViews.WithHealthAsync(member.Member, listed).ConfigureAwait(false);
         await MapApi.SendAsync(context, json => GroupJson.Write(json, groups)).ConfigureAwait(false);
     }
 

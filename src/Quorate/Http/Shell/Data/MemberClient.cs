@@ -14,6 +14,8 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     private readonly Lock _gate = new();
     private ConnectedClient? _client;
 
+    public QuorateMember Member => member;
+
     public ConnectedClient Open()
     {
         lock (_gate)

@@ -1,0 +1,116 @@
+using Quorate.Kernel.Typed;
+using Quorate.Protocols.PrimaryBackup;
+using Quorate.Runtime.Membership;
+
+namespace Quorate.Runtime.Health;
+
+/// <summary>
+/// Derives the health of any partition from the catalogue, the links and the members' reports (partitions.md §9.2). It changes nothing,
+/// so it may be used at any time in a turn.
+/// </summary>
+internal sealed class ClusterSurvey(Member member)
+{
+    private ReplicaId Self => member.Options.Self;
+
+    /// <summary>Determines whether a member is this one, or is linked and has introduced itself.</summary>
+    public bool IsReachable(ReplicaId id) => id == Self || (member.Mesh.IsUp(id) && member.Facts.HasSpoken(id));
+
+    /// <summary>Surveys the root. Every member holds it, so no reports are needed.</summary>
+    public PartitionHealth OfRoot()
+    {
+        var configuration = member.Sessions.Configuration;
+        return new PartitionHealth(0, configuration, member.Serving, [.. DueVotes(configuration).Select(m => (m.Id, InRoot(m)))]);
+    }
+
+    /// <summary>Surveys a partition of a listed group.</summary>
+    public PartitionHealth Of(GroupRow group, GroupPartition partition)
+    {
+        bool isBacked = group.Protocol == GroupRow.PrimaryBackup;
+        var reports = new List<(ReplicaId Id, ReplicaReport Report)>();
+        foreach (var m in member.Sessions.Configuration.Members)
+            if (ReportOf(m.Id)?.Find(partition.Number) is { } report) reports.Add((m.Id, report));
+        var configuration = isBacked ? InSyncOf(partition) : NewestOf(partition, reports);
+        var health = new PartitionHealth(partition.Number, configuration, reports.Exists(r => Leads(r.Report.Leader, partition.Number)),
+            [.. DueVotes(configuration).Select(m => (m.Id, InGroup(m, group, partition.Number)))])
+        {
+            OneIsEnough = isBacked,
+        };
+        if (partition.State != GroupState.Listed) return health with { HasLeader = false };
+        // If only members of an older release hold the partition, their links are all that is known.
+        bool isUnreported = !health.Replicas.Any(r => ReportOf(r.Id) is not null);
+        return isUnreported ? health with { HasLeader = health.CanElect } : health;
+    }
+
+    /// <summary>Lists the condition of every member in a gossip group.</summary>
+    public IReadOnlyList<(ReplicaId Id, ReplicaCondition Condition)> OfGossip(GroupRow group) =>
+    [
+        .. member.Sessions.Configuration.Members.Select(m => (m.Id, !IsReachable(m.Id) ? ReplicaCondition.Unreachable
+            : ReportOf(m.Id)?.HasCaughtUp(group.Name, group.Epoch) == false ? ReplicaCondition.Behind : ReplicaCondition.Current)),
+    ];
+
+    /// <summary>Gets the directory id of a reachable member at the storage level of a group, for replicas that are not reported.</summary>
+    private ulong DirectoryOf(ReplicaId id, GroupRow group)
+    {
+        var level = group.Storage switch
+        {
+            GroupRow.Memory => member.Linked.InMemory!,
+            GroupRow.Mapped => member.Linked.Mapped!,
+            _ => member.Linked,
+        };
+        return id == Self ? level.NameOf(member.Store.Identity.Directory, member.Store.Identity.Run) : level.DirectoryOf(id);
+    }
+
+    /// <summary>Gets a member's report, or <see langword="null"/> if it is unreachable or its release sends none.</summary>
+    private MemberReport? ReportOf(ReplicaId id) =>
+        id == Self ? member.Health.Report
+        : IsReachable(id) && member.Facts.Has(id, MemberFeatures.RulesV1) ? member.Facts.Of(id)?.Report ?? MemberReport.Empty
+        : null;
+
+    private static IEnumerable<ConfiguredMember> DueVotes(ClusterConfiguration configuration) =>
+        configuration.Members.Where(static m => m.Voter || m.Returning);
+
+    private bool Leads(ReplicaId id, int partition) =>
+        !id.IsNone && IsReachable(id) && (ReportOf(id) is not { } report || report.Find(partition)?.Leader == id);
+
+    private ReplicaCondition InRoot(ConfiguredMember m)
+    {
+        if (m.Id != Self && !member.Mesh.IsUp(m.Id)) return ReplicaCondition.Unreachable;
+        ulong directory = m.Id == Self ? member.Store.Identity.Directory : member.Linked.DirectoryOf(m.Id);
+        if (!m.Voter || m.Directory != directory || member.Copies.IsOlder(m.Id)) return ReplicaCondition.WithoutVote;
+        return m.Id != Self && member.Room.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
+    }
+
+    private ReplicaCondition InGroup(ConfiguredMember m, GroupRow group, int partition)
+    {
+        if (!IsReachable(m.Id)) return ReplicaCondition.Unreachable;
+#if MUTANTS
+        if (Mutants.On(Mutant.HealthCountsLinks)) return ReplicaCondition.Current;
+#endif
+        if (member.Groups!.WhyClosed(m.Id, partition) is not null) return ReplicaCondition.Closed;
+        var report = ReportOf(m.Id);
+        var replica = report?.Find(partition);
+        if (!m.Voter || m.Directory != (replica?.Directory ?? DirectoryOf(m.Id, group))) return ReplicaCondition.WithoutVote;
+        return report is null || replica is { IsCurrent: true } ? ReplicaCondition.Current : ReplicaCondition.Behind;
+    }
+
+    /// <summary>Chooses the leader's configuration if there is a leader, and otherwise the one at the highest log position.</summary>
+    private static ClusterConfiguration NewestOf(GroupPartition partition, List<(ReplicaId Id, ReplicaReport Report)> reports)
+    {
+        var (rank, newest) = ((Leads: false, Index: partition.PresentAt), partition.Present);
+        foreach (var (id, report) in reports)
+        {
+            var own = (report.Leader == id, report.ConfigurationIndex);
+            if (own.CompareTo(rank) > 0) (rank, newest) = (own, report.Configuration);
+        }
+        return newest;
+    }
+
+    /// <summary>Expresses the view of a primary-backup partition as a configuration whose voters are the replicas in sync.</summary>
+    private ClusterConfiguration InSyncOf(GroupPartition partition)
+    {
+        if (member.Groups!.Catalogue.ViewOf(partition.Number) is not { } row || View.Decode(row) is not { } view) return partition.Present;
+        var complete = view.InSync.Concat(view.Eligible).Select(static s => new ConfiguredMember(s.Id, s.Directory, true, ""));
+        var others = view.Learners.Select(s => new ConfiguredMember(s.Id, s.Directory, false, "", Returning: s.Id != partition.Coming?.Id));
+        return new ClusterConfiguration(complete.Concat(others));
+    }
+}

@@ -1,0 +1,90 @@
+using System.Globalization;
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Groups;
+
+namespace Quorate.Runtime.Health;
+
+/// <summary>The redundancy of one group, as one member sees it (partitions.md §9.2).</summary>
+/// <param name="Row">The group's row in the catalogue.</param>
+/// <param name="MayFail">How many members may fail without harm to the group; -1 if a partition does not serve.</param>
+/// <param name="WhyNeeded">Why this member must not be stopped now, or an empty string.</param>
+/// <param name="Trouble">Everything that is wrong with the group, including what the catalogue says, or an empty string.</param>
+internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, string Trouble)
+{
+    public static GroupHealth Of(Member member, GroupRow row)
+    {
+        if (row.State != GroupState.Listed) return new GroupHealth(row, int.MaxValue, "", row.Trouble);
+        return row.Protocol == GroupRow.Gossip ? OfGossip(member, row) : OfPartitions(member, row);
+    }
+
+    private static GroupHealth OfGossip(Member member, GroupRow row)
+    {
+        var replicas = member.Health.Survey.OfGossip(row);
+        ReplicaId[] With(ReplicaCondition condition) => [.. replicas.Where(r => r.Condition == condition).Select(static r => r.Id)];
+        ReplicaId[] current = With(ReplicaCondition.Current), behind = With(ReplicaCondition.Behind);
+        var gossip = member.Groups!.Gossip;
+        string needed = !Array.Exists(current, id => id != member.Options.Self) ? $"no other member has caught up in group {row.Name}"
+            : gossip?.HoldsUnsharedData(row.Name) == true ? $"group {row.Name} has changes that no other member has yet" : "";
+        string lag = behind.Length == 0 ? "" : $"{Phrases.Members(behind)} {(behind.Length == 1 ? "has" : "have")} not caught up";
+        string closed = gossip?.WhyClosed(row.Name) is { } why ? $"it is closed at this member: {why}" : "";
+        return new GroupHealth(row, Math.Max(0, current.Length - 1), needed, Joined([row.Trouble, lag, closed]));
+    }
+
+    private static GroupHealth OfPartitions(Member member, GroupRow row)
+    {
+        PartitionHealth[] partitions = [.. row.Partitions.Select(p => member.Health.Survey.Of(row, p))];
+        int[] needing = Numbers(partitions, p => p.Needs(member.Options.Self));
+        string needed = needing.Length == 0 ? "" : $"{Phrases.Partitions(needing)} of group {row.Name} would have too few replicas left";
+        int[] emptied = member.Health.Emptied.Of(row);
+        string loss = emptied.Length == 0 ? ""
+            : $"{Phrases.Partitions(emptied, "was", "were")} emptied, because too many members restarted";
+        string trouble = Joined(
+        [
+            row.Trouble, loss, .. Leaderless(row, partitions), .. MissingVoters(partitions),
+            .. MissingCopies(row, partitions, member.Sessions.Configuration),
+        ]);
+        return new GroupHealth(row, partitions.Select(static p => p.MayFail).DefaultIfEmpty(int.MaxValue).Min(), needed, trouble);
+    }
+
+    private static IEnumerable<string> Leaderless(GroupRow row, PartitionHealth[] partitions)
+    {
+        if (Numbers(partitions, static p => !p.HasLeader) is { Length: > 0 } leaderless)
+            yield return $"{Phrases.Partitions(leaderless, "has", "have")} no leader";
+        // The root's leader writes the same sentence into the catalogue.
+        if (Standstill.OfLostQuorums(row, partitions) is var lost && !row.Trouble.Contains(lost, StringComparison.Ordinal))
+            yield return lost;
+    }
+
+    /// <summary>Names each missing voter once. Without a leader every replica is behind, which is not worth saying.</summary>
+    private static IEnumerable<string> MissingVoters(PartitionHealth[] partitions) =>
+        from partition in partitions
+        from replica in partition.Replicas
+        where replica.Condition != ReplicaCondition.Current && (partition.HasLeader || replica.Condition != ReplicaCondition.Behind)
+        orderby replica.Id.Value, replica.Condition
+        group partition.Number by replica into missing
+        select $"{Phrases.Members([missing.Key.Id])} {Describe(missing.Key.Condition)} {Phrases.Partitions([.. missing])}";
+
+    private static string Describe(ReplicaCondition condition) => condition switch
+    {
+        ReplicaCondition.Behind => "is catching up in",
+        ReplicaCondition.WithoutVote => "has no vote in",
+        ReplicaCondition.Closed => "has closed",
+        _ => "is missing from",
+    };
+
+    private static IEnumerable<string> MissingCopies(GroupRow row, PartitionHealth[] partitions, ClusterConfiguration cluster)
+    {
+        if (cluster.Members.Length == 1 || row.IsSingleCopyByRequest) yield break;
+        if (Numbers(partitions, static p => p.Replicas.Count == 1) is { Length: > 0 } single)
+            yield return $"{Phrases.Partitions(single, "has", "have")} a single copy";
+        int wanted = Math.Min(row.Replicas > 0 ? row.Replicas : GroupRow.DefaultReplicas, cluster.VoterCount);
+        if (Numbers(partitions, p => p.Replicas.Count > 1 && p.Replicas.Count < wanted) is { Length: > 0 } few)
+            yield return string.Create(CultureInfo.InvariantCulture,
+                $"{Phrases.Partitions(few, "has", "have")} fewer than {wanted} replicas");
+    }
+
+    private static int[] Numbers(PartitionHealth[] partitions, Func<PartitionHealth, bool> filter) =>
+        [.. partitions.Where(filter).Select(static p => p.Number)];
+
+    private static string Joined(IEnumerable<string> sentences) => string.Join("; ", sentences.Where(static s => s.Length > 0));
+}

@@ -1,0 +1,83 @@
+using System.Runtime.InteropServices;
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Groups;
+
+namespace Quorate.Runtime.Health;
+
+/// <summary>
+/// Reports this member's replicas to the other members whenever they change, and drives <see cref="Readiness"/> and
+/// <see cref="EmptiedPartitions"/> (partitions.md §9). No vote, lease or commit depends on anything here.
+/// </summary>
+internal sealed class HealthMonitor
+{
+    private const long IntervalMicros = 50_000;
+
+    private readonly Member _member;
+    private readonly List<ReplicaReport> _replicas = [];
+    private readonly List<(string Name, uint Epoch)> _gossip = [];
+    private long _next;
+
+    public HealthMonitor(Member member)
+    {
+        _member = member;
+        Survey = new ClusterSurvey(member);
+        Readiness = new Readiness(member, Survey);
+        Emptied = new EmptiedPartitions(member.Notes);
+    }
+
+    public ClusterSurvey Survey { get; }
+    public Readiness Readiness { get; }
+    public EmptiedPartitions Emptied { get; }
+
+    /// <summary>Gets what this member last reported.</summary>
+    public MemberReport Report { get; private set; } = MemberReport.Empty;
+
+    /// <summary>Runs at the end of a turn. It needs no timer, because a member with groups wakes several times per second.</summary>
+    public void Pump(Instant now)
+    {
+        if (_member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalogue.Version != 0))
+        {
+            if (now.Micros < _next) return;
+            _next = now.Micros + IntervalMicros;
+            UpdateReport(groups);
+            if (_member.Serving) Emptied.Observe(now, groups.Catalogue.Groups); // an old catalogue would show old losses
+        }
+        if (!Readiness.HasCaughtUp && _member.Serving) Readiness.Evaluate(now);
+    }
+
+    private void UpdateReport(GroupHost groups)
+    {
+        _replicas.Clear();
+        _gossip.Clear();
+        for (int i = 0; i < groups.All.Count; i++) _replicas.Add(ReportOf(groups.All[i]));
+        var rows = groups.Catalogue.Groups;
+        for (int i = 0; i < rows.Count; i++)
+            if (rows[i] is { Protocol: GroupRow.Gossip } row && HasCaughtUp(groups, row)) _gossip.Add((row.Name, row.Epoch));
+        if (Report.Has(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip)))
+        {
+            _member.Facts.SayAgainWhereDropped();
+            return;
+        }
+        Report = MemberReport.Of(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip));
+        _member.Facts.Say(Report);
+    }
+
+    /// <summary>A closed group waits for nothing, but it is no copy that others may count on.</summary>
+    private static bool HasCaughtUp(GroupHost groups, GroupRow row) =>
+        groups.Gossip is { } gossip && gossip.IsCaughtUp(row.Name) && gossip.WhyClosed(row.Name) is null;
+
+    private static ReplicaReport ReportOf(Partition partition)
+    {
+        var (sessions, standing) = (partition.Sessions, partition.Standing);
+        var report = new ReplicaReport(
+            partition.Number, sessions.Directory, ReplicaId.None, false, sessions.ConfigurationIndex, sessions.Configuration);
+        if (sessions.Serving)
+        {
+            bool votes = standing.Role != Role.Learner && sessions.Configuration.IsVoter(sessions.Self, sessions.Directory);
+            return report with { Leader = standing.Leader, IsCurrent = votes };
+        }
+        // After a start, the log may hold a newer configuration than the one that is applied.
+        return partition.Host?.Recorded is { } logged && logged.Index > sessions.ConfigurationIndex
+            ? report with { ConfigurationIndex = logged.Index, Configuration = logged.Configuration } : report;
+    }
+}

@@ -1,0 +1,89 @@
+namespace Quorate.Runtime.Health;
+
+/// <summary>The state of one replica of a group's partition, as its member reports it.</summary>
+/// <param name="Partition">The number of the partition.</param>
+/// <param name="Directory">The directory id under which the replica votes.</param>
+/// <param name="Leader">The leader that the replica follows while it serves clients, or none if it does not serve.</param>
+/// <param name="IsCurrent">The replica serves clients and has applied the configuration that gives it its vote.</param>
+/// <param name="ConfigurationIndex">The log position of <paramref name="Configuration"/>.</param>
+/// <param name="Configuration">The newest configuration that the replica knows.</param>
+internal readonly record struct ReplicaReport(
+    int Partition, ulong Directory, ReplicaId Leader, bool IsCurrent, long ConfigurationIndex, ClusterConfiguration Configuration);
+
+/// <summary>
+/// What a member tells the others about its groups (partitions.md §9.1): the state of its replicas, and the gossip groups in which it has
+/// caught up. Instances are immutable.
+/// </summary>
+internal sealed class MemberReport
+{
+    private const int LeastReplicaBytes = 26, LeastGossipBytes = 8;
+    private readonly ReplicaReport[] _replicas;
+    private readonly (string Name, uint Epoch)[] _gossip;
+    private readonly byte[] _bytes;
+
+    private MemberReport(ReplicaReport[] replicas, (string Name, uint Epoch)[] gossip, byte[] bytes) =>
+        (_replicas, _gossip, _bytes) = (replicas, gossip, bytes);
+
+    /// <summary>Gets the report of a member that holds nothing. It is not sent.</summary>
+    public static MemberReport Empty { get; } = new([], [], []);
+
+    /// <summary>Gets the encoded report.</summary>
+    public ReadOnlySpan<byte> Bytes => _bytes;
+
+    public static MemberReport Of(ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip)
+    {
+        var w = new ByteWriter(256);
+        w.Int32(replicas.Length);
+        foreach (var replica in replicas)
+        {
+            w.Int32(replica.Partition);
+            w.UInt64(replica.Directory);
+            w.Byte(replica.Leader.Value);
+            w.Bool(replica.IsCurrent);
+            w.Int64(replica.ConfigurationIndex);
+            w.Sized(replica.Configuration.Encode());
+        }
+        w.Int32(gossip.Length);
+        foreach (var (name, epoch) in gossip)
+        {
+            w.Text(name);
+            w.UInt32(epoch);
+        }
+        return new MemberReport(replicas.ToArray(), gossip.ToArray(), w.Written.ToArray());
+    }
+
+    /// <summary>Decodes a report. Trailing bytes are ignored, so that a later release can add fields.</summary>
+    /// <param name="bytes">The encoded report.</param>
+    /// <param name="previous">The sender's previous report, which is returned if nothing has changed.</param>
+    /// <returns>The report, or <see langword="null"/> if the bytes are malformed.</returns>
+    public static MemberReport? Decode(ReadOnlySpan<byte> bytes, MemberReport? previous)
+    {
+        if (previous is not null && bytes.SequenceEqual(previous.Bytes)) return previous;
+        var r = new ByteReader(bytes);
+        var replicas = new ReplicaReport[r.Count(LeastReplicaBytes)];
+        for (int i = 0; i < replicas.Length; i++)
+        {
+            var (partition, directory, leader, isCurrent, index) = (r.Int32(), r.UInt64(), new ReplicaId(r.Byte()), r.Bool(), r.Int64());
+            if (ClusterConfiguration.Decode(r.Sized()) is not { VoterCount: <= Limits.MaxVoters } configuration) return null;
+            replicas[i] = new ReplicaReport(partition, directory, leader, isCurrent, index, configuration);
+        }
+        var gossip = new (string, uint)[r.Count(LeastGossipBytes)];
+        for (int i = 0; i < gossip.Length; i++) gossip[i] = (r.Text(), r.UInt32());
+        return r.Ok ? new MemberReport(replicas, gossip, bytes.ToArray()) : null;
+    }
+
+    /// <summary>Determines whether this report has exactly the specified content.</summary>
+    public bool Has(ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip) =>
+        replicas.SequenceEqual(_replicas) && gossip.SequenceEqual(_gossip);
+
+    /// <summary>Finds the member's replica of a partition.</summary>
+    public ReplicaReport? Find(int partition)
+    {
+        foreach (var replica in _replicas)
+            if (replica.Partition == partition) return replica;
+        return null;
+    }
+
+    /// <summary>Determines whether the member has caught up in a gossip group.</summary>
+    public bool HasCaughtUp(string group, uint epoch) => Array.IndexOf(_gossip, (group, epoch)) >= 0;
+}

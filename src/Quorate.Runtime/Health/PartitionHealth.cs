@@ -1,0 +1,63 @@
+namespace Quorate.Runtime.Health;
+
+/// <summary>What a member contributes to a partition in which it should have a vote.</summary>
+internal enum ReplicaCondition : byte
+{
+    /// <summary>It has its vote and serves clients.</summary>
+    Current,
+
+    /// <summary>It has its vote and its data, but does not serve: it is behind, or there is no leader.</summary>
+    Behind,
+
+    /// <summary>It came back without its data, or fell out of sync, and has not regained its vote.</summary>
+    WithoutVote,
+
+    /// <summary>Its replica is closed after a failure (partitions.md §5.1).</summary>
+    Closed,
+
+    /// <summary>There is no link to the member.</summary>
+    Unreachable,
+}
+
+/// <summary>The redundancy of one partition, as one member sees it (partitions.md §9.2).</summary>
+/// <param name="Number">The number of the partition; 0 for the root.</param>
+/// <param name="Configuration">The newest known configuration.</param>
+/// <param name="HasLeader">A reachable member leads the partition and serves its clients.</param>
+/// <param name="Replicas">The members that should have a vote. Learners are not included.</param>
+internal sealed record PartitionHealth(
+    int Number, ClusterConfiguration Configuration, bool HasLeader, IReadOnlyList<(ReplicaId Id, ReplicaCondition Condition)> Replicas)
+{
+    /// <summary>Gets a value indicating whether any one voter can continue alone, as in primary-backup.</summary>
+    public bool OneIsEnough { get; init; }
+
+    /// <summary>Gets the number of members that may fail while the partition keeps serving, or -1 if it does not serve.</summary>
+    public int MayFail => HasLeader ? Tolerance(id => ConditionOf(id) == ReplicaCondition.Current) : -1;
+
+    /// <summary>Gets a value indicating whether the reachable voters are enough to choose a leader.</summary>
+    public bool CanElect => Tolerance(Counts) >= 0;
+
+    /// <summary>Gets a value indicating whether too few voters have their data, even if all unreachable members return.</summary>
+    public bool HasLostQuorum => !HasLeader && Tolerance(id => ConditionOf(id) != ReplicaCondition.WithoutVote) < 0;
+
+    /// <summary>Gets the condition of a member's replica, or <see langword="null"/> if the member is not due a vote.</summary>
+    public ReplicaCondition? ConditionOf(ReplicaId member)
+    {
+        foreach (var (id, condition) in Replicas)
+            if (id == member) return condition;
+        return null;
+    }
+
+    /// <summary>Determines whether stopping the member would interrupt the partition or put its data at risk.</summary>
+    public bool Needs(ReplicaId member)
+    {
+        bool needs = Counts(member) && (!HasLeader || Tolerance(id => id != member && ConditionOf(id) == ReplicaCondition.Current) < 0);
+        Mutants.Swap(Mutant.SafeToStopCountsLinks, ref needs, Replicas.Count(static r => r.Condition != ReplicaCondition.Unreachable) < 3);
+        return needs;
+    }
+
+    private bool Counts(ReplicaId member) => ConditionOf(member) is ReplicaCondition.Current or ReplicaCondition.Behind;
+
+    private int Tolerance(Func<ReplicaId, bool> isAvailable) => OneIsEnough
+        ? Configuration.Members.Count(m => m.Voter && isAvailable(m.Id)) - 1
+        : FailureTolerance.Of(Configuration, isAvailable);
+}

@@ -1,0 +1,77 @@
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Runtime.Health;
+
+/// <summary>
+/// Decides, once per start, that a member has caught up (partitions.md §9.3): no reachable member has data or a vote for it any more.
+/// From then on, the next member of a rolling restart may be stopped.
+/// </summary>
+internal sealed class Readiness(Member member, ClusterSurvey survey)
+{
+    /// <summary>How long a missing link is awaited before its member counts as unreachable.</summary>
+    public const long LinkMicros = 2_000_000;
+
+    /// <summary>How long a partition that has enough voters may take to elect a leader before it is no longer awaited.</summary>
+    public const long ElectionMicros = 10_000_000;
+
+    private const long NoteMicros = 10_000_000;
+
+    private readonly HashSet<int> _complete = [];
+    private readonly Dictionary<int, long> _leaderSeenAt = [];
+    private long _servingSince = Instant.Never, _nextNote;
+
+    /// <summary>Gets a value indicating whether the member has caught up. It never becomes false again.</summary>
+    public bool HasCaughtUp { get; private set; }
+
+    /// <summary>Gets what the member is still waiting for, or an empty string.</summary>
+    public string WaitingFor { get; private set; } = "a leader that a quorum follows";
+
+    /// <summary>Evaluates the rule. The root must serve, because only then is the catalogue up to date.</summary>
+    public void Evaluate(Instant now)
+    {
+        if (_servingSince == Instant.Never) (_servingSince, _nextNote) = (now.Micros, now.Micros + NoteMicros);
+        WaitingFor = Phrases.Few([.. Missing(now)], "; ");
+        HasCaughtUp = WaitingFor.Length == 0;
+        if (HasCaughtUp || now.Micros < _nextNote) return;
+        _nextNote = now.Micros + NoteMicros;
+        member.Notes.Note(NoteKind.Waiting, 1, $"not ready yet: waiting for {WaitingFor}");
+    }
+
+    private IEnumerable<string> Missing(Instant now)
+    {
+        var root = member.Sessions.Configuration;
+        bool isReturning = root.Find(member.Options.Self) is { Voter: false, Returning: true };
+        Mutants.Swap(Mutant.ReadyWithoutRootVote, ref isReturning, false);
+        if (isReturning) yield return "its vote in the cluster";
+        if (member.Groups is not { Catalogue.Groups.Count: > 0 } groups) yield break;
+        if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !survey.IsReachable(m.Id)) is { } unlinked)
+            yield return $"a link to member {unlinked.Id.Value}";
+        foreach (var group in groups.Catalogue.Groups.Where(static g => g.State == GroupState.Listed))
+        {
+            if (group.Protocol == GroupRow.Gossip && groups.Gossip?.IsCaughtUp(group.Name) == false)
+                yield return $"the data of gossip group {group.Name}";
+            int[] awaited = [.. group.Partitions.Where(p => IsAwaited(now, group, p)).Select(static p => p.Number)];
+            if (awaited.Length > 0) yield return $"its data and vote in {Phrases.Partitions(awaited)} of group {group.Name}";
+        }
+    }
+
+    private bool IsAwaited(Instant now, GroupRow group, GroupPartition partition)
+    {
+        var self = member.Options.Self;
+        if (partition.State != GroupState.Listed || _complete.Contains(partition.Number)) return false;
+        if (partition.Present.Find(self) is null) return false;
+        var health = survey.Of(group, partition);
+        var condition = health.ConditionOf(self);
+#if MUTANTS
+        if (Mutants.On(Mutant.ReadyWithoutPartitions)) return false;
+        if (Mutants.On(Mutant.ReadyAwaitsLostPartition) && condition == ReplicaCondition.WithoutVote) return true;
+#endif
+        if (condition == ReplicaCondition.Current) _complete.Add(partition.Number);
+        if (condition is not (ReplicaCondition.Behind or ReplicaCondition.WithoutVote)) return false;
+        if (health.HasLeader) _leaderSeenAt[partition.Number] = now.Micros;
+        // Elections and short link failures interrupt the catch-up. They must not end the wait.
+        bool hadLeader = _leaderSeenAt.TryGetValue(partition.Number, out long seenAt);
+        long patience = health.CanElect ? ElectionMicros : hadLeader ? LinkMicros : 0;
+        return now.Micros - (hadLeader ? seenAt : _servingSince) < patience;
+    }
+}
