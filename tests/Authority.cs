@@ -10,14 +10,18 @@ internal sealed class Authority : IDisposable
     private readonly X509Certificate2 _root;
     private int _given;
 
-    public Authority(string name = "Test authority")
+    /// <summary>Creates a root, or with <paramref name="issuer"/> an intermediate authority.</summary>
+    public Authority(string name = "Test authority", Authority? issuer = null)
     {
         Directory = System.IO.Directory.CreateTempSubdirectory("quorate-tls-").FullName;
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=" + name, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-        _root = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-400), DateTimeOffset.UtcNow.AddDays(400));
+        var (from, until) = (DateTimeOffset.UtcNow.AddDays(-400), DateTimeOffset.UtcNow.AddDays(400));
+        using var issued = issuer is null ? null
+            : request.Create(issuer._root, from.AddDays(1), until.AddDays(-1), BitConverter.GetBytes(++issuer._given));
+        _root = issued?.CopyWithPrivateKey(key) ?? request.CreateSelfSigned(from, until);
         File = Write("authority.pem", _root.ExportCertificatePem());
     }
 
@@ -27,7 +31,7 @@ internal sealed class Authority : IDisposable
     public string File { get; }
 
     /// <summary>A certificate and its key in one PEM file. <paramref name="days"/>: until it ends; below zero: it has ended.</summary>
-    public string Give(string subject, string host = "127.0.0.1", int days = 30, string? file = null)
+    public string Give(string subject, string host = "127.0.0.1", int days = 30, string? file = null, string? usage = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=" + subject, key, HashAlgorithmName.SHA256);
@@ -35,6 +39,7 @@ internal sealed class Authority : IDisposable
         if (IPAddress.TryParse(host, out var address)) names.AddIpAddress(address);
         else names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
+        if (usage is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], false));
         byte[] serial = BitConverter.GetBytes(++_given);
         using var given = request.Create(_root, DateTimeOffset.UtcNow.AddDays(-390), DateTimeOffset.UtcNow.AddDays(days), serial);
         return Write(file ?? subject + ".pem", given.ExportCertificatePem() + "\n" + key.ExportPkcs8PrivateKeyPem() + "\n");

@@ -18,8 +18,9 @@ internal sealed class JsonSettings
 
     private JsonSettings(byte[] utf8, string file) => (_utf8, _file) = (utf8, file);
 
-    /// <summary>Throws <see cref="QuorateConfigurationException"/> with line and column.</summary>
-    public static IReadOnlyList<GivenSetting> Read(byte[] bytes, string file)
+    /// <summary>Returns the settings, and the values beside the section Quorate if the file has one.</summary>
+    /// <exception cref="QuorateConfigurationException">The file is not a JSON object. The message has line and column.</exception>
+    public static (IReadOnlyList<GivenSetting> Inside, IReadOnlyList<GivenSetting> Outside) Read(byte[] bytes, string file)
     {
         var settings = new JsonSettings(Utf8(bytes), file);
         try
@@ -32,9 +33,9 @@ internal sealed class JsonSettings
                 ? string.Create(CultureInfo.InvariantCulture, $"line {line + 1}, column {column + 1}") : "it has text that is no UTF-8";
             throw new QuorateConfigurationException($"{file} is no JSON ({place}); {LooksLike}", no);
         }
-        if (!settings._hasSection) return settings._given;
-        return [.. settings._given.Where(g => g.Name.StartsWith(Section, StringComparison.OrdinalIgnoreCase)).Select(g => g
-            with { Name = g.Name[Section.Length..] })];
+        if (!settings._hasSection) return (settings._given, []);
+        var inSection = settings._given.ToLookup(static g => g.Name.StartsWith(Section, StringComparison.OrdinalIgnoreCase));
+        return ([.. inSection[true].Select(static g => g with { Name = g.Name[Section.Length..] })], [.. inSection[false]]);
     }
 
     private void ReadAll()

@@ -19,7 +19,9 @@ public static class KeysFile
         string.Create(CultureInfo.InvariantCulture, $"{member.Id.Value} {member.Address} {member.Directory:x16} {member.Key}");
 
     /// <summary>A line that says what the group is formed with; a member's never has this sign in its first word.</summary>
-    private static bool IsRule(string line) => line.Split(' ')[0].Contains('=', StringComparison.Ordinal);
+    private static bool IsRule(string line) => Words(line)[0].Contains('=', StringComparison.Ordinal);
+
+    private static string[] Words(string line) => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>The whole file. For whoever joins later the configurations that came into force since stand behind the first one, each under a line `configuration N behind POSITION`.</summary>
     public static string Write(KeyedGroup group)
@@ -43,7 +45,7 @@ public static class KeysFile
         var sections = new List<(uint Number, long Above, List<ConfiguredMember> Members)> { (0, 0, []) };
         var rules = new GroupRules();
         int number = 0;
-        foreach (string raw in text.Split('\n'))
+        foreach (string raw in text.TrimStart('\uFEFF').Split('\n'))
         {
             number++;
             string line = raw.Split('#')[0].Trim();
@@ -61,7 +63,7 @@ public static class KeysFile
 
     private static string ReadHeading(string line, List<(uint Number, long Above, List<ConfiguredMember> Members)> sections)
     {
-        string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        string[] words = Words(line);
         if (words is not [Heading, var n, "behind", var p] || !uint.TryParse(n, NumberStyles.None, CultureInfo.InvariantCulture, out uint number) || !long.TryParse(p, NumberStyles.None, CultureInfo.InvariantCulture, out long above)) return $"must be `{Heading} N behind POSITION`";
         var last = sections[^1];
         if (sections.Count > 1 && (number != last.Number + 1 || above <= last.Above)) return "does not follow the configuration before it";
@@ -80,7 +82,7 @@ public static class KeysFile
     public static string? ReadLine(string line, out ConfiguredMember? member)
     {
         member = null;
-        string[] fields = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        string[] fields = Words(line);
         if (fields.Length != 4) return "must be ID HOST:PORT DIRECTORY KEY, as `quorate keys new` prints it";
         if (!byte.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id) || id is 0 or 255) return $"'{fields[0]}' is no id; it must be a number from 1 to 254";
         if (Address.Parse(fields[1], out string no) is not { } address) return $"'{fields[1]}' is not HOST:PORT: {no}";

@@ -102,7 +102,7 @@ public sealed partial class QuorateOptions
             return Wrong("jute.maxbuffer", JuteMaxBuffer, $"bytes from 1024 to {Limits.LargestRequestBytes}: {why}");
         }
         if (SuperDigest.Length > 0 && !SuperDigest.Contains(':', StringComparison.Ordinal))
-            return Wrong("DigestAuthenticationProvider.superDigest", SuperDigest, "user:BASE64");
+            return "DigestAuthenticationProvider.superDigest: the value is not allowed; it must be user:BASE64";
         if (ContainerCheckIntervalMs is < 1 or > 3_600_000)
             return Wrong("znode.container.checkIntervalMs", ContainerCheckIntervalMs, "milliseconds from 1 to 3600000");
         if (ContainerMaxNeverUsedIntervalMs < 0)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quorate.Kernel.Doors;
+using Quorate.Runtime.Registers;
 
 namespace Quorate;
 
@@ -48,12 +49,13 @@ public sealed partial class QuorateOptions
     public string TlsMembers { get; set; } = "false";
 
     /// <summary>By what members know each other; null: they speak plainly.</summary>
-    internal TlsFiles? TlsFilesOfMembers => TlsMembers.ToUpperInvariant() switch
-    {
-        "FALSE" or "" => null,
-        "TRUE" => TlsFiles,
-        _ => TlsFiles is { } files ? files with { Authority = TlsMembers } : null,
-    };
+    internal TlsFiles? TlsFilesOfMembers => !SecuresMembers || TlsFiles is not { } files ? null
+        : SettingValues.Flag(TlsMembers, out _) is null ? files : files with { Authority = TlsMembers };
+
+    private bool SecuresMembers => TlsMembers.Length > 0 && (SettingValues.Flag(TlsMembers, out bool isOn) is not null || isOn);
+
+    /// <summary>Whether clients connect to a port of their own. Members of caspaxos and of a ring alone serve only HTTP.</summary>
+    internal bool HasClientPort => Protocol != RegisterMember.Protocol && !IsRingAlone;
 
     /// <summary>
     /// The file of who may use typed primitives, and what (`quorate user add`); the same at every member. Empty: everybody, everything.
@@ -89,7 +91,13 @@ public sealed partial class QuorateOptions
         if (SecureClientPort.Length > 0 && !isPort && Address.Parse(SecureClientPort, out string reason) is null)
             return NoAddress("secureClientPort", SecureClientPort, "a port or HOST:PORT", reason);
         if (Users.Length > 0 && Record.Length > 0) return Wrong("record", Record, "empty beside users: the flight recorder knows none");
-        bool membersToo = TlsMembers.ToUpperInvariant() is not ("FALSE" or "");
+        if (!HasClientPort && Users.Length + AuditLog.Length > 0)
+        {
+            string kind = IsRingAlone ? $"totem={Totem}" : $"the protocol {Protocol}";
+            return Users.Length > 0 ? $"users: not supported with {kind}: remove it, and protect changes with httpChanges=operator"
+                : $"auditLog: not supported with {kind}: remove it";
+        }
+        bool membersToo = SecuresMembers;
         if (membersToo && TlsCertificate.Length == 0) return "tlsMembers: members need a certificate each: name it with tlsCertificate";
         if (membersToo && TlsFilesOfMembers is { Authority: "" })
             return "tlsMembers: name the authority whose certificates are members' ones: with tlsAuthority, or here in the place of true";

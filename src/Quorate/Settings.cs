@@ -22,6 +22,9 @@ public sealed record Setting(string Name, string Value, string About, Func<Quora
     /// <summary>Its value is nobody's business on a screen.</summary>
     internal bool IsSecret { get; init; }
 
+    /// <summary>Returns the value for a message or a listing; a secret is only reported as given.</summary>
+    internal string Show(QuorateOptions options) => IsSecret && Get(options).Length > 0 ? "(given)" : Get(options);
+
     public static string EnvironmentNameOf(string name) => "QUORATE_" + name.ToUpperInvariant().Replace('.', '_').Replace('-', '_');
 }
 

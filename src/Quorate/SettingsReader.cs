@@ -27,7 +27,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
 {
     private readonly List<(Setting Setting, GivenSetting Given)> _taken = [];
     private readonly List<SettingNotice> _notices = [];
-    private readonly List<string> _needless = [], _encryption = [], _login = [], _ofServe = [];
+    private readonly List<string> _needless = [], _encryption = [], _login = [], _revocation = [], _audit = [], _ofServe = [];
 
     /// <summary>Settings of one rank: one of them given twice with two values is an error, since nobody could say which counts.</summary>
     /// <param name="layer">They.</param>
@@ -40,11 +40,11 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         {
             if (Settings.Find(given.Name) is not { } setting) TakeUnknown(given, isOurs);
             else if (embedded && setting.OfServe) _ofServe.Add(given.Shown);
-            else if (IsLeftEmpty(setting, given)) Say(2,
-                $"{given.Shown} is empty ({given.Source}): it stays {setting.Get(options)}");
+            else if (IsLeftEmpty(setting, given)) Say(2, $"{given.Shown} is empty ({given.Source}): it stays {setting.Show(options)}");
             else
             {
-                Refuse(_taken.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
+                Refuse(setting, _taken.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
+                if (SettingValues.Plain(given.Value).Length == 0) WarnOfEmpty(setting, given);
                 if (setting.Put(options, given.Value) is { } wrong)
                     throw new QuorateConfigurationException($"{given.Shown}: '{given.Value}' ({given.Source}) {wrong}");
                 _taken.Add((setting, given));
@@ -57,6 +57,13 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
 
     /// <summary>Something else that the member is to log about its settings.</summary>
     public void Add(string notice) => Say(2, notice);
+
+    /// <summary>Warns of known settings that were written beside the section Quorate, where they have no effect.</summary>
+    public void Ignore(IEnumerable<GivenSetting> outside)
+    {
+        foreach (var given in outside.Where(static g => Settings.Find(g.Name) is not null))
+            Say(2, $"{given.Shown} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
+    }
 
     /// <summary>Checks the whole. A refusal says where the value was written.</summary>
     public void Check()
@@ -73,6 +80,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         Say(1, _needless, "of ZooKeeper: no effect here");
         Say(2, _encryption, "of ZooKeeper: no effect here, and nothing is encrypted by it: docs/security.md says what is");
         Say(2, _login, "of ZooKeeper: no effect here: clients log in by address or password only, and are served without either");
+        Say(2, _revocation, "of ZooKeeper: no effect here: a revoked certificate is accepted until it expires (docs/security.md)");
+        Say(2, _audit, "of ZooKeeper: no effect here: set auditLog=FILE to keep an audit log");
         Say(1, _ofServe, "of `quorate serve`: no effect in an application, which has its own logging and its own way to start");
         options.Notices = [.. options.Notices, .. _notices];
     }
@@ -90,6 +99,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             case ZooKeeperSetting.Needless: _needless.Add(given.Shown); return;
             case ZooKeeperSetting.Encryption: _encryption.Add(given.Shown); return;
             case ZooKeeperSetting.Login: _login.Add(given.Shown); return;
+            case ZooKeeperSetting.Revocation: _revocation.Add(given.Shown); return;
+            case ZooKeeperSetting.Audit: _audit.Add(given.Shown); return;
             default: break;
         }
         string? near = Settings.Nearest(given.Name, Settings.All.Select(s => s.Name))
@@ -125,18 +136,26 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
 
     /// <summary>
     /// `QUORATE_STORAGE=` is what a script or a template writes when it has no value. A flag that is empty was typed, and is judged as it
-    /// is.
+    /// is. Otherwise an empty value replaces neither a default nor a security setting.
     /// </summary>
-    private static bool IsLeftEmpty(Setting setting, in GivenSetting given) =>
+    private bool IsLeftEmpty(Setting setting, in GivenSetting given) =>
         SettingValues.Plain(given.Value).Length == 0 && !given.Source.StartsWith("--", StringComparison.Ordinal)
-            && setting.Get(new QuorateOptions()).Length > 0;
+            && setting.Get(SecuritySettings.Has(setting) ? options : new QuorateOptions()).Length > 0;
 
-    private static void Refuse(in GivenSetting before, in GivenSetting given)
+    /// <summary>Warns of an empty value that takes effect, if it clears an earlier value or leaves a protection off.</summary>
+    private void WarnOfEmpty(Setting setting, in GivenSetting given)
+    {
+        if (SecuritySettings.EffectOfEmpty(setting) is { } effect) Say(2, $"{given.Shown} is empty ({given.Source}): {effect}");
+        else if (setting.Get(options).Length > 0) Say(2, $"{given.Shown} is empty ({given.Source}): it clears {setting.Show(options)}");
+    }
+
+    private static void Refuse(Setting setting, in GivenSetting before, in GivenSetting given)
     {
         if (before.Name is null || SettingValues.Plain(before.Value) == SettingValues.Plain(given.Value)) return;
+        var (first, second) = setting.IsSecret ? ("one value", "another") : ($"'{before.Value}'", $"'{given.Value}'");
         throw new QuorateConfigurationException(
-            $"{given.Shown} is given twice: '{before.Value}' ({before.Shown}, {before.Source}) "
-            + $"and '{given.Value}' ({given.Shown}, {given.Source}); leave one of them");
+            $"{given.Shown} is given twice: {first} ({before.Shown}, {before.Source}) "
+            + $"and {second} ({given.Shown}, {given.Source}); leave one of them");
     }
 
     /// <summary>Where the value was written that a check refuses; nothing for flags, which the caller has before the eyes.</summary>

@@ -16,6 +16,12 @@ internal enum ZooKeeperSetting : byte
 
     /// <summary>It asks for a way of logging in that there is not.</summary>
     Login,
+
+    /// <summary>It asks for a check of revoked certificates, which is not made.</summary>
+    Revocation,
+
+    /// <summary>It asks for ZooKeeper's audit log; the setting here is auditLog.</summary>
+    Audit,
 }
 
 /// <summary>
@@ -35,7 +41,7 @@ internal static partial class ZooKeeperSettings
         preAllocSize snapCount commitLogCount snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor snapshot.compression.method
         snapshot.trust.empty
         forceSnapshotSync serializeLastProcessedZxid.enabled digest.enabled closeSessionTxn.enabled
-        admin.commandURL admin.enableServer admin.forceHttps admin.httpVersion admin.idleTimeout admin.needClientAuth admin.portUnification
+        admin.commandURL admin.enableServer admin.httpVersion admin.idleTimeout admin.portUnification
         admin.rateLimiterIntervalInMS admin.restore.enabled admin.serverAddress admin.serverPort admin.snapshot.enabled
         metricsProvider.className metricsProvider.exportJvmInfo metricsProvider.httpHost metricsProvider.httpPort
         metricsProvider.maxQueueSize
@@ -76,7 +82,7 @@ internal static partial class ZooKeeperSettings
 
     private static readonly string[] s_encryption = Names("""
         sslQuorumReloadCertFiles portUnification client.portUnification client.certReload
-        fips-mode
+        fips-mode admin.forceHttps admin.needClientAuth
         netty.server.earlyDropSecureConnectionHandshakes
         """);
 
@@ -97,7 +103,9 @@ internal static partial class ZooKeeperSettings
     {
         string plain = WithoutPrefix(name), letters = SettingValues.Letters(plain);
         bool IsAmong(string[] names) => names.Any(n => SettingValues.Letters(n) == letters);
-        return IsAmong(s_needless) ? ZooKeeperSetting.Needless
+        return letters is "sslcrl" or "sslocsp" or "sslquorumcrl" or "sslquorumocsp" ? ZooKeeperSetting.Revocation
+            : letters is "auditenable" ? ZooKeeperSetting.Audit
+            : IsAmong(s_needless) ? ZooKeeperSetting.Needless
             : IsAmong(s_encryption) || Ssl().IsMatch(plain) ? ZooKeeperSetting.Encryption
             : IsAmong(s_login) || Provider().IsMatch(plain) ? ZooKeeperSetting.Login
             : ZooKeeperSetting.Unknown;

@@ -52,8 +52,10 @@ public class HostingTests
         Assert.False(member.IsLive);
         Assert.False(member.IsServing);
         await Assert.ThrowsAsync<QuorateException>(() => asked);
+        await host.WaitForShutdownAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        (int exitCode, Environment.ExitCode) = (Environment.ExitCode, 0); // the process is the test runner's
+        Assert.Equal(1, exitCode);
         await Assert.ThrowsAsync<QuorateException>(() => member.StatusAsync());
-        await host.StopAsync();
     }
 
     [Fact]

@@ -52,6 +52,17 @@ public sealed class FourLetterTests
         }
     }
 
+    [Theory]
+    [InlineData("127.0.0.1:2181", "10.0.0.1:2281", true)]
+    [InlineData("10.0.0.1:2181", "127.0.0.1:2281", false)]
+    public void The_secure_port_is_judged_by_its_own_address(string plain, string secure, bool isRefused)
+    {
+        var client = new FaceWorld(new FaceOptions { ClientAddress = plain, SecureAddress = secure }).Accept();
+        client.Connection.IsSecure = true;
+        client.Send("srst"u8.ToArray());
+        Assert.Equal(isRefused, Encoding.UTF8.GetString(client.TakeBytes()).Contains("not in the whitelist", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Row141_trace_masks_and_what_telnet_says_at_its_end()
     {

@@ -121,10 +121,13 @@ internal static class Member
     private static async Task<(HttpStatusCode Code, string Body)> PostAsync(Asking asking, HttpPlace place, string path)
     {
         var answer = await SendAsync(asking, HttpMethod.Post, place, path, null).ConfigureAwait(false);
-        if (answer.Code != HttpStatusCode.Forbidden || Read(answer.Body, ApiJson.Default.ApiError)?.KeyFile is not { } file) return answer;
-        if (KeyIn(file) is not { } key) return answer;
+        if (KeyAskedBy(answer.Code, answer.Body) is not { } key) return answer;
         return await SendAsync(asking, HttpMethod.Post, place, path, key).ConfigureAwait(false);
     }
+
+    /// <summary>Returns the operator's key if the response asks for it and this process can read it; otherwise null.</summary>
+    public static string? KeyAskedBy(HttpStatusCode code, string body) =>
+        code == HttpStatusCode.Forbidden && Read(body, ApiJson.Default.ApiError)?.KeyFile is { } file ? KeyIn(file) : null;
 
     /// <summary>The server names the file, so it could name any: only one that is called so and looks so is taken for a key.</summary>
     private static string? KeyIn(string file)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using Quorate.Http;
@@ -59,18 +60,26 @@ internal static class RingCommand
         _ => $"-- going on together: {string.Join(", ", line.Members!)}",
     };
 
+    private static (HttpStatusCode Code, string Body) Post(HttpClient client, Uri where, string line, string? key)
+    {
+        using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(line));
+        using var request = new HttpRequestMessage(HttpMethod.Post, where) { Content = content };
+        if (key is not null) request.Headers.Add(OperatorKey.Header, key);
+        using var answer = client.Send(request);
+        using var said = new StreamReader(answer.Content.ReadAsStream());
+        return (answer.StatusCode, said.ReadToEnd());
+    }
+
     private static void Send(HttpClient client, Uri where, TaskCompletionSource failed)
     {
         try
         {
+            string? key = null;
             while (Console.In.ReadLine() is { } line)
             {
-                using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(line));
-                using var request = new HttpRequestMessage(HttpMethod.Post, where) { Content = content };
-                using var answer = client.Send(request);
-                if (answer.IsSuccessStatusCode) continue;
-                using var said = new StreamReader(answer.Content.ReadAsStream());
-                Program.Fail($"not sent: {said.ReadToEnd().Trim()}");
+                var (code, body) = Post(client, where, line, key);
+                if (key is null && (key = Member.KeyAskedBy(code, body)) is not null) (code, body) = Post(client, where, line, key);
+                if (code != HttpStatusCode.OK) Program.Fail($"not sent: {body.Trim()}");
             }
         }
         catch (Exception error) when (error is HttpRequestException or IOException or ObjectDisposedException)

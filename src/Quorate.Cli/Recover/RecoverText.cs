@@ -17,7 +17,8 @@ internal static class RecoverText
         text.AppendLine(CultureInfo.InvariantCulture, $"Member {survivor.Self.Value} in {survivor.Storage.DataDirectory}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  cluster     0x{survivor.ClusterId:x}, protocol {survivor.Protocol}, members " +
             $"{members}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"  data        {state.Tree.NodeCount:#,0} znodes, {state.Space.Count:#,0} other rows, " +
+        text.AppendLine(CultureInfo.InvariantCulture,
+            $"  data        {state.Tree.NodeCount:#,0} znodes, {state.Space.Count:#,0} other rows, " +
             $"{survivor.SessionCount:#,0} sessions, up to position {survivor.Position:#,0}");
         text.AppendLine("  last write  " + Time(survivor.LastWriteMillis));
         text.Append("  damage      " + (survivor.Damage.Count == 0 ? "none" : string.Join("\n              ", survivor.Damage)));

@@ -49,8 +49,19 @@ internal sealed class ServeLog(QuorateOptions options) : ILogger
             logLevel switch { LogLevel.Debug or LogLevel.Trace => "debug", LogLevel.Information => "info", LogLevel.Warning => "warn",
             _ => "error" };
         string time = at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
-        Output.Line(options.LogFormat == "json" ? Json(time, level, eventId, text) : $"{time} {level,-5} {text.ReplaceLineEndings(" ")}");
+        Output.Line(options.LogFormat == "json" ? Json(time, level, eventId, text) : $"{time} {level,-5} {Printable(text)}");
     }
+
+    /// <summary>Returns the text as one line, with control characters escaped: it may contain names that any client can choose.</summary>
+    internal static string Printable(string text)
+    {
+        text = text.ReplaceLineEndings(" ");
+        return !text.Any(IsControl) ? text
+            : string.Concat(text.Select(static c => IsControl(c) ? "\\u" + ((int)c).ToString("x4", CultureInfo.InvariantCulture) : $"{c}"));
+    }
+
+    /// <summary>Includes the characters that change the direction of text, with which a name can disguise the rest of its line.</summary>
+    private static bool IsControl(char c) => char.IsControl(c) || c is (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 
     private string Json(string time, string level, EventId eventId, string text)
     {

@@ -21,7 +21,13 @@ internal static class ServeSettings
         try
         {
             var reader = new SettingsReader(options);
-            if (!string.IsNullOrEmpty(configFile)) reader.Take(JsonSettings.Read(ReadFile(configFile), configFile));
+            if (configFile is "") reader.Add($"--config or {EnvironmentSettings.ConfigFile} is empty: no file of settings is read");
+            else if (configFile is not null)
+            {
+                var (inside, outside) = JsonSettings.Read(ReadFile(configFile), configFile);
+                reader.Take(inside);
+                reader.Ignore(outside);
+            }
             reader.Take(EnvironmentSettings.Of(variables), isOurs: false);
             foreach (string set in sets) reader.Take([Parse(set)]);
             reader.Take(flags);
@@ -41,8 +47,10 @@ internal static class ServeSettings
     public static GivenSetting Parse(string set)
     {
         int equals = set.IndexOf('=', StringComparison.Ordinal);
-        return equals > 0 ? new GivenSetting(set[..equals].Trim(), set[(equals + 1)..], "--set")
-            : throw new CommandException($"--set {set}: must be KEY=VALUE, as in --set tickTime=500");
+        if (equals > 0) return new GivenSetting(set[..equals].Trim(), set[(equals + 1)..], "--set");
+        // What follows the name may be a password.
+        string name = string.Concat(set.TakeWhile(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'));
+        throw new CommandException($"--set {name}{(name == set ? "" : "...")}: must be KEY=VALUE, as in --set tickTime=500");
     }
 
     private static byte[] ReadFile(string file)

@@ -32,12 +32,13 @@ internal static class SettingsCommand
                 return 0;
             }
             var options = ServeSettings.Read(parsed.GetValue(config), ServeCommand.Environment(), [], []);
+            var warnings = parsed.GetValue(config) is null ? [] : SettingFiles.Check(options);
             var table = new Table().Border(TableBorder.None).AddColumns("setting", "value", "how to write it", "what it is for");
             foreach (var setting in Settings.All.Where(s => Has(s, parsed.GetValue(word) ?? "")))
-                table.AddRow([.. new[] { setting.Name, ValueOf(setting, options), setting.Value, setting.About }.Select(Markup.Escape)]);
+                table.AddRow([.. new[] { setting.Name, setting.Show(options), setting.Value, setting.About }.Select(Markup.Escape)]);
             if (table.Rows.Count == 0) throw new CommandException($"no setting is about '{parsed.GetValue(word)}'", 1);
             AnsiConsole.Write(table);
-            foreach (var notice in options.Notices) Console.WriteLine(notice.Text);
+            foreach (string line in options.Notices.Select(static n => n.Text).Concat(warnings)) Console.WriteLine(line);
             return 0;
         });
         return command;
@@ -63,9 +64,6 @@ internal static class SettingsCommand
         var value when value.Contains('|', StringComparison.Ordinal) => $" (`{value}`)",
         _ => "",
     };
-
-    private static string ValueOf(Setting setting, QuorateOptions options) =>
-        setting.IsSecret && setting.Get(options).Length > 0 ? "(given)" : setting.Get(options);
 
     private static string DefaultOf(Setting setting) => setting.Get(ServeSettings.Defaults);
 

@@ -19,7 +19,7 @@ internal static unsafe partial class ClientClock
         if (s_clock >= 0)
         {
             Time time;
-            if (clock_gettime(s_clock, &time) == 0) return time.Seconds * 1_000_000 + time.Nanos / 1_000;
+            if (clock_gettime(s_clock, &time) == 0) return time.Seconds * 1_000_000L + time.Nanos / 1_000;
         }
         return (long)((Int128)Stopwatch.GetTimestamp() * 1_000_000 / Stopwatch.Frequency);
     }

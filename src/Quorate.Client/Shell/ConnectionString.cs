@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Quorate.Client.Shell;
 
 /// <summary>"HOST:PORT,HOST:PORT;name=value;name=value".</summary>
-internal static class ConnectionString
+internal static partial class ConnectionString
 {
     private const int DefaultPort = 2181, MostNameBytes = 512;
     private const string Example = "\"10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=00:00:10\"";
@@ -20,9 +21,13 @@ internal static class ConnectionString
             IsHidden = options.IsHidden,
         };
         var tls = new TlsOptions();
-        string[] parts = (options.ConnectionString ?? "").Split(';', StringSplitOptions.TrimEntries);
-        foreach (string part in parts.Skip(1))
-            if (part.Length > 0) Set(copy, tls, part);
+        var parts = Split(options.ConnectionString ?? "");
+        bool followsSecret = false;
+        for (int i = 1; i < parts.Count; i++)
+        {
+            if (parts[i].Length > 0 && !TrySet(copy, tls, parts[i])) throw Unknown(parts[i], i, followsSecret);
+            followsSecret |= Secret().IsMatch(parts[i]);
+        }
         tls.Apply(copy);
         copy.ConnectionString = string.Join(',', Addresses(parts[0]));
         if (copy.SessionTimeout < TimeSpan.FromMilliseconds(1) || copy.SessionTimeout > TimeSpan.FromDays(1))
@@ -52,23 +57,72 @@ internal static class ConnectionString
         int port = DefaultPort;
         bool isPort = !hasPort || int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port);
         if (!isPort || port is < 1 or > 65535 || Uri.CheckHostName(host.Trim('[', ']')) == UriHostNameType.Unknown)
-            throw new QuorateConfigurationException($"\"{text}\" in the connection string is no HOST:PORT: {Example} is a whole one");
+        {
+            string shown = Secret().IsMatch(text) || text.AsSpan().ContainsAny('=', '@') ? "an address" : $"\"{text}\"";
+            throw new QuorateConfigurationException($"{shown} in the connection string is no HOST:PORT: {Example} is a whole one");
+        }
         return host.Contains(':', StringComparison.Ordinal) && bracket < 0 ? $"[{host}]:{port}" : $"{host}:{port}";
     }
 
-    private static void Set(QuorateClientOptions options, TlsOptions tls, string part)
+    /// <summary>
+    /// Splits at semicolons. A value that contains a semicolon is written in double quotes, with its own quotes doubled. Quotes around any
+    /// other value are part of that value.
+    /// </summary>
+    private static List<string> Split(string text)
+    {
+        var parts = new List<string>();
+        for (int at = 0; at <= text.Length; at++)
+        {
+            var quoted = Quoted().Match(text, at);
+            if (quoted.Success && quoted.Groups["value"].Value.Contains(';', StringComparison.Ordinal))
+            {
+                parts.Add(quoted.Value.Trim());
+                at += quoted.Length;
+                continue;
+            }
+            int end = text.IndexOf(';', at) is >= 0 and var next ? next : text.Length;
+            parts.Add(text[at..end].Trim());
+            at = end;
+        }
+        return parts;
+    }
+
+    /// <summary>Names the option only if it cannot be a password, or the rest of one that contains a semicolon.</summary>
+    private static QuorateConfigurationException Unknown(string part, int position, bool followsSecret)
+    {
+        string name = part.Split('=')[0].Trim();
+        bool isName = !followsSecret && part.Contains('=', StringComparison.Ordinal) && name.All(char.IsAsciiLetter);
+        return new QuorateConfigurationException(
+            (isName ? $"the connection string has no option \"{name}\"" : $"option {position} of the connection string is not known")
+            + $": there are clientName and sessionTimeout, user and password, and for TLS {TlsOptions.Names}. "
+            + "Write each as ;NAME=VALUE, and a value that contains a semicolon in double quotes");
+    }
+
+    /// <summary>Returns false if there is no such option.</summary>
+    private static bool TrySet(QuorateClientOptions options, TlsOptions tls, string part)
     {
         int equals = part.IndexOf('=', StringComparison.Ordinal);
         string name = equals < 0 ? part : part[..equals].Trim(), value = equals < 0 ? "" : part[(equals + 1)..].Trim();
-        if (tls.Take(name, value)) return;
+        if (value.Contains(';', StringComparison.Ordinal)) value = value[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal);
+        // Messages and the log show other values, so a password must not end up in one.
+        if (!Secret().IsMatch(name) && MisplacedPassword().IsMatch(value))
+            throw new QuorateConfigurationException("the connection string needs a semicolon before its password option");
+        if (tls.Take(name, value)) return true;
         if (name.Equals(nameof(options.ClientName), StringComparison.OrdinalIgnoreCase)) options.ClientName = value;
         else if (name.Equals(nameof(options.User), StringComparison.OrdinalIgnoreCase)) options.User = value;
         else if (name.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase)) options.Password = value;
-        else if (!name.Equals(nameof(options.SessionTimeout), StringComparison.OrdinalIgnoreCase))
-            throw new QuorateConfigurationException(
-                $"the connection string has no option \"{name}\": there are clientName and sessionTimeout, user and password, "
-                + $"and for TLS {TlsOptions.Names}");
+        else if (!name.Equals(nameof(options.SessionTimeout), StringComparison.OrdinalIgnoreCase)) return false;
         else if (TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time)) options.SessionTimeout = time;
         else throw new QuorateConfigurationException($"sessionTimeout is \"{value}\" in the connection string: 00:00:10 is ten seconds");
+        return true;
     }
+
+    [GeneratedRegex("""\G[^;=]+=\s*"(?<value>(?:[^"]|"")*)"\s*(?=;|\z)""")]
+    private static partial Regex Quoted();
+
+    [GeneratedRegex("password|pwd", RegexOptions.IgnoreCase)]
+    private static partial Regex Secret();
+
+    [GeneratedRegex(@"[,&\s](tls)?password\s*=", RegexOptions.IgnoreCase)]
+    private static partial Regex MisplacedPassword();
 }

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Microsoft.Extensions.Logging;
 using Quorate.Kernel.Doors;
 
 namespace Quorate.Client.Shell;
@@ -32,6 +33,12 @@ internal sealed class TlsOptions
     {
         bool hasFiles = _authority.Length + _certificate.Length > 0;
         if (_wanted == false) options.Tls = null;
+        if (_wanted is null && !hasFiles && options.Tls is null && _key.Length + _password.Length > 0)
+        {
+            throw new QuorateConfigurationException(
+                $"{(_key.Length > 0 ? "tlsKey" : "tlsPassword")} is given without tlsCertificate, so the connection would not be "
+                + "encrypted: name the certificate, or set tls to true or false");
+        }
         if (!(_wanted ?? hasFiles)) return;
         if (!hasFiles)
         {
@@ -40,11 +47,10 @@ internal sealed class TlsOptions
         }
         try
         {
-            var identity = TlsIdentity.Read(new TlsFiles(_certificate, _key, _password, _authority, _password));
-            options.Tls = new SslClientAuthenticationOptions
-            {
-                ClientCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy(),
-            };
+            var log = options.LoggerFactory?.CreateLogger(QuorateClient.TelemetryName);
+            options.Tls = new TlsFileOptions(new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password),
+                (level, text) => log?.Log(level < 2 ? LogLevel.Information : LogLevel.Warning, new EventId((int)NoteKind.Certificate),
+                    text, null, static (line, _) => line)));
         }
         catch (TlsException no)
         {

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Quorate.Storage.Doors;
 
 /// <summary>
@@ -23,8 +21,8 @@ internal sealed class FileDisk : IDisk, IDisposable
     public FileDisk(Action bell, bool portable = false)
     {
         _bell = bell;
-        _linux = OperatingSystem.IsLinux() && !portable;
-        BootId = ReadBootId();
+        _linux = OperatingSystem.IsLinux() && Environment.Is64BitProcess && !portable; // the calls in Libc have 64-bit offsets
+        BootId = BootIdentity.Read();
         _journal = new WorkQueue("quorate-journal", this, Finished);
         _background = new WorkQueue("quorate-disk", this, Finished);
         _reads = new WorkQueue("quorate-read", this, Finished);
@@ -40,7 +38,7 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public string[] ListDirectories(string directory) => Names(directory, Directory.GetDirectories);
 
-    public void CreateDirectory(string directory) => PortableFile.Guarded(directory, () => Directory.CreateDirectory(directory));
+    public void CreateDirectory(string directory) => PortableFile.Guarded(directory, () => PrivateFiles.CreateDirectory(directory));
 
     public bool Exists(string path) => File.Exists(path);
 
@@ -58,26 +56,13 @@ internal sealed class FileDisk : IDisk, IDisposable
         else if (Libc.unlink(path) != 0) throw Libc.LastError(path, "unlink");
     }
 
-    public void SyncDirectory(string directory)
-    {
-        if (!_linux) return; // elsewhere a name is as durable as the system makes it
-        int fd = Libc.open(directory, Libc.O_RDONLY | Libc.Directory | Libc.O_CLOEXEC, 0);
-        if (fd < 0) throw Libc.LastError(directory, "open");
-        try
-        {
-            if (Libc.fsync(fd) != 0) throw Libc.LastError(directory, "fsync");
-        }
-        finally
-        {
-            _ = Libc.close(fd);
-        }
-    }
+    public void SyncDirectory(string directory) => DurableSync.Directory(directory);
 
     public IDisposable Lock(string directory)
     {
         string path = Path.Join(directory, "lock");
         if (!_linux) return LockPortable(path);
-        int fd = Libc.open(path, Libc.O_RDWR | Libc.O_CREAT | Libc.O_CLOEXEC, 0x1a4);
+        int fd = Libc.open(path, Libc.O_RDWR | Libc.O_CREAT | Libc.O_CLOEXEC, (int)PrivateFiles.FileMode);
         if (fd < 0) throw Libc.LastError(path, "open");
         if (Libc.flock(fd, Libc.LOCK_EX | Libc.LOCK_NB) == 0) return new HeldLock(fd);
         int error = System.Runtime.InteropServices.Marshal.GetLastPInvokeError();
@@ -138,15 +123,6 @@ internal sealed class FileDisk : IDisk, IDisposable
         {
             throw PortableFile.Error(path, e);
         }
-    }
-
-    /// <summary>Linux says which boot it is; elsewhere the time of the boot, to the minute, serves.</summary>
-    private static string ReadBootId()
-    {
-        const string file = "/proc/sys/kernel/random/boot_id";
-        if (File.Exists(file)) return File.ReadAllText(file).Trim();
-        var booted = DateTime.UtcNow - TimeSpan.FromMilliseconds(Environment.TickCount64);
-        return new DateTime(booted.Ticks / TimeSpan.TicksPerMinute * TimeSpan.TicksPerMinute, DateTimeKind.Utc).ToString("O", CultureInfo.InvariantCulture);
     }
 
     private sealed class HeldLock(int fd) : IDisposable

@@ -2,17 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Storage.Doors;
 
-/// <summary>What Linux offers for files and the framework does not: fdatasync, reservation, direct reads, a directory's sync, locks that vanish with the process.</summary>
+/// <summary>Linux calls that the framework lacks: fdatasync, reservation, direct reads, locks that vanish with the process.</summary>
 internal static unsafe partial class Libc
 {
-    public const int O_RDONLY = 0, O_RDWR = 2, O_CREAT = 0x40, O_DIRECTORY = 0x10000, O_CLOEXEC = 0x80000;
+    public const int O_RDONLY = 0, O_RDWR = 2, O_CREAT = 0x40, O_CLOEXEC = 0x80000;
     public const int EINTR = 4, ENOENT = 2, EIO = 5, EACCES = 13, EPERM = 1, EROFS = 30, ENOSPC = 28, EDQUOT = 122, EAGAIN = 11, EINVAL = 22, EOPNOTSUPP = 95;
     public const int LOCK_EX = 2, LOCK_NB = 4, POSIX_FADV_DONTNEED = 4, F_SETFL = 4;
 
     /// <summary>O_DIRECT has a number of its own on ARM.</summary>
     public static readonly int O_DIRECT = RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm ? 0x10000 : 0x4000;
-
-    public static readonly int Directory = RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm ? 0x4000 : O_DIRECTORY;
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int open(string path, int flags, int mode);
@@ -28,9 +26,6 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fdatasync(int fd);
-
-    [LibraryImport("libc", SetLastError = true)]
-    public static partial int fsync(int fd);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int ftruncate(int fd, long length);

@@ -15,7 +15,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
     public LinuxFile(string path, bool create)
     {
         _path = path;
-        _fd = Libc.open(path, Libc.O_RDWR | Libc.O_CLOEXEC | (create ? Libc.O_CREAT : 0), 0x1a4 /* rw-r--r-- */);
+        _fd = Libc.open(path, Libc.O_RDWR | Libc.O_CLOEXEC | (create ? Libc.O_CREAT : 0), (int)PrivateFiles.FileMode);
         if (_fd < 0) throw Libc.LastError(path, "open");
     }
 
@@ -73,7 +73,15 @@ internal sealed unsafe class LinuxFile : IDiskFile
         int error;
         do error = Libc.posix_fallocate(_fd, 0, length);
         while (error == Libc.EINTR);
-        if (error != 0) throw Libc.Error(_path, "posix_fallocate", error);
+        if (error == Libc.EOPNOTSUPP) AllocateByWriting(length);
+        else if (error != 0) throw Libc.Error(_path, "posix_fallocate", error);
+    }
+
+    /// <summary>Extends the file with zeros. On a file system without fallocate glibc does this itself, but musl does not.</summary>
+    internal void AllocateByWriting(long length)
+    {
+        byte[] zeros = new byte[64 * 1024];
+        for (long end = Length; end < length; end += zeros.Length) Write(end, zeros.AsSpan(0, (int)Math.Min(zeros.Length, length - end)));
     }
 
     public void Truncate(long length)

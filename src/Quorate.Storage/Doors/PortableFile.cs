@@ -11,7 +11,9 @@ internal sealed class PortableFile : IDiskFile
     public PortableFile(string path, bool create)
     {
         _path = path;
+        bool isNew = create && !File.Exists(path);
         _handle = Guarded(path, () => File.OpenHandle(path, create ? FileMode.OpenOrCreate : FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+        if (isNew) Guarded(path, MakePrivate);
     }
 
     public long Length => Guarded(_path, () => RandomAccess.GetLength(_handle));
@@ -49,7 +51,7 @@ internal sealed class PortableFile : IDiskFile
         }
     }
 
-    public void Sync() => Guarded(_path, () => RandomAccess.FlushToDisk(_handle));
+    public void Sync() => Guarded(_path, () => DurableSync.File(_handle));
 
     /// <summary>Reserved by length only; where the file system makes holes of that, room may still run out at the write.</summary>
     public void Allocate(long length)
@@ -60,6 +62,11 @@ internal sealed class PortableFile : IDiskFile
     public void Truncate(long length) => Guarded(_path, () => RandomAccess.SetLength(_handle, length));
 
     public void Dispose() => _handle.Dispose();
+
+    private void MakePrivate()
+    {
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(_handle, PrivateFiles.FileMode);
+    }
 
     public static DiskException Error(string path, Exception e) => new(e switch
     {

@@ -17,7 +17,7 @@ internal static unsafe partial class Libc
     [StructLayout(LayoutKind.Sequential)]
     public struct Timespec
     {
-        public long Seconds, Nanos;
+        public nint Seconds, Nanos;
     }
 
     [LibraryImport("libc", SetLastError = true)]

@@ -29,6 +29,9 @@ internal sealed class FaceOptions : ServingLimits
     /// <summary>The port for clients with TLS, for `conf`; -1: there is none.</summary>
     public int SecurePort { get; init; } = -1;
 
+    /// <summary>HOST:PORT on which clients with TLS connect; empty if there is none.</summary>
+    public string SecureAddress { get; init; } = "";
+
     /// <summary>For `conf`.</summary>
     public string DataDirectory { get; init; } = "";
 

@@ -45,7 +45,7 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>A long text is sent in slices before the connection ends.</summary>
     private int AnswerWord(int length)
     {
-        if (_face.FourLetters.Answer(length, _connection.Output) is not { } text)
+        if (_face.FourLetters.Answer(length, _connection.IsSecure, _connection.Output) is not { } text)
         {
             End();
             return 0;

@@ -38,12 +38,13 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
     public static int LengthOf(int length) => 4 + (WordOf(length) == "stmk" ? MaskBytes : 0);
 
     /// <summary>Writes the answer; one that may be long is returned instead, to be made in slices.</summary>
-    public LongAnswer? Answer(int length, ByteWriter into)
+    public LongAnswer? Answer(int length, bool isSecure, ByteWriter into)
     {
         if (length == TelnetCloses) return null;
         string word = WordOf(length)!;
-        if (IsAllowed(word) && sessions.Serving && Long(word) is { } answer) return answer;
-        string text = !IsAllowed(word) ? word + " is not executed because it is not in the whitelist.\n"
+        bool isAllowed = IsAllowed(word, isSecure ? face.Options.SecureAddress : ClientAddress);
+        if (isAllowed && sessions.Serving && Long(word) is { } answer) return answer;
+        string text = !isAllowed ? word + " is not executed because it is not in the whitelist.\n"
             : word is "ruok" ? "imok"
             : word is "isro" ? sessions.Serving ? "rw" : "null"
             : word is "envi" ? Environment()
@@ -70,11 +71,11 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
     }
 
     /// <summary>`srvr` whatever the list says: zkServer.sh depends on it.</summary>
-    private bool IsAllowed(string word)
+    private bool IsAllowed(string word, string listener)
     {
         string allowed = face.Options.FourLetterWords;
         if (word == "srvr") return true;
-        if (string.IsNullOrWhiteSpace(allowed)) return !s_onlyAtHome.Contains(word) || Loopback.Is(ClientAddress);
+        if (string.IsNullOrWhiteSpace(allowed)) return !s_onlyAtHome.Contains(word) || Loopback.Is(listener);
         return allowed.Split(',', StringSplitOptions.TrimEntries).Any(w => w == "*" || w == word);
     }
 

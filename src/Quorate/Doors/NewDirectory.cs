@@ -43,6 +43,21 @@ internal sealed class NewDirectory
         return FreeBytes() is { } free && free < StartBytes(segmentBytes) ? TooSmall(free, segmentBytes) : null;
     }
 
+    /// <summary>Takes access to existing data away from other local users. Returns a warning if that fails; otherwise null.</summary>
+    public string? CloseToOthers()
+    {
+        try
+        {
+            PrivateFiles.CloseToOthers(_root);
+            PrivateFiles.CloseToOthers(_root + ".mapped");
+            return null;
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            return $"data: other users of this machine can read {_root}, and its mode cannot be changed ({no.Message}): run chmod o= on it";
+        }
+    }
+
     /// <summary>Why the disk said no, in one line that names the setting.</summary>
     public string Describe(DiskException no, int segmentBytes) => no.Failure switch
     {

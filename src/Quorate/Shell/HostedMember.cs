@@ -4,7 +4,7 @@ namespace Quorate.Shell;
 
 /// <summary>
 /// Starts the member before the application's own services and stops it after them. That the member ends by itself ends the host: what
-/// depends on it could not go on.
+/// depends on it could not go on. After a failure the process exits with code 1, so that a supervisor restarts it.
 /// </summary>
 internal sealed class HostedMember(QuorateMember member, QuorateMetrics metrics, IHostApplicationLifetime lifetime)
     : IHostedLifecycleService
@@ -12,9 +12,15 @@ internal sealed class HostedMember(QuorateMember member, QuorateMetrics metrics,
     public Task StartingAsync(CancellationToken cancellationToken)
     {
         member.Start();
-        member.Ended.ContinueWith(_ => lifetime.StopApplication(), CancellationToken.None,
+        member.Ended.ContinueWith(ended => StopHost(ended.Result), CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return Task.CompletedTask;
+    }
+
+    private void StopHost(Exception? failure)
+    {
+        if (failure is not null && Environment.ExitCode == 0) Environment.ExitCode = 1;
+        lifetime.StopApplication();
     }
 
     public async Task StoppedAsync(CancellationToken cancellationToken)

@@ -13,6 +13,19 @@ internal sealed record KeyedPlace(KeyedGroup Group, MemberKey Key, Signer Self)
     /// <summary>Throws <see cref="QuorateConfigurationException"/> or a StorageRefusal with one clear line.</summary>
     public static KeyedPlace Open(QuorateOptions options)
     {
+        var group = ReadGroup(options);
+        var self = group.Latest.Find(new ReplicaId((byte)options.Id))
+            ?? throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
+                $"keys: {options.Keys} has no line for member {options.Id}"));
+        var key = MemberKey.Read(options.Data);
+        return key.Public == self.Key ? new KeyedPlace(group, key, new Signer(self.Id, self.Directory))
+            : throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
+                $"keys: {options.Keys} has another key for member {options.Id} than {MemberKey.PathIn(options.Data)}"));
+    }
+
+    /// <summary>Reads the keys file. Throws <see cref="QuorateConfigurationException"/> if it cannot be used.</summary>
+    public static KeyedGroup ReadGroup(QuorateOptions options)
+    {
         string text;
         try
         {
@@ -22,14 +35,7 @@ internal sealed record KeyedPlace(KeyedGroup Group, MemberKey Key, Signer Self)
         {
             throw new QuorateConfigurationException($"keys: {no.Message}", no);
         }
-        var group = KeysFile.Parse(text, options.Protocol, out string reason)
+        return KeysFile.Parse(text, options.Protocol, out string reason)
             ?? throw new QuorateConfigurationException($"keys: {options.Keys}: {reason}");
-        var self = group.Latest.Find(new ReplicaId((byte)options.Id))
-            ?? throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                $"keys: {options.Keys} has no line for member {options.Id}"));
-        var key = MemberKey.Read(options.Data);
-        return key.Public == self.Key ? new KeyedPlace(group, key, new Signer(self.Id, self.Directory))
-            : throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                $"keys: {options.Keys} has another key for member {options.Id} than {MemberKey.PathIn(options.Data)}"));
     }
 }

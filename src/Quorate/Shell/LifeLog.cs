@@ -28,6 +28,7 @@ internal sealed class LifeLog(QuorateOptions options, INotes notes)
     public void Opened(string bootId)
     {
         if (options.Storage == "memory") return;
+        if (new NewDirectory(options.Data, options.Storage).CloseToOthers() is { } readable) notes.Note(NoteKind.Setting, 2, readable);
         _running = new RunningFile(Path.Join(Path.GetFullPath(options.Data), options.Storage), bootId);
         if (_running.Before is { } before) notes.Note(NoteKind.Started, 2, $"the run before this one ended without a stop: {before}");
         if (_running.Write() is { } wrong) notes.Note(NoteKind.Started, 1,

@@ -15,21 +15,30 @@ internal sealed class MemberTls
     {
         (_options, _notes) = (options, notes);
         _certificates = new Certificates(options.TlsFiles!, Note);
-        // The own certificate is the same, and one line says what is wrong with it.
-        if (options.TlsFilesOfMembers is { } files)
-            _ofMembers = files == options.TlsFiles ? _certificates : new Certificates(files, static (_, _) => { });
+        if (options.TlsFilesOfMembers is not { } files) return;
+        // The own certificate is the same, so only what concerns the members' own authority is reported a second time.
+        _ofMembers = files == options.TlsFiles ? _certificates : new Certificates(files, (level, text) =>
+        {
+            if (text.Contains(files.Authority, StringComparison.Ordinal)) Note(level, text);
+        });
+        var identity = _ofMembers.Present;
+        if (!identity.IsForServersAndClients)
+        {
+            Note(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so its extended "
+                + "key usage needs both serverAuth and clientAuth");
+        }
+        if (_ofMembers != _certificates && identity.TrustsRootOfIntermediate)
+        {
+            Note(2, $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
+                + "is accepted as a member: remove the root from the file");
+        }
     }
 
     /// <summary>Null when no certificate is named. Throws <see cref="QuorateConfigurationException"/> with one clear line.</summary>
     public static MemberTls? Open(QuorateOptions options, INotes notes)
     {
-        if (options.TlsFiles is null)
-        {
-            if (options.SecureClientPort.Length > 0)
-                notes.Note(NoteKind.Setting, 2,
-                    "secureClientPort: there is no port with TLS, since no certificate is named: name one with tlsCertificate");
-            return null;
-        }
+        foreach (string warning in SecuritySettings.TlsWarnings(options)) notes.Note(NoteKind.Setting, 2, warning);
+        if (options.TlsFiles is null) return null;
         try
         {
             return new MemberTls(options, notes);

@@ -127,6 +127,7 @@ public sealed partial class QuorateMember : IRunnable
         ExtendedTypesEnabled = Options.ExtendedTypesEnabled, FourLetterWords = Options.FourLetterWords,
         MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
         DataDirectory = Path.GetFullPath(Options.Data), Digest = DigestThrough(_recording),
+        SecureAddress = Options.SecureAddress()?.ToString() ?? "",
     };
 
     private void OpenFaces(FaceOptions face)

@@ -46,6 +46,13 @@ public static class QuorateServices
         // The whole of an application's configuration has its environment, too; nothing in it may be meant for us.
         if (own is IConfigurationSection || given.Any(g => Settings.Find(g.Name) is not null)) reader.Take(given);
         else reader.Add("the application's configuration has no section Quorate: this member has the default settings");
+        // Only security settings are reported: the whole configuration also has the environment, with names such as ID and DATA.
+        if (own != section)
+        {
+            reader.Ignore(section.GetChildren()
+                .Where(static c => c.Value is not null && Settings.Find(c.Key) is { } setting && SecuritySettings.Has(setting))
+                .Select(static c => new GivenSetting(c.Key, c.Value!, "configuration")));
+        }
         reader.Finish();
     });
 

@@ -20,6 +20,28 @@ public class ConnectionStringTests
     }
 
     [Theory]
+    [InlineData("a;password=\"x;y\";user=u", "x;y")]
+    [InlineData("a;user=u; password = \" x\"\";=y\" ", " x\";=y")]
+    [InlineData("a;password=\"xy\";user=u", "\"xy\"")]
+    [InlineData("a;password=\"x;user=u", "\"x")]
+    public void A_value_with_a_semicolon_is_quoted_and_other_quotes_are_literal(string text, string password) =>
+        Assert.Equal(("u", password), (Apply(text).User, Apply(text).Password));
+
+    [Theory]
+    [InlineData("a,password=hunter")]
+    [InlineData("a,password:hunter")]
+    [InlineData("user:hunter@a:1")]
+    [InlineData("a;password:hunter")]
+    [InlineData("a;password=x;hunter")]
+    [InlineData("a;password=x;hunter=2")]
+    [InlineData("a;tls=true,password=hunter")]
+    [InlineData("a;user=u password=hunter")]
+    public void An_error_does_not_show_a_password(string text) => Assert.DoesNotContain("hunter",
+        Assert.Throws<QuorateConfigurationException>(() => Apply(text)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("a;tlsKey=k.pem", "tlsKey is given without tlsCertificate")]
+    [InlineData("a;tlsPassword=p", "tlsPassword is given without tlsCertificate")]
     [InlineData("", "names no member")]
     [InlineData(" , ", "names no member")]
     [InlineData("a:0", "\"a:0\" in the connection string is no HOST:PORT")]

@@ -63,6 +63,17 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
     }
 
     [Fact]
+    public async Task A_client_uses_a_renewed_certificate_for_its_next_connection()
+    {
+        await using var client = QuorateClient.Create(To(_authority.Give("client", days: -2)));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var connecting = client.ConnectAsync(timeout.Token);
+        while (!Log().Any(l => l.Contains("its certificate expired on", StringComparison.Ordinal))) await Task.Delay(5, timeout.Token);
+        _authority.Give("client");
+        await connecting;
+    }
+
+    [Fact]
     public void A_file_that_is_none_is_refused_by_name()
     {
         var wrong = Assert.Throws<QuorateConfigurationException>(() => QuorateClient.Create("127.0.0.1:1;tlsAuthority=/nowhere"));

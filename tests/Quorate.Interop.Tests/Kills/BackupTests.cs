@@ -30,10 +30,11 @@ public sealed class BackupTests
         Assert.Contains("presence: a gossip group", said, StringComparison.Ordinal);
         Assert.Contains("cache: it was in memory", said, StringComparison.Ordinal);
         Assert.Matches(@"data +[1-5] znodes, \d+ other rows", said);
-        Assert.All(Tokens(all), token => Assert.True(token > original.Max(), $"{token} after {original.Max()}"));
+        long[] recovered = Tokens(all);
+        Assert.All(recovered, token => Assert.True(token > original.Max(), $"{token} after {original.Max()}"));
 
         // Further than a recovery jumps by itself, so that the random part of the jump cannot make this test pass.
-        long highest = Tokens(all).Max() + (1_000_000L << 32);
+        long highest = recovered.Max() + (1_000_000L << 32);
         Restore(member, backup, "--above", highest.ToString(CultureInfo.InvariantCulture));
         Ask(all, "groups", "create", "later", "--partitions", "1");
         Assert.All([.. Tokens(all), Token(all, "later", "night")], token => Assert.True(token > highest, $"{token} after {highest}"));
@@ -65,7 +66,7 @@ public sealed class BackupTests
         string url = $"http://127.0.0.1:{member.HttpPort}/api/locks/{name}?group={group}";
         for (var end = DateTime.UtcNow.AddSeconds(60); ; Thread.Sleep(50))
         {
-            using var take = new HttpRequestMessage(HttpMethod.Post, url + "&lease=1s&wait=10s");
+            using var take = new HttpRequestMessage(HttpMethod.Post, url + "&lease=10ms&wait=10s");
             using var answer = http.Send(take);
             using var reader = new StreamReader(answer.Content.ReadAsStream());
             string body = reader.ReadToEnd();

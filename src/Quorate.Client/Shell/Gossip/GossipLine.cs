@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using System.Net.Security;
 using System.Net.Sockets;
+using Quorate.Kernel.Doors;
 using Quorate.Kernel.Typed;
 
 namespace Quorate.Client.Shell;
@@ -37,7 +37,7 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
                 {
                     link = await LinkAsync(cancellationToken).ConfigureAwait(false);
                 }
-                catch (Exception e) when (e is IOException or SocketException or System.Security.Authentication.AuthenticationException)
+                catch (Exception e) when (e is IOException or SocketException)
                 {
                     trouble = e.Message;
                     continue;
@@ -100,7 +100,6 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
         int colon = address.LastIndexOf(':');
         string host = address[..colon].Trim('[', ']');
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        Stream? stream = null;
         try
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -108,21 +107,16 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
             await socket.ConnectAsync(host, int.Parse(address[(colon + 1)..], System.Globalization.CultureInfo.InvariantCulture),
                 patience.Token)
                 .ConfigureAwait(false);
-            stream = new NetworkStream(socket, ownsSocket: true);
-            if (options.Tls is not { } tls) return stream;
-            var secure = new SslStream(stream);
-            stream = secure;
-            await secure.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
-            {
-                TargetHost = tls.TargetHost ?? host, ClientCertificateContext = tls.ClientCertificateContext,
-                CertificateChainPolicy = tls.CertificateChainPolicy, ClientCertificates = tls.ClientCertificates,
-                RemoteCertificateValidationCallback = tls.RemoteCertificateValidationCallback,
-            }, patience.Token).ConfigureAwait(false);
-            return secure;
+            return options.Tls is { } tls ? await TlsHandshake.ConnectAsync(socket, host, tls, patience.Token).ConfigureAwait(false)
+                : new NetworkStream(socket, ownsSocket: true);
+        }
+        catch (TlsException refused)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new IOException($"{address}: TLS: {refused.Message}", refused);
         }
         catch (Exception e)
         {
-            if (stream is not null) await stream.DisposeAsync().ConfigureAwait(false);
             socket.Dispose();
             if (e is OperationCanceledException && !cancellationToken.IsCancellationRequested)
                 throw new IOException($"{address} does not answer", e);

@@ -10,7 +10,8 @@ internal sealed class Certificates
 {
     private readonly TlsFiles _files;
     private readonly Action<int, string> _note;
-    private string _read, _seen;
+    private readonly Lock _reading = new();
+    private string _read, _seen, _reported = "";
     private volatile TlsIdentity _present;
 
     /// <summary>Throws <see cref="TlsException"/> with one clear line.</summary>
@@ -32,23 +33,39 @@ internal sealed class Certificates
     /// </summary>
     public void Look()
     {
-        string stamps = Stamps();
-        bool rests = stamps == _seen;
-        _seen = stamps;
-        if (!rests || stamps == _read) return;
-        _read = stamps;
+        lock (_reading)
+        {
+            string stamps = Stamps();
+            bool rests = stamps == _seen;
+            _seen = stamps;
+            if (rests) ReadIfChanged(stamps);
+        }
+    }
+
+    /// <summary>Reads changed files at once and returns the result. For callers without a timer, before each handshake.</summary>
+    public TlsIdentity Refresh()
+    {
+        lock (_reading) ReadIfChanged(Stamps());
+        return _present;
+    }
+
+    /// <summary>Files that failed are read again each time, because a repaired permission does not change their stamps.</summary>
+    private void ReadIfChanged(string stamps)
+    {
+        if (stamps == _read) return;
         try
         {
             var next = TlsIdentity.Read(_files);
             if (Expired(next) is { } late) throw new TlsException($"{_files.Certificate}: {late}");
-            _present = next;
+            (_present, _read) = (next, stamps);
             _note(1, "the certificates were read again" + (next.Own is { } own
                 ? string.Create(CultureInfo.InvariantCulture, $": {own.Subject}, valid until {own.NotAfter.ToUniversalTime():yyyy-MM-dd}")
                     : ""));
         }
         catch (TlsException no)
         {
-            _note(2, $"a new certificate cannot be used, and the one before stays in use: {no.Message}");
+            if (_reported != stamps) _note(2, $"a new certificate cannot be used, and the one before stays in use: {no.Message}");
+            _reported = stamps;
         }
     }
 
@@ -56,16 +73,20 @@ internal sealed class Certificates
         ? string.Create(CultureInfo.InvariantCulture, $"this certificate expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd}") : null;
 
     /// <summary>Of the files behind links, too: orchestrators replace a link.</summary>
-    private string Stamps()
+    private string Stamps() => string.Join('|', _files.Paths.Select(Stamp));
+
+    private static string Stamp(string path)
     {
-        var stamps = new List<string>();
-        foreach (string path in _files.Paths)
+        try
         {
             var file = new FileInfo(path);
             var target = file.Exists ? file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file : file;
-            stamps.Add(target.Exists
-                ? string.Create(CultureInfo.InvariantCulture, $"{target.FullName} {target.Length} {target.LastWriteTimeUtc.Ticks}") : "-");
+            return target.Exists
+                ? string.Create(CultureInfo.InvariantCulture, $"{target.FullName} {target.Length} {target.LastWriteTimeUtc.Ticks}") : "-";
         }
-        return string.Join('|', stamps);
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return unreadable.Message; // differs from the last stamp, so the file is read, and that failure is reported
+        }
     }
 }

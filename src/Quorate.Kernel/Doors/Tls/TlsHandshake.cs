@@ -59,7 +59,7 @@ internal static class TlsHandshake
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
                     if (shown is null && asked != AskedCertificate.Need) return true;
-                    return (refused = TlsWords.WhyNot(errors, shown, chain, "")) is null;
+                    return (refused = TlsTrust.WhyNot(errors, shown, chain, "", identity.Authorities)) is null;
                 },
             }, patience).ConfigureAwait(false);
             return stream;
@@ -78,8 +78,18 @@ internal static class TlsHandshake
     /// <param name="host">Whom the other end's certificate has to name.</param>
     /// <param name="options">Of the caller; copied.</param>
     /// <param name="patience">Ends it.</param>
-    public static async Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
-        CancellationToken patience)
+    public static Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
+        CancellationToken patience) => options is TlsFileOptions files
+        ? ConnectAsync(socket, host, files.Certificates.Refresh(), patience) : ConnectAsync(socket, host, options, null, patience);
+
+    /// <summary>The same with a certificate and authorities that were read from files.</summary>
+    public static Task<SslStream> ConnectAsync(Socket socket, string host, TlsIdentity identity, CancellationToken patience) =>
+        ConnectAsync(socket, host,
+            new SslClientAuthenticationOptions { ClientCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy() },
+            identity.Authorities, patience);
+
+    private static async Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
+        X509Certificate2Collection? authorities, CancellationToken patience)
     {
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
         string? refused = null;
@@ -99,8 +109,9 @@ internal static class TlsHandshake
                 RemoteCertificateValidationCallback = (sender, shown, chain, errors) =>
                 {
                     if (judge is not null && judge(sender, shown, chain, errors)) return true;
-                    refused = TlsWords.WhyNot(errors, shown, chain, named) ?? "its certificate is refused by the program's own check";
-                    return judge is null && errors == SslPolicyErrors.None;
+                    refused = TlsTrust.WhyNot(errors, shown, chain, named, authorities)
+                        ?? (judge is null ? null : "its certificate is refused by the program's own check");
+                    return refused is null;
                 },
             }, patience).ConfigureAwait(false);
             return stream;

@@ -7,6 +7,8 @@ namespace Quorate.Kernel.Doors;
 /// <summary>What was read from <see cref="TlsFiles"/>: the own certificate with its key, and the authorities.</summary>
 internal sealed class TlsIdentity
 {
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1", ClientAuth = "1.3.6.1.5.5.7.3.2";
+
     private TlsIdentity(X509Certificate2? own, X509Certificate2Collection between, X509Certificate2Collection? authorities)
     {
         (Own, Authorities) = (own, authorities);
@@ -22,6 +24,14 @@ internal sealed class TlsIdentity
     /// <summary>Null: those that the system knows.</summary>
     public X509Certificate2Collection? Authorities { get; }
 
+    /// <summary>Whether the extended key usage of the own certificate, if it has one, allows both ends of a connection.</summary>
+    public bool IsForServersAndClients => Own?.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usage
+        || usage.EnhancedKeyUsages.Cast<Oid>().Count(static oid => oid.Value is ServerAuth or ClientAuth) == 2;
+
+    /// <summary>Whether the authorities include both an intermediate and the authority that issued it.</summary>
+    public bool TrustsRootOfIntermediate =>
+        Authorities is { } all && all.Any(c => c.Issuer != c.Subject && all.Any(issuer => issuer.Subject == c.Issuer));
+
     /// <summary>How the other end's certificate is judged.</summary>
     public X509ChainPolicy Policy()
     {
@@ -36,8 +46,16 @@ internal sealed class TlsIdentity
     public static TlsIdentity Read(TlsFiles files)
     {
         var between = new X509Certificate2Collection();
-        var own = files.Certificate.Length == 0 ? null : ReadOwn(files, between);
-        return new TlsIdentity(own, between, files.Authority.Length == 0 ? null : ReadAuthorities(files));
+        try
+        {
+            var own = files.Certificate.Length == 0 ? null : ReadOwn(files, between);
+            return new TlsIdentity(own, between, files.Authority.Length == 0 ? null : ReadAuthorities(files));
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            // The files are read more than once, and may be replaced in between.
+            throw new TlsException($"{string.Join(", ", files.Paths)} cannot be read: {no.Message}", no);
+        }
     }
 
     private static X509Certificate2 ReadOwn(TlsFiles files, X509Certificate2Collection between)

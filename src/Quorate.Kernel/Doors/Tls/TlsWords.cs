@@ -35,23 +35,22 @@ internal static class TlsWords
     /// <summary>Why this certificate is not believed; null when it is.</summary>
     /// <param name="errors">What the framework found.</param>
     /// <param name="shown">It.</param>
-    /// <param name="chain">What it rests on.</param>
+    /// <param name="found">The faults of its chain.</param>
     /// <param name="host">Whom it had to name; empty: nobody.</param>
-    public static string? WhyNot(SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host)
+    public static string? WhyNot(SslPolicyErrors errors, X509Certificate? shown, X509ChainStatusFlags found, string host)
     {
         if (errors == SslPolicyErrors.None) return null;
         if (shown is not X509Certificate2 certificate || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
             return "it shows no certificate";
-        var found = X509ChainStatusFlags.NoError;
-        foreach (var status in chain?.ChainStatus ?? []) found |= status.Status;
         const X509ChainStatusFlags Foreign =
             X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
+        if ((found & X509ChainStatusFlags.NotValidForUsage) != 0)
+            return $"its certificate is not valid for this use: its extended key usage needs {(host is "" ? "clientAuth" : "serverAuth")}";
         if ((found & Foreign) != 0) return $"its certificate is of an authority that is unknown here: {certificate.Issuer}";
         if ((found & X509ChainStatusFlags.NotTimeValid) != 0) return Time(certificate);
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             return $"its certificate is not for {host}: it names {Names(certificate)}";
-        return "its certificate is refused: "
-            + string.Join("; ", (chain?.ChainStatus ?? []).Select(static s => s.StatusInformation.Trim()));
+        return $"its certificate is refused: {found}";
     }
 
     /// <summary>What an exception of a handshake, or of a connection soon after it, means.</summary>

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Quorate.Storage.Doors;
 
 namespace Quorate.Runtime.Recorder.Doors;
 
@@ -10,13 +11,13 @@ internal static class RecordKeys
     public static byte[] OpenOrCreate(string file)
     {
         if (File.Exists(file)) return Read(file);
-        if (Path.GetDirectoryName(Path.GetFullPath(file)) is { Length: > 0 } folder) Directory.CreateDirectory(folder);
+        if (Path.GetDirectoryName(Path.GetFullPath(file)) is { Length: > 0 } folder) PrivateFiles.CreateDirectory(folder);
         byte[] key = RandomNumberGenerator.GetBytes(RecordFormat.KeyBytes);
         string part = file + ".part";
         using (var made = RecordRing.Create(part))
         {
             made.Write(key);
-            made.Flush(flushToDisk: true);
+            DurableSync.File(made);
         }
         File.Move(part, file);
         return key;

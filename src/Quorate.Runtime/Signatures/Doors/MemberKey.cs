@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Quorate.Storage;
+using Quorate.Storage.Doors;
 
 namespace Quorate.Runtime.Signatures.Doors;
 
@@ -45,15 +46,16 @@ internal sealed class MemberKey
         string pem = pair.ExportPkcs8PrivateKeyPem() + "\n";
         try
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
             using (var file = new FileStream(part, ForMeAlone()))
             {
                 file.Write(System.Text.Encoding.ASCII.GetBytes(pem));
-                file.Flush(flushToDisk: true);
+                DurableSync.File(file);
             }
             File.Move(part, path, overwrite: false);
+            DurableSync.Directory(Path.GetDirectoryName(path)!);
         }
-        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        catch (Exception no) when (no is DiskException or IOException or UnauthorizedAccessException)
         {
             throw new StorageRefusal($"the key cannot be written: {no.Message}");
         }

@@ -132,11 +132,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
         try
         {
             await socket.ConnectAsync(endPoint, patience).ConfigureAwait(false);
-            var identity = certificates.Present;
-            return (await TlsHandshake.ConnectAsync(socket, host, new SslClientAuthenticationOptions
-            {
-                ClientCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy(),
-            }, patience).ConfigureAwait(false), "");
+            return (await TlsHandshake.ConnectAsync(socket, host, certificates.Present, patience).ConfigureAwait(false), "");
         }
         catch (TlsException refused)
         {

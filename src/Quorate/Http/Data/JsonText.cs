@@ -17,12 +17,15 @@ internal static class JsonText
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true,
     };
 
-    public static bool IsJson(ReadOnlySpan<byte> text)
+    /// <summary>The deepest nesting that System.Text.Json reads by default, and therefore the .NET client.</summary>
+    public const int MaxDepth = 64;
+
+    public static bool IsJson(ReadOnlySpan<byte> text, int maxDepth = MaxDepth)
     {
         if (!Utf8.IsValid(text)) return false;
         try
         {
-            var reader = new Utf8JsonReader(text);
+            var reader = new Utf8JsonReader(text, new JsonReaderOptions { MaxDepth = maxDepth });
             while (reader.Read()) { }
             return true;
         }

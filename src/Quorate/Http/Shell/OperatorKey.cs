@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Quorate.Storage.Doors;
 
 namespace Quorate.Http;
 
@@ -41,7 +42,7 @@ internal sealed class OperatorKey(string directory)
             if (_key is not null) return _key;
             if (System.IO.File.Exists(File) && System.IO.File.ReadAllText(File).Trim() is var found && IsKey(found)) return _key = found;
             string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(Letters / 2)), part = File + ".part";
-            Directory.CreateDirectory(Path.GetDirectoryName(File)!);
+            PrivateFiles.CreateDirectory(Path.GetDirectoryName(File)!);
             var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
             if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
             System.IO.File.Delete(part);

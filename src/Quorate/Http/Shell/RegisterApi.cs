@@ -23,7 +23,7 @@ internal sealed class RegisterApi(RegisterGroup group, ChangeGuard guard)
     public IReadOnlyList<HttpRoute> Routes =>
     [
         new("/registers/" + HttpRoute.CatchAll, s_methods,
-            guard.Writes(context => Reply.AnswerAsync(context, 503, () => RegisterAsync(context)))),
+            KeyedWrites.Guard(guard, context => Reply.AnswerAsync(context, 503, () => RegisterAsync(context)))),
         Change("/api/members/add", context =>
             group.AddAsync(IdOf(context), context.Request.Query["address"].ToString(), context.RequestAborted)),
         Change("/api/members/remove", context => group.RemoveAsync(IdOf(context), context.RequestAborted)),
@@ -49,6 +49,7 @@ internal sealed class RegisterApi(RegisterGroup group, ChangeGuard guard)
     private async Task RegisterAsync(HttpContext context)
     {
         string key = context.Request.RouteValues["key"] as string ?? "";
+        Data.DataPath.RefuseDotSegments(context);
         int bytes = Encoding.UTF8.GetByteCount(key);
         if (bytes is 0 or > Limits.MaxRegisterKeyBytes) throw new FormatException($"a key has 1 to {Limits.MaxRegisterKeyBytes} bytes");
         long? version = Condition(context);
@@ -98,7 +99,7 @@ internal sealed class RegisterApi(RegisterGroup group, ChangeGuard guard)
         if (match.Length > 0 && none.Length > 0) throw new FormatException("If-Match and If-None-Match exclude each other");
         if (none.Length > 0) return none == "*" ? 0 : throw new FormatException("If-None-Match: only * is allowed");
         if (match.Length == 0) return null;
-        if (Number(match.Trim('"')) is { } version) return version;
+        if (Number(Data.EntryCondition.Unquoted(match)) is { } version) return version;
         throw new FormatException($"If-Match: '{match}' is not allowed; it must be \"VERSION\", as an ETag says it");
     }
 

@@ -32,13 +32,14 @@ internal sealed class RingApi(RingGroup ring, ChangeGuard guard)
 
     public IReadOnlyList<HttpRoute> Routes =>
     [
-        new("/ring", s_methods, guard.Writes(context => Reply.AnswerAsync(context, 503, () =>
+        new("/ring", s_methods, KeyedWrites.Guard(guard, context => Reply.AnswerAsync(context, 503, () =>
             HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : SendAsync(context)))),
     ];
 
     private async Task TellAsync(HttpContext context)
     {
         context.Response.ContentType = "application/x-ndjson";
+        context.Response.Headers[Data.MapWatch.ProxyBuffering] = "no";
         await foreach (var delivery in ring.ListenAsync(context.RequestAborted).ConfigureAwait(false))
         {
             await context.Response.Body.WriteAsync(LineOf(delivery), context.RequestAborted).ConfigureAwait(false);

@@ -13,12 +13,16 @@ internal sealed class DataAnswers(int most)
 
     public RequestDelegate Of(RequestDelegate answer) => context => RunAsync(context, answer);
 
-    public async Task RunAsync(HttpContext context, RequestDelegate answer)
+    /// <param name="context">The request.</param>
+    /// <param name="answer">Answers it.</param>
+    /// <param name="unavailable">Sends the response, with the reason, in place of a 503; null: the 503 is sent.</param>
+    public async Task RunAsync(HttpContext context, RequestDelegate answer, Func<HttpContext, string, Task>? unavailable = null)
     {
         try
         {
             if (Interlocked.Increment(ref _running) <= most) await answer(context).ConfigureAwait(false);
-            else await RefuseAsync(context, 503, $"{most} others are asking now: nothing happened; try again").ConfigureAwait(false);
+            else await RefuseAsync(context, 503, $"{most} others are asking now: nothing happened; try again", unavailable)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -26,7 +30,7 @@ internal sealed class DataAnswers(int most)
         }
         catch (Exception error) when (CodeOf(error) is { } code)
         {
-            await RefuseAsync(context, code, error.Message.ReplaceLineEndings(" ")).ConfigureAwait(false);
+            await RefuseAsync(context, code, error.Message.ReplaceLineEndings(" "), unavailable).ConfigureAwait(false);
         }
         finally
         {
@@ -46,9 +50,10 @@ internal sealed class DataAnswers(int most)
         _ => null,
     };
 
-    private static Task RefuseAsync(HttpContext context, int code, string reason)
+    private static Task RefuseAsync(HttpContext context, int code, string reason, Func<HttpContext, string, Task>? unavailable)
     {
-        if (!context.Response.HasStarted) return Reply.RefuseAsync(context, code, reason);
+        if (!context.Response.HasStarted)
+            return code == 503 && unavailable is not null ? unavailable(context, reason) : Reply.RefuseAsync(context, code, reason);
         context.Abort(); // in the middle of an answer nothing can be said, but that it is not whole
         return Task.CompletedTask;
     }

@@ -12,12 +12,24 @@ internal readonly record struct DataPath(string Name, string? Key)
 {
     public static DataPath Of(HttpContext context)
     {
+        RefuseDotSegments(context);
         string routed = context.Request.RouteValues["key"] as string ?? "";
         string[] words = WordsOf(routed, context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "");
         if (words[0].Length == 0) throw new FormatException("the name is missing");
         if (words.Length > 1 && words[1].Length == 0)
             throw new FormatException("the key is missing: without one no slash follows the name");
         return new DataPath(words[0], words.Length > 1 ? words[1] : null);
+    }
+
+    /// <summary>
+    /// Throws <see cref="FormatException"/> if the target as it was sent has a segment "." or "..". The server has resolved those, so the
+    /// request would otherwise reach another key, or another map, than the caller named.
+    /// </summary>
+    public static void RefuseDotSegments(HttpContext context)
+    {
+        string path = (context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "").Split('?')[0];
+        if (path.Split('/').Any(static segment => segment.Length <= 6 && Uri.UnescapeDataString(segment) is "." or ".."))
+            throw new FormatException("the path has a segment '.' or '..', which HTTP resolves: write the slashes of such a key as %2F");
     }
 
     /// <summary>

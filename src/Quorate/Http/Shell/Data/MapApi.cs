@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Quorate.Client.Shell;
 
 namespace Quorate.Http.Data;
 
@@ -47,21 +46,20 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
         string tag = EntryCondition.TagOf(entry.Version);
         context.Response.Headers.ETag = tag;
         context.Response.Headers.CacheControl = "no-cache";
-        bool isKnown = context.Request.Headers.IfNoneMatch.ToString().Split(',', StringSplitOptions.TrimEntries).Contains(tag);
-        if (isKnown) context.Response.StatusCode = StatusCodes.Status304NotModified;
+        var condition = EntryCondition.OfRead(context.Request);
+        if (!condition.MatchHolds(entry.Version)) await Reply.RefuseAsync(context, 412, Changed).ConfigureAwait(false);
+        else if (!condition.NoneMatchHolds(entry.Version)) context.Response.StatusCode = StatusCodes.Status304NotModified;
         else await Reply.BytesAsync(context, 200, entry.Value, JsonText.IsJson(entry.Value) ? Json : Bytes).ConfigureAwait(false);
     }
 
     private static async Task PutAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
     {
-        var condition = EntryCondition.Of(context.Request);
+        var condition = EntryCondition.OfChange(context.Request);
         byte[] value = await RequestBody.ReadAsync(context, MostBodyBytes).ConfigureAwait(false);
         bool isBytes = context.Request.ContentType?.StartsWith(Bytes, StringComparison.OrdinalIgnoreCase) ?? false;
-        if (!isBytes && !JsonText.IsJson(value))
-            throw new FormatException($"the value is no JSON: a text has quotes; bytes are sent as Content-Type: {Bytes}");
-        string life = context.Request.Query["ttl"].ToString();
-        long? version = await (life.Length > 0 ? SetAsync(map, key, value, condition, Spans.Parse("ttl", life))
-            : SetAsync(map, key, value, condition)).ConfigureAwait(false);
+        if (!isBytes) value = JsonIn(value);
+        TimeSpan? life = context.Request.Query["ttl"].ToString() is { Length: > 0 } ttl ? Spans.Parse("ttl", ttl) : null;
+        long? version = await new EntryChange(map, key, condition).SetAsync(value, life).ConfigureAwait(false);
         if (version is { } made)
         {
             context.Response.Headers.ETag = EntryCondition.TagOf(made);
@@ -70,30 +68,23 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
         else await Reply.RefuseAsync(context, 412, condition.IsAbsent ? "there is such an entry already" : Changed).ConfigureAwait(false);
     }
 
-    private static async Task<long?> SetAsync(QuorateMap<string, byte[]> map, string key, byte[] value, EntryCondition condition) =>
-        condition switch
-        {
-            { IsAbsent: true } => await map.TryAddAsync(key, value).ConfigureAwait(false),
-            { Version: { } known } => await map.TryUpdateAsync(key, value, known).ConfigureAwait(false),
-            _ => await map.SetAsync(key, value).ConfigureAwait(false),
-        };
-
-    private static async Task<long?> SetAsync(
-        QuorateMap<string, byte[]> map, string key, byte[] value, EntryCondition condition, TimeSpan life) => condition switch
-        {
-            { IsAbsent: true } => await map.TryAddAsync(key, value, life).ConfigureAwait(false),
-            { Version: { } known } =>
-                await ((ConnectedMap<string, byte[]>)map).TryUpdateAsync(key, value, known, life).ConfigureAwait(false),
-            _ => await map.SetAsync(key, value, life).ConfigureAwait(false),
-        };
+    /// <summary>Returns the body without a byte order mark. Throws <see cref="FormatException"/> if it is not JSON.</summary>
+    private static byte[] JsonIn(byte[] body)
+    {
+        byte[] value = body is [0xEF, 0xBB, 0xBF, ..] ? body[3..] : body;
+        if (JsonText.IsJson(value)) return value;
+        string why = JsonText.IsJson(value, int.MaxValue) ? $"the value is nested deeper than {JsonText.MaxDepth} levels"
+            : "the value is no JSON: a text has quotes";
+        throw new FormatException($"{why}; bytes are sent as Content-Type: {Bytes}");
+    }
 
     private static async Task DeleteAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
     {
-        var condition = EntryCondition.Of(context.Request);
+        var condition = EntryCondition.OfChange(context.Request);
         if (condition.IsAbsent) throw new FormatException("If-None-Match: what is not there cannot be deleted");
-        bool removed = await (condition.Version is { } known ? map.TryRemoveAsync(key, known) : map.RemoveAsync(key)).ConfigureAwait(false);
+        bool removed = await new EntryChange(map, key, condition).RemoveAsync().ConfigureAwait(false);
         if (removed) context.Response.StatusCode = StatusCodes.Status204NoContent;
-        else if (condition.Version is null) await NoneAsync(context).ConfigureAwait(false);
+        else if (condition.IsNone) await NoneAsync(context).ConfigureAwait(false);
         else await Reply.RefuseAsync(context, 412, Changed).ConfigureAwait(false);
     }
 

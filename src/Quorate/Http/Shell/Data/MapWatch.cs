@@ -15,10 +15,21 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
 {
     public const string ContentType = "text/event-stream";
 
+    /// <summary>The header that stops nginx from buffering a stream.</summary>
+    public const string ProxyBuffering = "X-Accel-Buffering";
+
     /// <summary>So often something is sent, or a connection that broke without a word would stay for ever.</summary>
     private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(15);
 
-    public Task AnswerAsync(HttpContext context) => answers.RunAsync(context, TellAsync);
+    public Task AnswerAsync(HttpContext context) => answers.RunAsync(context, TellAsync, AskToRetryAsync);
+
+    /// <summary>An EventSource gives up for good after any status but 200. After a stream that ends it connects again.</summary>
+    private static Task AskToRetryAsync(HttpContext context, string reason)
+    {
+        context.Response.Headers.CacheControl = "no-store";
+        string error = Encoding.UTF8.GetString(EntryJson.Line(json => json.WriteString("error", reason)));
+        return Reply.TextAsync(context, 200, $"retry: 1000\nevent: unavailable\ndata: {error}\n\n", ContentType);
+    }
 
     private async Task TellAsync(HttpContext context)
     {
@@ -30,6 +41,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         await new ServedCall(client).WaitAsync(CancellationToken.None).ConfigureAwait(false);
         context.Response.ContentType = ContentType;
         context.Response.Headers.CacheControl = "no-store";
+        context.Response.Headers[ProxyBuffering] = "no";
         await context.Response.Body.FlushAsync(context.RequestAborted).ConfigureAwait(false);
 
         // An application that stops would wait for its last answer.

@@ -1,0 +1,40 @@
+using Quorate.Kernel.Doors;
+using Quorate.Shell;
+
+namespace Quorate.Cli.Serve;
+
+/// <summary>Reads the files that the settings name, as a starting member does, but creates and changes nothing.</summary>
+internal sealed class SettingFiles : INotes
+{
+    private readonly List<string> _warnings = [];
+
+    /// <summary>Returns the warnings that a member would log. Throws <see cref="CommandException"/> if it would not start.</summary>
+    public static IReadOnlyList<string> Check(QuorateOptions options)
+    {
+        var notes = new SettingFiles();
+        try
+        {
+            _ = MemberTls.Open(options, notes);
+            if (options.Users.Length > 0) _ = new UsersFile(options.Users, notes, static action => action());
+            if (options.Keys.Length > 0) _ = KeyedPlace.ReadGroup(options);
+        }
+        catch (QuorateConfigurationException wrong)
+        {
+            throw new CommandException(wrong.Message);
+        }
+        if (options.Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase)) _ = OfHttps(options);
+        string? folder = options.AuditLog.Length > 0 ? Path.GetDirectoryName(Path.GetFullPath(options.AuditLog)) : null;
+        if (folder is not null && !Directory.Exists(folder))
+            throw new CommandException($"auditLog: the directory {folder} does not exist: create it, or name another file");
+        return notes._warnings;
+    }
+
+    /// <summary>Returns the files of the certificate for HTTPS. Throws <see cref="CommandException"/> if none is named.</summary>
+    public static TlsFiles OfHttps(QuorateOptions options) =>
+        options.TlsFiles ?? throw new CommandException("http: https:// needs a certificate: name it with --tls-certificate");
+
+    void INotes.Note(NoteKind kind, int level, string text)
+    {
+        if (level >= 2) _warnings.Add(text);
+    }
+}

@@ -1,0 +1,20 @@
+using System.Net.Security;
+
+namespace Quorate.Kernel.Doors;
+
+/// <summary>
+/// A client's TLS options that come from files. <see cref="TlsHandshake"/> reads changed files before each connection. Other consumers,
+/// such as an HTTP client, get the certificates that were read first.
+/// </summary>
+internal sealed class TlsFileOptions : SslClientAuthenticationOptions
+{
+    public TlsFileOptions(Certificates certificates)
+    {
+        var first = certificates.Present;
+        (Certificates, ClientCertificateContext, CertificateChainPolicy) = (certificates, first.Context, first.Policy());
+        RemoteCertificateValidationCallback = (stream, shown, chain, errors) =>
+            TlsTrust.WhyNot(errors, shown, chain, ((SslStream)stream).TargetHostName, first.Authorities) is null;
+    }
+
+    public Certificates Certificates { get; }
+}
