@@ -1,5 +1,4 @@
 using Quorate.Kernel.Typed;
-using Quorate.Runtime.Faces;
 
 namespace Quorate.Typed;
 
@@ -23,31 +22,36 @@ internal sealed partial class TypedConnection
         long number = r.Int64(), confirmed = r.Int64();
         if (r.Failed || _isParting || number <= _lastNumber || confirmed >= number) return false;
         _lastNumber = number;
-        if (WhyNot(request.Written, number - confirmed) is var (code, why))
+        if (!SpaceRequest.TryRead(request.Written, out var command))
         {
-            if (_audited is not null && code != AnswerCode.Busy) Audit(request.Written, why);
-            RefuseFrame(ClientFrame.Command, number, code, why);
+            RefuseFrame(ClientFrame.Command, number, AnswerCode.Invalid,
+                $"a command needs a kind, a name of 1 to {SpaceRequest.MaxNameBytes} bytes and an operation");
             return true;
         }
-        if (_audited is not null) Audit(request.Written, null);
+        var asked = ClientRequest.Of(command);
+        if ((_access.Authorize(asked) ?? WhyNot(command, asked, request.Length)) is { } refusal)
+        {
+            _access.AuditRefused(asked, refusal);
+            RefuseFrame(ClientFrame.Command, number, refusal.Code, refusal.Reason);
+            return true;
+        }
+        _access.AuditAccepted(asked);
+        NoteIfWriteOnly(number, asked);
         Spend(request.Length);
         _sessions.Write(this, request.Written);
         return true;
     }
 
-    private (AnswerCode Code, string Reason)? WhyNot(ReadOnlySpan<byte> request, long unconfirmed)
+    /// <summary>Checks an authorized command against the limits of this member.</summary>
+    private Refusal? WhyNot(in SpaceRequest command, in ClientRequest asked, int bytes)
     {
-        if (!SpaceRequest.TryRead(request, out var command))
-            return (AnswerCode.Invalid, $"a command needs a kind, a name of 1 to {SpaceRequest.MaxNameBytes} bytes and an operation");
-        if (WhyMembersOnly(command) is { } refused) return (AnswerCode.NotAllowed, refused);
-        if (WhyNoGroup(command) is { } outdated) return (AnswerCode.Invalid, outdated);
-        command = ByGroup(command);
-        if (_face.Users is not null && Lacks(command) is { } lacks) return (AnswerCode.NotAllowed, lacks);
+        if (WhyNoGroup(command) is { } outdated) return new(AnswerCode.Invalid, outdated);
         int most = _sessions.MaxRequestBytes;
-        if (request.Length > most) return (AnswerCode.Invalid, $"a command may have {most} bytes, and this one has {request.Length}");
-        if (unconfirmed > MostUnconfirmed) return (AnswerCode.Busy, $"{MostUnconfirmed} answers wait to be confirmed");
-        if (!_sessions.HasRoom && RoomRules.NeedsRoom(command)) return (AnswerCode.NoRoom, "the disks of the members are full");
-        return _sessions.WindowOpen ? null : (AnswerCode.Busy, "this member has as many commands under way as it can hold");
+        if (bytes > most) return new(AnswerCode.Invalid, $"a command may have {most} bytes, and this one has {bytes}");
+        if (command.Number - command.Confirmed > MostUnconfirmed)
+            return new(AnswerCode.Busy, $"{MostUnconfirmed} answers wait to be confirmed");
+        if (RoomRules.Check(asked, _sessions) is { } full) return full;
+        return _sessions.WindowOpen ? null : new(AnswerCode.Busy, "this member has as many commands under way as it can hold");
     }
 
     /// <summary>Nothing stands in front of a command: reads have a read index of their own.</summary>
@@ -67,8 +71,8 @@ internal sealed partial class TypedConnection
         }
         var r = new ByteReader(result);
         long number = r.Int64();
-        var answer = r.Bytes(r.Remaining);
-        _audited?.End(answer[0] == (byte)AnswerCode.Done ? IAudit.Done : ((AnswerCode)answer[0]).ToString().ToLowerInvariant(), zxid);
+        var answer = Readable(number, r.Bytes(r.Remaining));
+        _access.AuditOutcome((AnswerCode)answer[0], zxid);
         if ((AnswerCode)answer[0] == AnswerCode.Locked) WaitForLock(answer[1..], number, default, _sessions.Now.Micros);
         else if ((AnswerCode)answer[0] == AnswerCode.Busy)
         {

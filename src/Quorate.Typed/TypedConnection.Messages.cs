@@ -49,15 +49,7 @@ internal sealed partial class TypedConnection : IMessageLine
         }
         _messages ??= new MessageClient(this);
         return operation is MessageOperation.Take or MessageOperation.Leave ? Listen(messenger, id, operation, name, ref r)
-            : !MayUse(id, name, changes: true) || Speak(messenger, id, operation, Encoding.UTF8.GetString(name), ref r);
-    }
-
-    /// <summary>Rights do not tell quick topics from ordered ones. False: it was refused.</summary>
-    private bool MayUse(long id, ReadOnlySpan<byte> topic, bool changes)
-    {
-        if (_face.Users is null || Lacks(PrimitiveKind.Topic, topic, changes) is not { } lacks) return true;
-        RefuseFrame(ClientFrame.Ask, id, AnswerCode.NotAllowed, lacks);
-        return false;
+            : Speak(messenger, id, operation, Encoding.UTF8.GetString(name), ref r);
     }
 
     private bool Listen(Messenger messenger, long id, MessageOperation operation, ReadOnlySpan<byte> topic, ref ByteReader r)
@@ -73,8 +65,7 @@ internal sealed partial class TypedConnection : IMessageLine
         bool begins = r.Bool();
         int most = r.Int32();
         if (r.Failed || !r.AtEnd || !Enum.IsDefined(role)) return false;
-        if (MayUse(id, topic, changes: role == TopicRole.Answerer)) // who gets questions could answer them wrongly
-            messenger.Take(_messages!, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new Taking(number, begins, most));
+        messenger.Take(_messages!, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new Taking(number, begins, most));
         return true;
     }
 

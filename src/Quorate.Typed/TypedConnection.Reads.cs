@@ -18,7 +18,7 @@ internal sealed partial class TypedConnection
         long id = r.Int64(), zxid = kind == ClientFrame.Unwatch ? 0 : r.Int64();
         bool newest = kind == ClientFrame.Ask && r.Bool();
         if (r.Failed) return false;
-        if (_face.Users is not null && kind != ClientFrame.Unwatch && !MayRead(kind, id, r)) return true;
+        if (kind != ClientFrame.Unwatch && !MayRead(kind, id, r)) return true;
         // An Unwatch stays behind the Watch that it is about.
         bool waits = newest || zxid > _sessions.LastZxid || (kind == ClientFrame.Unwatch && !_reads.IsEmpty);
 #if MUTANTS

@@ -32,7 +32,7 @@ internal sealed partial class TypedConnection
         if (r.Failed || !r.AtEnd || timeout <= 0) return false;
         if (!_sessions.Serving) Turn(Verdict.NotServing, 1, ClosingReasons.NotServing);
         else if (session == 0 && !_sessions.TakesClients) Turn(Verdict.NotServing, 2, ClosingReasons.NoRoom);
-        else if (WhyNobody() is { } nobody) Turn(Verdict.NotAllowed, 2, ClosingReasons.NoUser, nobody);
+        else if (_access.Authenticate() is { } nobody) Turn(Verdict.NotAllowed, 2, ClosingReasons.NoUser, nobody);
         else if (WhyNotYet is { } why) Turn(Verdict.NotYet, 2, ClosingReasons.NotYet, ": " + why);
         if (_stage == Stage.Gone) return true;
         _stage = Stage.Handshaking;
@@ -99,7 +99,7 @@ internal sealed partial class TypedConnection
         Out.Int32(_timeout);
         Out.Int64(result.Zxid);
         Out.Int64(_lastNumber);
-        _face.Space.WriteUnconfirmed(_sessionId, _confirmed, Out);
+        WriteUnconfirmed();
         Out.Text(_face.Cluster.ClientAddresses(_isSecure));
         EndFrame(start);
         Flush();

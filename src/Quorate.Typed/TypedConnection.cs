@@ -15,14 +15,11 @@ internal sealed partial class TypedConnection : PacedConnection
     private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
     private readonly TypedFace _face;
     private readonly bool _isSecure;
-    private readonly string _certificate;
 
     internal TypedConnection(TypedFace face, Connection connection, ISessions sessions) : base(face.Shares, connection, sessions)
     {
         _face = face;
         _isSecure = connection.IsSecure;
-        _certificate = connection.Certificate;
-        _audited = face.Audit is null ? null : new AuditedClient(face.Audit, connection);
         Address = ClientAddress.Whole(ClientAddress.HostOf(connection.RemoteAddress));
     }
 
@@ -66,6 +63,7 @@ internal sealed partial class TypedConnection : PacedConnection
         int used = 0;
         while (_stage < Stage.Ending && TakeFrame(bytes[used..], out int took)) used += took;
         if (_stage == Stage.Handshaking && used < bytes.Length) Holding(Hold.Handshake);
+        if (_access.MustPause(bytes.Length - used)) Holding(Hold.Handshake);
         _called = false;
         Flush();
         return _stage >= Stage.Ending ? bytes.Length : used;
@@ -75,7 +73,7 @@ internal sealed partial class TypedConnection : PacedConnection
     private bool TakeFrame(ReadOnlySpan<byte> bytes, out int took)
     {
         took = 0;
-        if (_stage == Stage.Handshaking || _isLoggingIn) return false;
+        if (_stage == Stage.Handshaking || _access.IsLoggingIn) return false;
         var frame = TypedFrames.Next(bytes, out bool broken);
         if (_stage == Stage.Fresh && bytes.Length >= 4 && BinaryPrimitives.ReadInt32LittleEndian(bytes) > LongestHello) broken = true;
         if (broken) Reject(ClosingReasons.ForeignTyped, ": it sent " + ClientAddress.Shown(bytes));
@@ -165,7 +163,7 @@ internal sealed partial class TypedConnection : PacedConnection
 
     private protected override void OnLeft()
     {
-        _audited?.Leave();
+        _access.Leave();
         LeavePeers();
         LeaveMessages();
         LeaveLocks();

@@ -39,11 +39,8 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
     internal ClientShares Shares { get; }
     internal ICluster Cluster { get; }
 
-    /// <summary>Null: nobody keeps who changed what.</summary>
-    internal IAudit? Audit { get; init; }
-
-    /// <summary>Null: nobody is asked who he is, and everybody may do everything.</summary>
-    internal IUsers? Users { get; init; }
+    /// <summary>Shared by all faces of a member. The default has no users and no audit log.</summary>
+    internal AccessGate Gate { get; init; } = new();
 
     /// <summary>Clients that wait for rows which transactions have in hand.</summary>
     internal List<TypedConnection> Locked { get; } = [];
@@ -53,7 +50,7 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
     public IConnectionOwner? Accept(Connection connection)
     {
         var client = new TypedConnection(this, connection, _sessions) { Place = _clients.Count };
-        if (!Shares.Admit(client)) return null;
+        if (!client.Enter()) return null;
         _clients.Add(client);
         Tally.Connections++;
         return client;

@@ -81,13 +81,13 @@ public class CatalogueTests
     [Fact]
     public void Where_there_are_users_changing_a_group_needs_the_right_to_its_name()
     {
-        var rights = new UserRights([("ord"u8.ToArray(), Right.Write), ("groups"u8.ToArray(), Right.Write)]);
-        var stage = new TypedStage(users: new Anyone(rights));
+        var users = new TestUsers().With(IUsers.Anyone, Proof.None, ("ord", Right.Manage), ("groups", Right.Manage), ("shop", Right.Write));
+        var stage = new TypedStage(gate: new AccessGate(users));
         var client = stage.Connect();
         Say(client, 1, GroupOperation.Create, "orders");
         Assert.Equal(AnswerCode.Done, client.AwaitAnswer(1));
         Say(client, 2, GroupOperation.Create, "shop");
-        Assert.Equal("user anyone lacks the right to write groups \"shop\"", Refusal(client, 2));
+        Assert.Equal("user anyone lacks the right to manage groups \"shop\"", Refusal(client, 2));
         client.Send(ClientFrame.Ask, w =>
         {
             w.Int64(7);
@@ -119,14 +119,5 @@ public class CatalogueTests
         var (frame, id, code, reason) = client.AwaitRefused();
         Assert.Equal((ClientFrame.Command, number, AnswerCode.NotAllowed), (frame, id, code));
         return reason;
-    }
-
-    private sealed class Anyone(UserRights rights) : IUsers
-    {
-        public long Version => 1;
-
-        public UserRights? RightsOf(string user) => user == IUsers.Anyone ? rights : null;
-
-        public void LogIn(string user, string password, Action<bool> answer) => answer(false);
     }
 }

@@ -128,7 +128,7 @@ public class CommandTests
         client.Join(1101, confirmed: 1100); // the numbers between were never used, and never will be
         Assert.True(client.AwaitJoined(1101).Token > 0);
         client.Command(1102, 1101, (PrimitiveKind)99, "L", 1, _ => { });
-        Assert.Equal(AnswerCode.Invalid, client.AwaitAnswer(1102));
+        Refused(1102, AnswerCode.Invalid, "does not know the operation");
 
         void Refused(long number, AnswerCode code, string reason)
         {

@@ -8,8 +8,8 @@ internal sealed class ClientShares
 {
     private readonly INotes _notes;
     private readonly Dictionary<string, int> _byAddress = [];
-    private readonly Queue<(PacedConnection Client, long Deadline)> _fresh = new();
-    private readonly List<PacedConnection> _newest = [];
+    private readonly Queue<(IAdmittedClient Client, long Deadline)> _fresh = new();
+    private readonly List<IAdmittedClient> _newest = [];
     private readonly List<PacedConnection> _awaitingWindow = [], _awaitingProof = [];
 
     public ClientShares(ServingLimits limits, INotes notes)
@@ -49,7 +49,7 @@ internal sealed class ClientShares
     internal int AwaitingWindow => _awaitingWindow.Count;
 
     /// <summary>A client connected. False: one too many of its address.</summary>
-    internal bool Admit(PacedConnection client)
+    internal bool Admit(IAdmittedClient client)
     {
         if (Limits.MaxClientCnxns > 0)
         {
@@ -67,9 +67,9 @@ internal sealed class ClientShares
         return true;
     }
 
-    internal void Forget(PacedConnection client)
+    internal void Forget(IAdmittedClient client)
     {
-        if (client.Awaiting >= 0) StopAwaiting(client);
+        if (client is PacedConnection { Awaiting: >= 0 } paced) StopAwaiting(paced);
         if (Limits.MaxClientCnxns <= 0) return;
         _byAddress.TryGetValue(client.Address, out int left);
         if (left > 1) _byAddress[client.Address] = left - 1;
@@ -88,7 +88,7 @@ internal sealed class ClientShares
         while (_fresh.Count > 0 && (_fresh.Peek().Deadline <= now.Micros || !_fresh.Peek().Client.IsFresh))
         {
             var (client, deadline) = _fresh.Dequeue();
-            if (client.IsFresh && deadline <= now.Micros) client.HangUp(1, ClosingReasons.Early);
+            if (client.IsFresh && deadline <= now.Micros) client.EndHandshake();
         }
         Closings.Pump(now);
     }

@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Faces;
 /// A client's connection, served at the client's own pace (sessions.md §7.2): its share of a turn, and the room for answers that nobody
 /// has read yet. Who must wait reads nothing from its socket meanwhile, and is called again by whatever it waits for.
 /// </summary>
-internal abstract class PacedConnection : SessionConnection, IConnectionOwner
+internal abstract class PacedConnection : SessionConnection, IConnectionOwner, IAdmittedClient
 {
     private protected enum Stage : byte
     {
@@ -73,13 +73,13 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner
     }
 
     /// <summary>The client's address without its port.</summary>
-    internal string Address { get; private protected init; } = "";
+    public string Address { get; private protected init; } = "";
 
     /// <summary>Address and port, as ZooKeeper writes them.</summary>
     internal string Remote => ClientAddress.Written(Address, _connection.RemoteAddress);
 
     internal long SessionId => _sessionId;
-    internal bool IsFresh => _stage == Stage.Fresh;
+    public bool IsFresh => _stage == Stage.Fresh;
 
     /// <summary>Its place among those who wait for the window; -1 for none.</summary>
     internal int Awaiting { get; set; } = -1;
@@ -128,6 +128,8 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner
     // ---- Its end
 
     public override void HangUp(string reason) => HangUp(1, reason);
+
+    public void EndHandshake() => HangUp(1, ClosingReasons.Early);
 
     /// <summary>Closes at once, and the log says why.</summary>
     internal virtual void HangUp(int level, string reason, string detail = "")

@@ -106,7 +106,8 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         both.Space.Watcher = new RowWitness(typed, _world, 0);
         _shares = face.Shares;
         return new ClientPort(face, sessions, (TypedFrames.Word.ToArray(), typed),
-            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)), (GossipWire.Word.ToArray(), new GossipPort(member, null)));
+            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
+            (GossipWire.Word.ToArray(), new GossipPort(member, typed.Gate, face.Shares)));
     }
 
     /// <summary>At each index: the same entry and the same state as everywhere.</summary>

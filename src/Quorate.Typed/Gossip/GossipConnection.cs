@@ -2,13 +2,14 @@ using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 using Quorate.Primitives.Space;
 using Quorate.Runtime;
+using Quorate.Runtime.Faces;
 
 namespace Quorate.Typed.Gossip;
 
 /// <summary>
 /// One client of a group of protocol `gossip`: each request is answered at once, from what this member has. Only who watches waits.
 /// </summary>
-internal sealed class GossipConnection(Member member, IUsers? users, GossipPort port, Connection own) : IConnectionOwner
+internal sealed class GossipConnection(Member member, ClientShares shares, GossipPort port, Connection own) : IConnectionOwner, IGatedClient
 {
     private const int MostUnsent = 1 << 20, MostInTurn = 256;
 
@@ -18,21 +19,38 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
     private const int MostWaitMillis = 60_000, MostWatches = 4_096;
 
     private readonly ByteWriter _key = new(256);
-    private string _group = "", _user = "";
-    private bool _isLoggingIn, _isGreeted;
+    private ClientAccess _access = null!;
+    private string _group = "";
+    private bool _isWelcome, _isGone;
     private int _watches;
+
+    public string Address { get; } = ClientAddress.Whole(ClientAddress.HostOf(own.RemoteAddress));
+
+    public bool IsFresh => !_isWelcome && !_isGone;
+
+    /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
+    public bool Enter(AccessGate gate)
+    {
+        if (gate.Admit(this, own, shares) is not { } access) return false;
+        _access = access;
+        return true;
+    }
+
+    public void EndHandshake() => Close(1, ClosingReasons.Early);
+
+    public void Revoke() => Close(2, ClosingReasons.Revoked);
 
     public void OnConnected(Connection connection)
     {
         // It came from there.
     }
 
-    public void OnClosed(Connection connection, string reason) => port.Forget(this);
+    public void OnClosed(Connection connection, string reason) => Leave();
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         int used = 0;
-        for (int left = MostInTurn; !_isLoggingIn; left--)
+        for (int left = MostInTurn; !_isGone && !_access.IsLoggingIn; left--)
         {
             if (left == 0 || connection.Unsent > MostUnsent)
             {
@@ -40,13 +58,13 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
                 break;
             }
             var frame = TypedFrames.Next(bytes[used..], out bool broken);
+            if (!_isWelcome && new ByteReader(bytes[used..]).Int32() > ClientAccess.MaxLoginBytes) broken = true;
             if (frame.IsEmpty && !broken) break;
             used += 4 + frame.Length;
-            if (!broken && Take(connection, frame)) continue;
-            port.Forget(this);
-            connection.Close();
-            return bytes.Length;
+            if (broken || !Take(connection, frame)) Close();
         }
+        if (_isGone) return bytes.Length;
+        if (_access.MustPause(bytes.Length - used)) connection.Reading = false;
         connection.Flush();
         return used;
     }
@@ -57,27 +75,28 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
         var r = new ByteReader(frame);
         var kind = (GossipFrame)r.Byte();
         long id = r.Int64();
-        if (kind == GossipFrame.Hello != !_isGreeted) return false;
-        if (kind == GossipFrame.Hello) return Greet(connection, id, ref r);
-        int start = Begin(connection.Output, kind, id), code = connection.Output.Length;
-        if (WhyNot(kind, ref r) is var (refused, why))
+        if (kind == GossipFrame.Hello != !_isWelcome) return false;
+        if (kind == GossipFrame.Hello) return Greet(id, ref r);
+        var primitive = (PrimitiveKind)r.Byte();
+        var request = new ClientRequest(RequestPath.Gossip, primitive, r.Sized(), (byte)kind, default);
+        if (request.Operation is null) return false;
+        var refusal = _access.Authorize(request) ?? WhyNot(kind, request, ref r) ?? RoomRules.Check(request, member.Sessions);
+        if (refusal is null && kind == GossipFrame.Watch) return Watch(id, ref r);
+        var answer = connection.Output;
+        int start = Begin(answer, kind, id), code = answer.Length;
+        if (refusal is { } refused)
         {
-            connection.Output.Byte((byte)refused);
-            connection.Output.Text(why);
+            answer.Byte((byte)refused.Code);
+            answer.Text(refused.Reason);
         }
-        else if (kind == GossipFrame.Watch)
+        else if (!Groups!.Execute(_group, new GossipRequest { Kind = kind, Key = _key.Written, ScopeBytes = Scope }, ref r, answer))
         {
-            connection.Output.Length = start;
-            return Watch(id, ref r);
-        }
-        else if (!Groups!.Execute(_group, new GossipRequest { Kind = kind, Key = _key.Written, ScopeBytes = Scope }, ref r,
-            connection.Output))
-        {
-            connection.Output.Length = start;
+            answer.Length = start;
             return false;
         }
-        TypedFrames.End(connection.Output, start);
-        return connection.Output.Written[code] != (byte)AnswerCode.Busy; // disconnecting makes the client try another member
+        TypedFrames.End(answer, start);
+        _access.AuditAnswered(request, answer.Written[code..]);
+        return answer.Written[code] != (byte)AnswerCode.Busy; // disconnecting makes the client try another member
     }
 
     private bool Watch(long id, ref ByteReader r)
@@ -126,70 +145,100 @@ internal sealed class GossipConnection(Member member, IUsers? users, GossipPort 
         return start;
     }
 
-    private bool Greet(Connection connection, long id, ref ByteReader r)
+    private bool Greet(long id, ref ByteReader r)
     {
         _group = r.Text();
-        (_user, string password) = (r.Text(), r.Text());
+        (string user, string password) = (r.Text(), r.Text());
         if (r.Failed) return false;
-        _isGreeted = true;
-        if (users is null || _user.Length == 0)
-        {
-            if (users is not null) _user = connection.Certificate.Length > 0 ? connection.Certificate : IUsers.Anyone;
-            Welcome(connection, id, users is null || users.RightsOf(_user) is not null);
-            return true;
-        }
-        _isLoggingIn = true;
-        users.LogIn(_user, password, isRight =>
-        {
-            _isLoggingIn = false;
-            Welcome(connection, id, isRight);
-            connection.Again();
-        });
+        if (user.Length == 0 || !_access.BeginLogin(user, password, result => OnLogin(id, user, result))) Welcome(id);
         return true;
     }
 
-    private void Welcome(Connection connection, long id, bool isUser)
+    private void OnLogin(long id, string user, LoginResult result)
     {
-        var (code, why) = !isUser ? (AnswerCode.NotAllowed, $"there is no user {_user} with this password")
-            : Groups?.WhyUnavailable(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
+        if (result == LoginResult.Busy) TurnAway(id, AnswerCode.Busy, ClosingReasons.LoginsBusy, "");
+        else if (result == LoginResult.Rejected) TurnAway(id, AnswerCode.NotAllowed, ClosingReasons.WrongUser, ": " + user);
+        else Welcome(id);
+        if (_isGone) return;
+        own.Reading = true;
+        own.Again();
+    }
+
+    private void Welcome(long id)
+    {
+        if (_access.Authenticate() is { } detail)
+        {
+            TurnAway(id, AnswerCode.NotAllowed, ClosingReasons.NoUser, detail);
+            return;
+        }
+        var (code, why) = Groups?.WhyUnavailable(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
             : Core is not null ? (AnswerCode.Done, "")
             : member.Sessions.Serving
                 ? (AnswerCode.No, $"this member knows no group \"{_group}\" of protocol {GroupRow.Gossip}: \"quorate groups\" lists all")
                 : (AnswerCode.Busy, $"a member that has just started does not know yet whether there is a group \"{_group}\"");
-        int start = Begin(connection.Output, GossipFrame.Hello, id);
-        connection.Output.Byte((byte)code);
-        connection.Output.Text(why);
-        TypedFrames.End(connection.Output, start);
-        connection.Flush();
-        if (code != AnswerCode.Done) connection.Close();
+        AnswerHello(id, code, why);
+        _isWelcome = code == AnswerCode.Done;
+        if (!_isWelcome) Close();
+    }
+
+    private void TurnAway(long id, AnswerCode code, string reason, string detail)
+    {
+        AnswerHello(id, code, reason + detail);
+        Close(2, reason, detail);
+    }
+
+    private void AnswerHello(long id, AnswerCode code, string why)
+    {
+        int start = Begin(own.Output, GossipFrame.Hello, id);
+        own.Output.Byte((byte)code);
+        own.Output.Text(why);
+        TypedFrames.End(own.Output, start);
+        own.Flush();
+    }
+
+    /// <summary>Closes the connection, and logs why.</summary>
+    private void Close(int level, string reason, string detail = "")
+    {
+        if (!_isGone) shares.Closings.Add(level, reason, ClientAddress.Written(Address, own.RemoteAddress), 0, detail);
+        Close();
+    }
+
+    private void Close()
+    {
+        if (_isGone) return;
+        Leave();
+        own.Close();
+    }
+
+    private void Leave()
+    {
+        if (_isGone) return;
+        _isGone = true;
+        port.Forget(this);
+        shares.Forget(this);
+        _access.Leave();
     }
 
     internal ConvergentCore? Core => Groups?.Find(_group);
 
     private GossipGroups? Groups => member.Groups?.Gossip as GossipGroups;
 
-    /// <summary>Reads what all requests begin with.</summary>
-    private (AnswerCode Code, string Reason)? WhyNot(GossipFrame frame, ref ByteReader r)
+    /// <summary>Reads the key of an authorized request, and checks it against the limits of a group.</summary>
+    private Refusal? WhyNot(GossipFrame frame, in ClientRequest request, ref ByteReader r)
     {
-        var kind = (PrimitiveKind)r.Byte();
-        var name = r.Sized();
-        if (!SpaceKeys.IsName(name) || kind == default)
-            return (AnswerCode.Invalid, $"a name has 1 to {SpaceRequest.MaxNameBytes} bytes, and no zero among them");
+        if (!SpaceKeys.IsName(request.Name) || request.Kind == default)
+            return new(AnswerCode.Invalid, $"a name has 1 to {SpaceRequest.MaxNameBytes} bytes, and no zero among them");
         _key.Clear();
-        SpaceKeys.WriteScope(_key, kind, name);
+        SpaceKeys.WriteScope(_key, request.Kind, request.Name);
         Scope = _key.Length;
         _key.Bytes(r.Sized());
         if (_key.Length > ConvergentState.MaxKeyBytes || r.Remaining > MostBytes)
-            return (AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value {MostBytes}");
-        if (Groups?.WhyUnavailable(_group) is { } unavailable) return (AnswerCode.Busy, unavailable);
-        if (Core is null) return (AnswerCode.No, Deleted);
+            return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value {MostBytes}");
+        if (Groups?.WhyUnavailable(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
+        if (Core is null) return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MostWatches)
-            return (AnswerCode.Invalid, $"a client watches at most {MostWatches} names of a group at once");
-        if (users is null) return null;
-        bool changes = frame is not (GossipFrame.Read or GossipFrame.List or GossipFrame.Watch);
-        var rights = users.RightsOf(_user);
-        return rights is not null && (changes ? rights.MayChange(kind, name) : rights.MayRead(kind, name)) ? null
-            : (AnswerCode.NotAllowed, $"user {_user} lacks the right to {(changes ? "write" : "read")} there");
+            return new(AnswerCode.Invalid, $"a client watches at most {MostWatches} names of a group at once");
+        return null;
     }
 
     private int Scope { get; set; }

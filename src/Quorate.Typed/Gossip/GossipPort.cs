@@ -4,12 +4,16 @@ using Quorate.Runtime.Faces;
 namespace Quorate.Typed.Gossip;
 
 /// <summary>Where clients of groups of protocol `gossip` come in. They are served always, also while the member has no quorum.</summary>
-internal sealed class GossipPort(Member member, IUsers? users) : IFace
+internal sealed class GossipPort(Member member, AccessGate gate, ClientShares shares) : IFace
 {
     private readonly List<GossipWatch> _watches = [];
     private long _changes;
 
-    public IConnectionOwner? Accept(Connection connection) => new GossipConnection(member, users, this, connection);
+    public IConnectionOwner? Accept(Connection connection)
+    {
+        var client = new GossipConnection(member, shares, this, connection);
+        return client.Enter(gate) ? client : null;
+    }
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
     {

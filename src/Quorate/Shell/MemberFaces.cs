@@ -24,6 +24,7 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
     : IFaceFactory
 {
     private readonly TypedTally _typed = new();
+    private readonly AccessGate _gate = new(users, audit);
 
     public ZooKeeperFace Face { get; private set; } = null!;
 
@@ -51,7 +52,7 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
         new TypedFace(((TreeAndSpace)machine).Space, sessions, Face.Shares,
             new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration))
         {
-            Users = users, Audit = audit, Tally = _typed,
+            Gate = _gate, Tally = _typed,
         };
 
     public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
@@ -61,10 +62,11 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
         Face = new ZooKeeperFace(both.Tree, sessions, options, notes, words, new EnsembleView(member)) { Audit = audit };
         var typed = new TypedFace(both.Space, sessions, Face.Shares, new ClusterView(member, notes))
         {
-            Users = users, Audit = audit, Tally = _typed,
+            Gate = _gate, Tally = _typed,
         };
         return new ClientPort(Face, sessions, (TypedFrames.Word.ToArray(), typed),
-            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)), (GossipWire.Word.ToArray(), new GossipPort(member, users)));
+            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
+            (GossipWire.Word.ToArray(), new GossipPort(member, _gate, Face.Shares)));
     }
 
     /// <summary>

@@ -5,119 +5,134 @@ using Quorate.Typed;
 
 namespace Quorate.Shell;
 
-/// <summary>The users of a member, read again when their file changes; a file that cannot be read leaves those before.</summary>
+/// <summary>The users of a member, read again when their file changes. If the new file cannot be used, the previous users stay.</summary>
 internal sealed class UsersFile : IUsers
 {
-    /// <summary>The member itself, when it asks for somebody who was let in over HTTP.</summary>
+    /// <summary>The built-in user through which a member carries out the HTTP requests that it has authorized.</summary>
     public const string Member = "(http)";
 
-    private static readonly UserRights s_all = new([([], Right.Read | Right.Write | Right.Hold)]);
-    private static readonly SemaphoreSlim s_one = new(1);
+    private static readonly User s_member = new(Member, Proof.Password, "", UserRights.All);
     private readonly string _path;
     private readonly INotes _notes;
     private readonly Action<Action> _post;
-    private readonly byte[] _key = RandomNumberGenerator.GetBytes(32);
+    private readonly PasswordVerifier _verifier;
+    private readonly Lock _looking = new();
+    private Dictionary<string, User> _users;
 
-    /// <summary>
-    /// Passwords that were right, so that clients that come back cost little. Kept as they can only be compared in this process.
-    /// </summary>
-    private readonly Dictionary<string, (string Secret, byte[] Seen)> _right = [];
-    private volatile Dictionary<string, UserLine> _users;
-    private string _stamp;
-    private long _version;
+    /// <summary>The file's content at the previous look, and the content that was last applied or reported as unusable.</summary>
+    private Content _seen, _handled;
 
-    /// <summary>Throws <see cref="QuorateConfigurationException"/> with one clear line.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="notes">Hears when it changed.</param>
-    /// <param name="post">Runs something in a turn of the member.</param>
+    /// <param name="notes">Receives warnings, and a line for each reload.</param>
+    /// <param name="post">Runs an action on the member's event loop.</param>
+    /// <exception cref="QuorateConfigurationException">The file cannot be read, or one of its lines is invalid.</exception>
     public UsersFile(string path, INotes notes, Action<Action> post)
     {
         (_path, _notes, _post) = (path, notes, post);
-        _stamp = Stamp();
-        _users = Read(path);
+        _verifier = new PasswordVerifier(post, UserLine.Matches);
+        _seen = _handled = Peek();
+        _users = Adopt(Read(path));
     }
 
-    /// <summary>The member's own password, of this run.</summary>
+    public event Action? Changed;
+
+    /// <summary>The password of <see cref="Member"/> for this run of the process.</summary>
     public string Password { get; } = Convert.ToHexString(RandomNumberGenerator.GetBytes(32));
 
-    public long Version => Interlocked.Read(ref _version);
+    public User? Find(string name) => name == Member ? s_member : _users.GetValueOrDefault(name);
 
-    public UserRights? RightsOf(string user) => user == Member ? s_all : _users.TryGetValue(user, out var line) ? line.Rights : null;
-
-    public void LogIn(string user, string password, Action<bool> answer) => _ = Task.Run(async () =>
+    public void Verify(PasswordCheck check)
     {
-        await s_one.WaitAsync().ConfigureAwait(false); // whoever guesses passwords gets one processor at most
-        try
+        if (check.Name != Member)
         {
-            bool isRight = user == Member ? Same(Encoding.UTF8.GetBytes(password), Encoding.UTF8.GetBytes(Password))
-                : _users.TryGetValue(user, out var line) && IsRight(line, password);
-            _post(() => answer(isRight));
+            _verifier.Verify(check);
+            return;
         }
-        finally
-        {
-            s_one.Release();
-        }
-    });
+        bool isRight = CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(check.Password), Encoding.UTF8.GetBytes(Password));
+        _post(() => check.Completed(isRight ? LoginResult.Accepted : LoginResult.Rejected));
+    }
 
-    /// <summary>Now and then, off the member's thread.</summary>
+    /// <summary>
+    /// Checks the file for a change; called once per second, off the event loop. A change counts when two looks in a row agree on it, so
+    /// that a file which an editor has only half written does not disconnect the users that are missing from it.
+    /// </summary>
     public void Look()
     {
-        string stamp = Stamp();
-        if (stamp == _stamp) return;
-        _stamp = stamp;
-        try
+        lock (_looking)
         {
-            _users = Read(_path);
-            Interlocked.Increment(ref _version);
-            _notes.Note(NoteKind.Users, 1,
-                string.Create(CultureInfo.InvariantCulture, $"the users were read again: {_users.Count} in {_path}"));
-        }
-        catch (QuorateConfigurationException no)
-        {
-            _notes.Note(NoteKind.Users, 2, $"the new users cannot be used, and those before stay: {no.Message}");
+            (var before, _seen) = (_seen, Peek());
+            if (_seen != before || _seen == _handled) return;
+            _handled = _seen;
+            try
+            {
+                Apply(Adopt(Parse(_path, _seen.Text ?? throw new QuorateConfigurationException("users: " + _seen.Error))));
+            }
+            catch (QuorateConfigurationException no)
+            {
+                _notes.Note(NoteKind.Users, 2, $"the new users cannot be used, and those before stay: {no.Message}");
+            }
         }
     }
 
+    /// <exception cref="QuorateConfigurationException">The file cannot be read, or one of its lines is invalid.</exception>
     public static Dictionary<string, UserLine> Read(string path)
     {
-        var users = new Dictionary<string, UserLine>();
-        int number = 0;
         try
         {
-            foreach (string line in File.ReadLines(path))
-            {
-                number++;
-                if (line.Trim() is "" or ['#', ..]) continue;
-                if (UserLine.Read(line, out string wrong) is not { } user)
-                    throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                        $"users: {path} line {number}: {wrong}"));
-                if (!users.TryAdd(user.Name, user))
-                    throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                        $"users: {path} line {number}: {user.Name} is there twice"));
-            }
+            return Parse(path, File.ReadAllText(path));
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
             throw new QuorateConfigurationException($"users: {no.Message}", no);
         }
+    }
+
+    private static Dictionary<string, UserLine> Parse(string path, string text)
+    {
+        var users = new Dictionary<string, UserLine>();
+        using var lines = new StringReader(text);
+        for (int number = 1; lines.ReadLine() is { } line; number++)
+        {
+            if (UserLine.NameIn(line) is null) continue;
+            var user = UserLine.Read(line, out string wrong);
+            if (user is not null && users.TryAdd(user.Name, user)) continue;
+            throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
+                $"users: {path} line {number}: {(user is null ? wrong : user.Name + " is there twice")}"));
+        }
         return users;
     }
 
-    private bool IsRight(UserLine user, string password)
+    private Dictionary<string, User> Adopt(Dictionary<string, UserLine> lines)
     {
-        byte[] seen = HMACSHA256.HashData(_key, Encoding.UTF8.GetBytes(password));
-        lock (_right)
-            if (_right.TryGetValue(user.Name, out var before) && before.Secret == user.Secret && Same(before.Seen, seen)) return true;
-        if (!user.IsPassword(password)) return false;
-        lock (_right) _right[user.Name] = (user.Secret, seen);
-        return true;
+        foreach (string warning in lines.Values.SelectMany(static line => line.Warnings()))
+            _notes.Note(NoteKind.Users, 2, $"users: {_path}: {warning}");
+        return lines.ToDictionary(static line => line.Key, static line => line.Value.ToUser());
     }
 
-    private static bool Same(byte[] a, byte[] b) => CryptographicOperations.FixedTimeEquals(a, b);
-
-    private string Stamp()
+    private void Apply(Dictionary<string, User> users) => _post(() =>
     {
-        var file = new FileInfo(_path);
-        return file.Exists ? string.Create(CultureInfo.InvariantCulture, $"{file.Length} {file.LastWriteTimeUtc.Ticks}") : "-";
+        _users = users;
+        Changed?.Invoke();
+        _notes.Note(NoteKind.Users, 1, string.Create(CultureInfo.InvariantCulture, $"the users were read again: {users.Count} in {_path}"));
+    });
+
+    /// <summary>Reads the content itself, because times and sizes do not show a swapped symbolic link.</summary>
+    private Content Peek()
+    {
+        try
+        {
+            var file = new FileInfo(_path);
+            if (file.LinkTarget is not null) file = (FileInfo)file.ResolveLinkTarget(returnFinalTarget: true)!;
+            return new(file is { Exists: true, Length: 0 } || IsPipe(file) ? "" : File.ReadAllText(_path), null);
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            return new(null, no.Message);
+        }
     }
+
+    /// <summary>A pipe, as in <c>--users &lt;(command)</c>, can be read only once. A named pipe has the length 0.</summary>
+    private static bool IsPipe(FileInfo target) => target.Name.StartsWith("pipe:[", StringComparison.Ordinal);
+
+    private readonly record struct Content(string? Text, string? Error);
 }

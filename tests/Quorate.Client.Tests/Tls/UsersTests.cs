@@ -135,8 +135,8 @@ public sealed class UsersTests : IAsyncLifetime
     [Theory]
     [InlineData("ann", "a line is NAME SECRET and rights")]
     [InlineData("ann plain", "its secret is none that `quorate user add` makes")]
-    [InlineData("ann - own=x", "'own=x' is not read=, write= or hold= with prefixes of names")]
-    [InlineData("ann - 3=x", "'3=x' is not read=, write= or hold= with prefixes of names")]
+    [InlineData("ann - own=x", "'own=x' is not read=, write=, hold= or manage= with prefixes of names")]
+    [InlineData("ann - 3=x", "'3=x' is not read=, write=, hold= or manage= with prefixes of names")]
     public void A_line_that_is_wrong_is_refused_with_the_reason(string line, string said)
     {
         Assert.Null(UserLine.Read(line, out string wrong));
@@ -149,7 +149,7 @@ public sealed class UsersTests : IAsyncLifetime
         var line = new UserLine("ann", s_secret, [("a", Right.Read), ("b/", Right.Read), ("*", Right.Hold)]);
         Assert.Equal($"ann {s_secret} read=a,b/ hold=*", line.ToString());
         Assert.Equal(line.ToString(), UserLine.Read(line.ToString(), out _)!.ToString());
-        Assert.True(line.IsPassword("right"));
-        Assert.False(line.IsPassword("wrong"));
+        Assert.True(UserLine.Matches(line.Secret, "right"));
+        Assert.False(UserLine.Matches(line.Secret, "wrong"));
     }
 }

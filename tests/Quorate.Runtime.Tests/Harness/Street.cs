@@ -93,6 +93,9 @@ internal sealed class Door(Street street, string address) : INetwork
     public IResident? Resident { get; set; }
     public bool Alive { get; private set; } = true;
 
+    /// <summary>The common name that the other end of each connection from here sees.</summary>
+    public string Certificate { get; set; } = "";
+
     /// <summary>SIGSTOP: what arrives waits.</summary>
     public bool Stopped { get; set; }
 
@@ -154,7 +157,7 @@ internal sealed class Door(Street street, string address) : INetwork
 
     private void Join(Wire mine, Door other)
     {
-        var theirs = new Wire(other) { Number = ++other._numbers, RemoteAddress = Address };
+        var theirs = new Wire(other) { Number = ++other._numbers, RemoteAddress = Address, Certificate = Certificate };
         other.Wires.Add(theirs);
         mine.Other = theirs;
         theirs.Other = mine;

@@ -5,11 +5,13 @@ using Quorate.Primitives.Tree;
 using Quorate.Protocols.Raft;
 using Quorate.Runtime;
 using Quorate.Runtime.Faces;
+using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 using Quorate.Runtime.Tests.Harness;
 using Quorate.Simulation;
 using Quorate.Storage;
+using Quorate.Typed.Gossip;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Typed.Tests.Ground;
@@ -20,12 +22,17 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;
     private readonly bool _knowsTyped;
-    private readonly IUsers? _users;
+    private readonly AccessGate _gate;
+
+    /// <summary>Tests of the gate get the real maps and gossip groups.</summary>
+    private readonly bool _isWhole;
     private Prng _chance;
 
-    public TypedMember(Street street, byte id, int members, ServingLimits limits, bool knowsTyped, int recentBytes, IUsers? users)
+    public TypedMember(Street street, byte id, int members, ServingLimits limits, bool knowsTyped, int recentBytes, AccessGate? gate)
     {
-        _users = users;
+        _gate = gate ?? new AccessGate();
+        _isWhole = gate is not null;
+        Machine = new(new DataTree(), new RowSpace(_isWhole ? PrimitiveKinds.All() : Primitives()));
         Id = id;
         Limits = limits;
         _knowsTyped = knowsTyped;
@@ -51,7 +58,7 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
     public byte Id { get; }
     public Member Member { get; }
     public ServingLimits Limits { get; }
-    public TreeAndSpace Machine { get; } = new(new DataTree(), new RowSpace(Primitives()));
+    public TreeAndSpace Machine { get; }
     public ZooKeeperFace ZooKeeper { get; private set; } = null!;
     public TypedFace Face { get; private set; } = null!;
     public string Address => _clients.Address;
@@ -105,15 +112,23 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
 
     public ulong Features => _knowsTyped ? MemberFeatures.Typed | MemberFeatures.RulesV1 : 0;
 
+    public ICatalogue? CatalogueOf(IStateMachine machine) => _isWhole ? new CatalogueView(Machine.Space) : null;
+
+    public IGossipGroups? GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
+
     public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
     {
         ZooKeeper = new ZooKeeperFace(Machine.Tree, sessions, new FaceOptions
         {
             MaxClientCnxns = Limits.MaxClientCnxns, MaxAheadBytes = Limits.MaxAheadBytes, MaxParkedBytes = Limits.MaxParkedBytes,
         }, this);
-        Face = new TypedFace(Machine.Space, sessions, ZooKeeper.Shares, new ClusterView(member, this)) { Recent = Recent, Users = _users };
+        Face = new TypedFace(Machine.Space, sessions, ZooKeeper.Shares, new ClusterView(member, this))
+        {
+            Recent = Recent, Gate = _gate,
+        };
         return new ClientPort(ZooKeeper, sessions, (TypedFrames.Word.ToArray(), Face),
-            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)));
+            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
+            (GossipWire.Word.ToArray(), new GossipPort(member, _gate, ZooKeeper.Shares)));
     }
 
     private sealed class Beginning(TypedMember member) : IResident
@@ -130,10 +145,10 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
 /// <summary>A cluster on one street.</summary>
 internal sealed class TypedStage
 {
-    public TypedStage(int members = 1, ServingLimits? limits = null, byte old = 0, int recentBytes = 64 * 1024, IUsers? users = null)
+    public TypedStage(int members = 1, ServingLimits? limits = null, byte old = 0, int recentBytes = 64 * 1024, AccessGate? gate = null)
     {
         for (byte id = 1; id <= members; id++)
-            Members.Add(new TypedMember(Street, id, members, limits ?? new ServingLimits(), id != old, recentBytes, users));
+            Members.Add(new TypedMember(Street, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate));
         Street.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
     }
 

@@ -127,9 +127,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
 
     Span<byte> IBufferWriter<byte>.GetSpan(int sizeHint) => ((IBufferWriter<byte>)this).GetMemory(sizeHint).Span;
 
-    private bool Reads(DataOperation operation) => _rows.Kind == PrimitiveKind.Groups ? (GroupOperation)operation == GroupOperation.Read
-        : _rows.Kind != PrimitiveKind.Transaction && (operation is DataOperation.Get or DataOperation.Read or DataOperation.Count
-            || operation >= (DataOperation)QueueOperation.FirstRead);
+    private bool Reads(DataOperation operation) => OperationTable.Find(RequestPath.Ask, _rows.Kind, (byte)operation) is not null;
 
     private void Do(ClientThread at)
     {

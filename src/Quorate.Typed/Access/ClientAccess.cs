@@ -1,0 +1,135 @@
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Faces;
+
+namespace Quorate.Typed;
+
+/// <summary>Holds the identity of one connection, and authorizes and audits its requests.</summary>
+internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connection connection)
+{
+    /// <summary>The most that is accepted from a client that has not logged in.</summary>
+    public const int MaxLoginBytes = 4096;
+
+    private readonly AuditedClient? _audited = gate.Audit is null ? null : new AuditedClient(gate.Audit, connection);
+    private User? _user;
+    private PasswordCheck? _check;
+
+    /// <summary>The name in the audit log. The client's address is used if it is empty.</summary>
+    private string _who = connection.Certificate;
+
+    /// <summary>Whether a password is being verified. The connection decodes nothing more until that is done.</summary>
+    public bool IsLoggingIn => _check is not null;
+
+    public bool IsAuthenticated => _user is not null;
+
+    /// <summary>Whether some answers to this user must not contain stored values (<see cref="MayRead"/>).</summary>
+    public bool WritesUnreadNames => _user is { Rights.WritesUnreadNames: true };
+
+    internal LinkedListNode<ClientAccess>? Node { get; set; }
+
+    /// <summary>Starts a login with a password. <paramref name="completed"/> is called in a later turn, unless the client leaves.</summary>
+    /// <returns><see langword="false"/> if the member has no users, so that there is nothing to wait for.</returns>
+    public bool BeginLogin(string name, string password, Action<LoginResult> completed)
+    {
+        if (gate.Users is not { } users) return false;
+        var claimed = Find(name, Proof.Password);
+        _check = new PasswordCheck(name, claimed, password, result =>
+        {
+            if (_check is null) return;
+            _check = null;
+            var user = Find(name, Proof.Password);
+            if (user?.Secret != claimed?.Secret) result = LoginResult.Busy; // the users changed while the password was verified
+            if (result == LoginResult.Accepted) (_user, _who) = (user, name);
+            completed(result);
+        });
+        users.Verify(_check);
+        return true;
+    }
+
+    /// <summary>
+    /// Checks whether the socket must not be read until the login completes. It is read up to a limit, because only a read shows that
+    /// the client has left and that its password need not be hashed.
+    /// </summary>
+    public bool MustPause(int undecodedBytes) => IsLoggingIn && undecodedBytes > MaxLoginBytes;
+
+    /// <summary>Identifies a client that gave no password: by its certificate, or otherwise as <see cref="IUsers.Anyone"/>.</summary>
+    /// <returns>Details for <see cref="ClosingReasons.NoUser"/>, possibly empty, or <see langword="null"/> if the client may go on.</returns>
+    public string? Authenticate()
+    {
+        if (gate.Users is not { } users || _user is not null) return null;
+        string certificate = connection.Certificate;
+        _user = WithoutPassword();
+        if (_user?.Proof != Proof.Certificate && users.Find(certificate) is not null) _who = "CN=" + certificate; // it is not that user
+        if (_user is not null) return null;
+        return certificate.Length > 0 ? $": its certificate names {certificate}, which is not a user added with --certificate" : "";
+    }
+
+    /// <summary>Checks that the operation exists, that clients may send it, and that the user has the permissions that it needs.</summary>
+    /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
+    public Refusal? Authorize(in ClientRequest request)
+    {
+        if (request.Operation is not { } operation)
+            return new(AnswerCode.Invalid, $"this member's release does not know the operation \"{request.What}\": upgrade the member");
+        if (operation.Permission == Permission.MemberOnly)
+            return new(AnswerCode.NotAllowed, $"only members may send the operation \"{operation.Name}\"");
+        if (gate.Users is null) return null;
+        return PermissionRules.Missing(_user?.Rights ?? UserRights.None, request) is { } missing
+            ? new(AnswerCode.NotAllowed, $"user {_user?.Name} lacks the right to {missing}") : null;
+    }
+
+    public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;
+
+    /// <summary>Records an accepted write. Its line is written by the matching <see cref="AuditOutcome"/>, in the same order.</summary>
+    public void AuditAccepted(in ClientRequest request) =>
+        _audited?.Begin(_who, request.Operation!.Writes ? request.What : "", request.AuditedName());
+
+    public void AuditOutcome(AnswerCode code, long zxid) =>
+        _audited?.End(code == AnswerCode.Done ? IAudit.Done : code.ToString().ToLowerInvariant(), zxid);
+
+    /// <summary>Records a refused write. Reads are not recorded, nor is a request that the client will simply send again.</summary>
+    public void AuditRefused(in ClientRequest request, Refusal refusal)
+    {
+        if (refusal.Code != AnswerCode.Busy && (request.Operation?.Writes ?? request.Path == RequestPath.Command))
+            _audited?.Refuse(_who, request.What, request.AuditedName(), "refused: " + refusal.Reason);
+    }
+
+    /// <summary>Records a gossip write, which is answered at once: with a code, and with a reason unless the code is Done.</summary>
+    public void AuditAnswered(in ClientRequest request, ReadOnlySpan<byte> answer)
+    {
+        if (_audited is null || !request.Operation!.Writes) return;
+        var r = new ByteReader(answer);
+        var code = (AnswerCode)r.Byte();
+        if (code != AnswerCode.Done)
+        {
+            AuditRefused(request, new(code, r.Text()));
+            return;
+        }
+        AuditAccepted(request);
+        AuditOutcome(code, 0);
+    }
+
+    /// <summary>Releases everything that the gate keeps for the connection.</summary>
+    public void Leave()
+    {
+        _check?.Abandon();
+        _check = null;
+        _audited?.Leave();
+        gate.Forget(this);
+    }
+
+    /// <summary>
+    /// Applies changed users. A connection that lost its login or any permission is closed, which ends its watches, subscriptions and
+    /// waiting reads in one step. Its client connects again, and each of them is then authorized anew.
+    /// </summary>
+    internal void Recheck()
+    {
+        if (_user is not { } before || Node is null) return;
+        var now = before.Proof == Proof.Password ? Find(before.Name, Proof.Password) : WithoutPassword();
+        bool stays = now is not null && now.Name == before.Name && now.Secret == before.Secret && now.Rights.Includes(before.Rights);
+        _user = stays ? now : before with { Rights = UserRights.None };
+        if (!stays) client.Revoke();
+    }
+
+    private User? WithoutPassword() => Find(connection.Certificate, Proof.Certificate) ?? Find(IUsers.Anyone, Proof.None);
+
+    private User? Find(string name, Proof proof) => gate.Users!.Find(name) is { } user && user.Proof == proof ? user : null;
+}

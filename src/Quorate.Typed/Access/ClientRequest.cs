@@ -1,0 +1,112 @@
+using System.Text;
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Typed;
+
+/// <summary>Why a request was not accepted. It had no effect.</summary>
+internal readonly record struct Refusal(AnswerCode Code, string Reason);
+
+/// <summary>A typed, message or gossip request as the gate sees it: its row of the operation table, and what it addresses.</summary>
+internal readonly ref struct ClientRequest
+{
+    private readonly byte _code;
+
+    public ClientRequest(RequestPath path, PrimitiveKind kind, ReadOnlySpan<byte> name, byte code, ReadOnlySpan<byte> arguments)
+    {
+        (Path, Kind, _code) = (path, kind, code);
+        Operation = OperationTable.Find(path, kind, code);
+        Arguments = arguments;
+        Name = name;
+        if (path == RequestPath.Command && kind == PrimitiveKind.Groups)
+            Name = Operation?.Has(OperationTraits.NamesGroup) == true ? new ByteReader(arguments).Sized() : default;
+    }
+
+    public RequestPath Path { get; }
+    public PrimitiveKind Kind { get; }
+
+    /// <summary>The row, or null if this release has no such operation.</summary>
+    public Operation? Operation { get; }
+
+    /// <summary>The name that permissions apply to. It is empty for a command that concerns all groups.</summary>
+    public ReadOnlySpan<byte> Name { get; }
+
+    public ReadOnlySpan<byte> Arguments { get; }
+
+    /// <summary>The operation's name in the audit log and in messages.</summary>
+    public string What => Operation?.Name ?? $"{(Path == RequestPath.Gossip ? "gossip" : OperationTable.NameOf(Kind))} {_code}";
+
+    /// <summary>The fence that the request carries; the default if it has none.</summary>
+    public FenceMark Fence
+    {
+        get
+        {
+            var r = new ByteReader(Arguments);
+            return Operation?.Has(OperationTraits.Fenced) == true ? FenceMark.Read(ref r) : default;
+        }
+    }
+
+    public static ClientRequest Of(in SpaceRequest command) =>
+        new(RequestPath.Command, command.Kind, command.Name, command.Operation, command.Arguments);
+
+    /// <summary>Returns a reader of the count and the parts of a transaction. The count is 0 for any other request.</summary>
+    public ByteReader Parts()
+    {
+        if (Operation?.Has(OperationTraits.HasParts) != true) return new ByteReader("\0\0\0\0"u8);
+        var command = new SpaceRequest { Operation = _code, Arguments = Arguments };
+        var first = TransactionPart.FirstOf(command);
+        return new ByteReader(first.Ok ? Arguments[first.Position..] : []);
+    }
+
+    public static ClientRequest ReadPart(scoped ref ByteReader parts)
+    {
+        var part = TransactionPart.Read(ref parts);
+        return new(RequestPath.Command, part.Kind, part.Name, part.Operation, part.Arguments);
+    }
+
+    /// <summary>Collects the actions of a <see cref="DataOperation.Change"/>. Changes that cannot be decoded count as every action.</summary>
+    public DataActions Actions()
+    {
+        if (Operation?.Has(OperationTraits.HasChanges) != true) return default;
+        var r = new ByteReader(Arguments);
+        FenceMark.Read(ref r);
+        int bits = 0;
+        for (int left = r.Int32(); left > 0 && r.Ok; left--) bits |= DataActions.BitOf(DataChange.Read(ref r).Action);
+        return new(r.Ok ? bits : -1);
+    }
+
+    /// <summary>Decodes a name for a message or the audit log. An invalid name can be as long as a frame, so it is cut.</summary>
+    public static string Shown(ReadOnlySpan<byte> name) => Encoding.UTF8.GetString(name[..Math.Min(name.Length, SpaceRequest.MaxNameBytes)]);
+
+    /// <summary>Gets the audit log's <c>name</c>. A transaction is listed under the names of all its parts.</summary>
+    public string AuditedName()
+    {
+        if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction) return Shown(Name);
+        var names = new List<string>();
+        var seen = new HashSet<string>();
+        var parts = Parts();
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
+        {
+            string name = Shown(ReadPart(ref parts).Name);
+            if (seen.Add(name)) names.Add(name);
+        }
+        return string.Join(", ", names);
+    }
+}
+
+/// <summary>The set of actions in one <see cref="DataOperation.Change"/>.</summary>
+internal readonly record struct DataActions(int Bits)
+{
+    /// <summary>Whether there are changes, and all of them only test a condition.</summary>
+    public bool OnlyCheck => Bits == BitOf(DataAction.Check);
+
+    public RoomNeed Room => (Bits & ~(BitOf(DataAction.Remove) | BitOf(DataAction.RemoveRange) | BitOf(DataAction.Check))) switch
+    {
+        0 => RoomNeed.None,
+        1 << (int)DataAction.Expire => RoomNeed.Reserve,
+        _ => RoomNeed.Data,
+    };
+
+    public static int BitOf(DataAction action) => 1 << Math.Min((int)action, 30);
+
+    public bool Contains(DataAction action) => (Bits & BitOf(action)) != 0;
+}

@@ -1,0 +1,63 @@
+namespace Quorate.Typed;
+
+/// <summary>How a user proves its identity. Each user has exactly one way.</summary>
+internal enum Proof : byte
+{
+    /// <summary>No proof. Only <see cref="IUsers.Anyone"/> can be used this way.</summary>
+    None,
+    Password,
+    Certificate,
+}
+
+/// <param name="Name">The login name, or the common name of the certificate.</param>
+/// <param name="Proof">How the user logs in.</param>
+/// <param name="Secret">The password's hash. It differs after the password was changed.</param>
+/// <param name="Rights">What the user may do.</param>
+internal sealed record User(string Name, Proof Proof, string Secret, UserRights Rights);
+
+/// <summary>The users of a member. Every member of this interface is used on the member's event loop.</summary>
+internal interface IUsers
+{
+    /// <summary>The user whose permissions apply to clients that do not log in.</summary>
+    const string Anyone = "anyone";
+
+    /// <summary>Raised after the users were replaced.</summary>
+    event Action? Changed;
+
+    /// <returns>The user, or <see langword="null"/> if there is none of that name.</returns>
+    User? Find(string name);
+
+    /// <summary>Verifies a password off the event loop, and calls <see cref="PasswordCheck.Completed"/> in a later turn.</summary>
+    void Verify(PasswordCheck check);
+}
+
+internal enum LoginResult : byte
+{
+    Accepted,
+
+    /// <summary>The user does not exist, has no password, or has another one.</summary>
+    Rejected,
+
+    /// <summary>Too many logins are waiting. The password was not verified, and the client should try again.</summary>
+    Busy,
+}
+
+/// <summary>A password that waits to be verified.</summary>
+/// <param name="name">The name that the client gave.</param>
+/// <param name="user">The password user of that name; null if there is none.</param>
+/// <param name="password">The password that the client gave.</param>
+/// <param name="completed">Receives the result.</param>
+internal sealed class PasswordCheck(string name, User? user, string password, Action<LoginResult> completed)
+{
+    private volatile bool _isAbandoned;
+
+    public string Name => name;
+    public User? User => user;
+    public string Password => password;
+    public Action<LoginResult> Completed => completed;
+
+    /// <summary>Whether the client has disconnected, so that the password need not be hashed. May be read on any thread.</summary>
+    public bool IsAbandoned => _isAbandoned;
+
+    public void Abandon() => _isAbandoned = true;
+}

@@ -1,0 +1,72 @@
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Typed;
+
+/// <summary>Applies a user's permissions to a request: to its name, to the lock of its fence, and to each part of a transaction.</summary>
+internal static class PermissionRules
+{
+    /// <summary>Follows the group in the name of a fence whose lock is in a group. No UTF-8 text contains it.</summary>
+    private const byte GroupSeparator = 0xFF;
+
+    /// <returns>The missing permission, such as <c>write map "prices"</c>, or <see langword="null"/> if the request is allowed.</returns>
+    public static string? Missing(UserRights rights, in ClientRequest request)
+    {
+        var parts = request.Parts();
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
+        {
+            var part = ClientRequest.ReadPart(ref parts);
+            if (parts.Failed) break;
+            if (part.Operation?.Has(OperationTraits.InTransaction) != true) return $"use {part.What} in a transaction";
+            var needed = request.Operation!.Has(OperationTraits.PartsOnlyName) ? Permission.ReadOrWrite
+                : part.Actions().OnlyCheck ? Permission.Read : part.Operation.Permission;
+            if (Missing(rights, part, needed) is { } missing) return missing;
+        }
+        return parts.Ok ? Missing(rights, request, request.Operation!.Permission) : "run a transaction that cannot be decoded";
+    }
+
+    private static string? Missing(UserRights rights, in ClientRequest request, Permission needed)
+    {
+        string? missing = needed switch
+        {
+            Permission.None => null,
+            Permission.Read => Unless(rights, Right.Read, "read", request),
+            Permission.Write => Unless(rights, Right.Write, "write", request) ?? MissingForSum(rights, request),
+            Permission.Hold => Unless(rights, Right.Hold, "hold", request),
+            Permission.Manage => Unless(rights, Right.Manage, "manage", request),
+            Permission.ReadOrHold => Unless(rights, Right.Read | Right.Hold, "read", request),
+            Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read", request),
+            Permission.ReadAndWrite => Unless(rights, Right.Write, "write", request) ?? Unless(rights, Right.Read, "read", request),
+            Permission.SomeWrite => rights.WritesSomething ? null : "write any name, which a transaction across partitions requires",
+            Permission.ByTopicRole => Missing(rights, request, RoleOf(request) == TopicRole.Answerer ? Permission.Write : Permission.Read),
+            _ => "act as a member",
+        };
+        return missing ?? MissingForFence(rights, request.Fence);
+    }
+
+    /// <summary>An addition answers with the sum, which reveals the stored number. An id generator exists to hand that number out.</summary>
+    private static string? MissingForSum(UserRights rights, in ClientRequest request) =>
+        rights.WritesUnreadNames && request.Kind != PrimitiveKind.IdGenerator && request.Actions().Contains(DataAction.Add)
+            ? Unless(rights, Right.Read, "read", request) : null;
+
+    /// <summary>A fence shuts out earlier holders of its lock, so only a user that may hold the lock may use it.</summary>
+    private static string? MissingForFence(UserRights rights, in FenceMark fence)
+    {
+        var name = fence.Name[(fence.Name.IndexOf(GroupSeparator) + 1)..];
+        return fence.Kind == default || rights.Allows(Right.Hold, name) ? null
+            : Describe("hold", fence.Kind, name) + ", which its fence names";
+    }
+
+    private static TopicRole RoleOf(in ClientRequest request)
+    {
+        var r = new ByteReader(request.Arguments);
+        r.UInt64();
+        return (TopicRole)r.Byte();
+    }
+
+    private static string? Unless(UserRights rights, Right anyOf, string verb, in ClientRequest request) =>
+        rights.Allows(anyOf, request.Name) ? null : request.Name.IsEmpty ? $"{verb} all {OperationTable.NameOf(request.Kind)}"
+            : Describe(verb, request.Kind, request.Name);
+
+    private static string Describe(string verb, PrimitiveKind kind, ReadOnlySpan<byte> name) =>
+        $"{verb} {OperationTable.NameOf(kind)} \"{ClientRequest.Shown(name)}\"";
+}

@@ -1,0 +1,43 @@
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Faces;
+
+namespace Quorate.Typed;
+
+/// <summary>
+/// Decides whether a write is refused for lack of space. Requests that release something are always accepted; otherwise a lock that its
+/// holder has given up would stay held for as long as that client runs.
+/// </summary>
+internal static class RoomRules
+{
+    /// <summary>Checks a typed or gossip write before it takes effect or is numbered.</summary>
+    /// <param name="request">A request whose operation has a row.</param>
+    /// <param name="sessions">The partition that would store it; the root for a gossip write.</param>
+    /// <returns>The refusal, or <see langword="null"/> if there is space.</returns>
+    public static Refusal? Check(in ClientRequest request, ISessions sessions)
+    {
+        bool isLogged = request.Path == RequestPath.Command;
+        if (isLogged && !sessions.HasRoom && NeedsRoom(request)) return new(AnswerCode.NoRoom, "the disks of the members are full");
+        return null;
+    }
+
+    /// <summary>Checks whether a request is refused while the disks are full.</summary>
+    public static bool NeedsRoom(in ClientRequest request)
+    {
+        bool frees = NeedOf(request) == RoomNeed.None;
+        Mutants.Swap(Mutant.QueueGivesBackWithRoomOnly, ref frees, frees && request.Kind <= PrimitiveKind.Election);
+        return !frees;
+    }
+
+    /// <summary>Gets the greatest need among a request's row, its changes and its parts. It decodes the arguments.</summary>
+    public static RoomNeed NeedOf(in ClientRequest request)
+    {
+        var need = NeedOfOne(request);
+        var parts = request.Parts();
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--) need = Max(need, NeedOfOne(ClientRequest.ReadPart(ref parts)));
+        return parts.Ok ? need : RoomNeed.Data;
+    }
+
+    private static RoomNeed NeedOfOne(in ClientRequest request) => Max(request.Operation?.Room ?? RoomNeed.Data, request.Actions().Room);
+
+    private static RoomNeed Max(RoomNeed a, RoomNeed b) => a > b ? a : b;
+}

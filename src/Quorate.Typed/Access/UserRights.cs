@@ -1,0 +1,55 @@
+namespace Quorate.Typed;
+
+/// <summary>A permission that the users file grants on the names that begin with a prefix.</summary>
+[Flags]
+internal enum Right : byte
+{
+    None = 0,
+    Read = 1,
+    Write = 2,
+
+    /// <summary>Taking locks, elections and semaphores, and using their fencing tokens.</summary>
+    Hold = 4,
+
+    /// <summary>Creating, changing and deleting groups. The prefix applies to the group's name.</summary>
+    Manage = 8,
+}
+
+/// <summary>The permissions of one user, by UTF-8 prefix. Permissions of several matching prefixes add up.</summary>
+internal sealed class UserRights
+{
+    private readonly (byte[] Prefix, Right Right)[] _given;
+
+    /// <summary>Creates the set. Write permission on every name includes managing every group.</summary>
+    public UserRights(IEnumerable<(byte[] Prefix, Right Right)> given)
+    {
+        _given = [.. given.Select(static g => g.Prefix.Length == 0 && Has(g.Right, Right.Write) ? (g.Prefix, g.Right | Right.Manage) : g)];
+        WritesSomething = Array.Exists(_given, static g => Has(g.Right, Right.Write));
+        WritesUnreadNames = Array.Exists(_given, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
+    }
+
+    public static UserRights None { get; } = new([]);
+
+    public static UserRights All { get; } = new([([], Right.Read | Right.Write | Right.Hold)]);
+
+    public bool WritesSomething { get; }
+
+    /// <summary>Whether the user may write some name without being allowed to read it.</summary>
+    public bool WritesUnreadNames { get; }
+
+    /// <summary>Checks whether the user has at least one of the specified permissions on a name.</summary>
+    public bool Allows(Right anyOf, ReadOnlySpan<byte> name) => Has(Of(name), anyOf);
+
+    /// <summary>Checks whether these permissions allow everything that <paramref name="other"/> allows.</summary>
+    public bool Includes(UserRights other) => Array.TrueForAll(other._given, g => (Of(g.Prefix) & g.Right) == g.Right);
+
+    private static bool Has(Right rights, Right anyOf) => (rights & anyOf) != 0;
+
+    private Right Of(ReadOnlySpan<byte> name)
+    {
+        var all = Right.None;
+        foreach (var (prefix, right) in _given)
+            if (name.StartsWith(prefix)) all |= right;
+        return all;
+    }
+}

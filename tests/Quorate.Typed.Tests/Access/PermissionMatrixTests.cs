@@ -1,0 +1,153 @@
+using System.Text;
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Typed.Tests.Access;
+
+/// <summary>Sends every row of the operation table over the wire, as every kind of user.</summary>
+public class PermissionMatrixTests
+{
+    private const string Name = "a/x", Elsewhere = "b/";
+
+    /// <summary>Each kind of user: what the users file gives it, and which permissions of the table that must satisfy.</summary>
+    private static readonly Dictionary<string, ((string, Right)[] Given, Permission[] Has)> s_users = new()
+    {
+        ["nothing"] = ([], []),
+        ["reader"] = ([("a/", Right.Read)], [Permission.Read, Permission.ReadOrHold, Permission.ReadOrWrite, Permission.ByTopicRole]),
+        ["writer"] = ([("a/", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeWrite]),
+        ["holder"] = ([("a/", Right.Hold)], [Permission.Hold, Permission.ReadOrHold]),
+        ["manager"] = ([("a/", Right.Manage)], [Permission.Manage]),
+        ["neighbor"] = ([(Elsewhere, Right.Read | Right.Write | Right.Hold | Right.Manage)], [Permission.SomeWrite]),
+        ["writer-of-all"] = ([("", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeWrite, Permission.Manage]),
+        ["owner"] = ([("", Right.Read | Right.Write | Right.Hold)], [.. Enum.GetValues<Permission>().Where(p => p != Permission.MemberOnly)]),
+    };
+
+    public static TheoryData<string, string> Users
+    {
+        get
+        {
+            var all = new TheoryData<string, string>();
+            foreach (string user in s_users.Keys)
+                foreach (string proof in Enum.GetNames<Proof>()) all.Add(user, proof);
+            return all;
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Users))]
+    public void Each_operation_is_allowed_exactly_with_its_permission_and_each_write_is_audited(string kind, string proof)
+    {
+        var (given, has) = s_users[kind];
+        var by = Enum.Parse<Proof>(proof);
+        var stage = new GateStage();
+        stage.Users.With(by == Proof.None ? IUsers.Anyone : kind, by, given);
+        string login = by == Proof.Password ? kind : "", certificate = by == Proof.Certificate ? kind : "";
+        var (typed, gossip) = (stage.Typed(login, certificate: certificate), stage.Gossip(login, certificate: certificate));
+        Assert.True(typed.IsWelcome && gossip.IsWelcome, typed.Reason + gossip.Reason);
+        foreach (var row in OperationTable.All)
+        {
+            bool allowed = row.Permission == Permission.None || has.Contains(row.Permission);
+            if (row.Permission == Permission.Manage && !row.Has(OperationTraits.NamesGroup) && kind == "manager") allowed = false;
+            stage.Audit.Lines.Clear();
+            var outcome = row.Path == RequestPath.Gossip ? gossip.Gossip((GossipFrame)row.Code, Name) : Send(typed, row, default);
+            Assert.Equal((row.Name, allowed), (row.Name, outcome.Code != AnswerCode.NotAllowed));
+            if (row.Path == RequestPath.Watch) Assert.Equal(outcome.Code, typed.Watch(row.Kind, Name, follows: true).Code);
+            Assert.Equal(row.Writes ? [row.Name] : [], stage.Audit.Lines.Select(line => line.What));
+            Assert.All(stage.Audit.Lines, line => Assert.Equal(by == Proof.None ? line.From : kind, line.Who));
+        }
+    }
+
+    [Theory]
+    [InlineData("a/lock", true)]
+    [InlineData("b/lock", false)]
+    public void Each_operation_that_carries_a_fence_needs_the_permission_to_hold_its_lock(string fence, bool allowed)
+    {
+        var stage = new GateStage();
+        stage.Users.With("shop", Proof.Password, ("", Right.Read | Right.Write), ("a/", Right.Hold));
+        var shop = stage.Typed("shop");
+        byte[] bare = Encoding.UTF8.GetBytes(fence), inGroup = [.. "a/group"u8, 0xFF, .. bare];
+        foreach (byte[] name in new[] { bare, inGroup })
+        {
+            foreach (var row in OperationTable.All.Where(row => row.Has(OperationTraits.Fenced)))
+            {
+                Assert.Equal((row.Name, allowed), (row.Name, Send(shop, row, name).Code != AnswerCode.NotAllowed));
+                if (row.Has(OperationTraits.InTransaction)) Assert.Equal(allowed, Transact(shop, row, name).Code != AnswerCode.NotAllowed);
+            }
+        }
+    }
+
+    [Fact]
+    public void A_transaction_takes_exactly_the_operations_that_the_table_allows_in_one()
+    {
+        var stage = new GateStage();
+        stage.Users.With("reader", Proof.Password, ("", Right.Read));
+        var (admin, reader) = (stage.Typed(GateStage.Admin), stage.Typed("reader"));
+        foreach (var row in OperationTable.All.Where(row => row.Path == RequestPath.Command && row.Writes))
+        {
+            Assert.Equal((row.Name, row.Has(OperationTraits.InTransaction)), (row.Name, Transact(admin, row, null).Code == AnswerCode.Done));
+            Assert.Equal(AnswerCode.NotAllowed, Transact(reader, row, null).Code);
+        }
+    }
+
+    [Fact]
+    public void A_request_without_a_row_is_refused_before_it_reaches_the_log()
+    {
+        var stage = new GateStage();
+        var admin = stage.Typed(GateStage.Admin);
+        long before = stage.Stage[1].Member.Sessions.LastZxid;
+        foreach (var outcome in new[]
+        {
+            admin.Command(PrimitiveKind.Map, Name, 99, _ => { }), admin.Command((PrimitiveKind)99, Name, 1, _ => { }),
+            admin.Ask(PrimitiveKind.Map, Name, 99, _ => { }), admin.Watch((PrimitiveKind)99, Name),
+        })
+        {
+            Assert.Equal(AnswerCode.Invalid, outcome.Code);
+            Assert.Contains("does not know the operation", outcome.Reason, StringComparison.Ordinal);
+        }
+        Assert.Equal(before, stage.Stage[1].Member.Sessions.LastZxid);
+    }
+
+    private static Outcome Transact(GateClient client, Operation part, byte[]? fence) =>
+        client.Command(PrimitiveKind.Transaction, Name, (byte)TransactionOperation.Run, w =>
+        {
+            var arguments = new ByteWriter();
+            WriteArguments(arguments, part, fence);
+            w.Int32(1);
+            new TransactionPart { Kind = part.Kind, Name = Encoding.UTF8.GetBytes(Name), Operation = part.Code, Arguments = arguments.Written }
+                .Write(w);
+        });
+
+    private static Outcome Send(GateClient client, Operation row, byte[]? fence)
+    {
+        string name = row.Kind == PrimitiveKind.Session ? "" : row.Kind == PrimitiveKind.Groups ? GroupRow.CatalogueName : Name;
+        return row.Path switch
+        {
+            RequestPath.Command => client.Command(row.Kind, name, row.Code, w => WriteArguments(w, row, fence)),
+            RequestPath.Ask => client.Ask(row.Kind, name, row.Code, w => WriteArguments(w, row, fence)),
+            _ => client.Watch(row.Kind, name),
+        };
+    }
+
+    /// <summary>Writes what the gate looks at. A primitive that misses the rest answers Invalid, which shows that the gate let it pass.</summary>
+    private static void WriteArguments(ByteWriter w, Operation row, byte[]? fence)
+    {
+        if (row.Has(OperationTraits.Fenced))
+            new FenceMark { Kind = fence is null ? default : PrimitiveKind.Lock, Name = fence, Token = 1 }.Write(w);
+        if (row.Has(OperationTraits.NamesGroup)) w.Text(Name);
+        if (row.Has(OperationTraits.HasParts)) w.Bytes(new byte[64]); // an id, no partitions and no parts
+        if (row.Has(OperationTraits.HasChanges))
+        {
+            w.Int32(1);
+            new DataChange { Action = DataAction.Set, Key = [1], Value = new byte[CountdownRow.Bytes] }.Write(w);
+        }
+        if (row.Kind == PrimitiveKind.WorkQueue && row.Code == (byte)QueueOperation.Add) w.Bytes(new byte[1 + 8 + 4]);
+        if (row.Path != RequestPath.Ask || row.Kind < PeerLine.Kind) return;
+        w.Bytes(row.Name switch // the connection ends if these cannot be decoded
+        {
+            "peers say" => [7, .. new byte[7 + 4 + 3 * 4 + 1]],
+            "peers list" => new byte[16],
+            "topic take" => [1, .. new byte[7], (byte)TopicRole.Subscriber, 1, 1, 0, 0, 0],
+            "topic leave" => new byte[8],
+            _ => new byte[13],
+        });
+    }
+}

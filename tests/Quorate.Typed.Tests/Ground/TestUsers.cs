@@ -1,0 +1,48 @@
+using System.Text;
+using Quorate.Runtime.Faces;
+
+namespace Quorate.Typed.Tests.Ground;
+
+/// <summary>Users in memory. A user's secret is its password, and passwords are verified when the test says so.</summary>
+internal sealed class TestUsers : IUsers
+{
+    public const string Password = "right";
+    private readonly Dictionary<string, User> _users = [];
+
+    public event Action? Changed;
+
+    public Queue<PasswordCheck> Checks { get; } = new();
+
+    public TestUsers With(string name, Proof proof, params (string Prefix, Right Right)[] given) =>
+        With(new User(name, proof, Password, new UserRights(given.Select(g => (Encoding.UTF8.GetBytes(g.Prefix), g.Right)))));
+
+    public TestUsers With(User user)
+    {
+        _users[user.Name] = user;
+        Changed?.Invoke();
+        return this;
+    }
+
+    public void Remove(string name)
+    {
+        _users.Remove(name);
+        Changed?.Invoke();
+    }
+
+    public User? Find(string name) => _users.GetValueOrDefault(name);
+
+    public void Verify(PasswordCheck check) => Checks.Enqueue(check);
+
+    public void CompleteChecks()
+    {
+        while (Checks.TryDequeue(out var check))
+            check.Completed(check.User?.Secret == check.Password ? LoginResult.Accepted : LoginResult.Rejected);
+    }
+}
+
+internal sealed class TestAudit : IAudit
+{
+    public List<AuditedChange> Lines { get; } = [];
+
+    public void Changed(in AuditedChange change) => Lines.Add(change);
+}
