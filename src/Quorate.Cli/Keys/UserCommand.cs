@@ -5,46 +5,76 @@ using Quorate.Typed;
 
 namespace Quorate.Cli.Keys;
 
-/// <summary>`quorate user add`: a line of the file that `serve --users` reads.</summary>
+/// <summary>`quorate user add` and `quorate user remove` edit the file that `serve --users` reads.</summary>
 internal static class UserCommand
 {
-    public static Command Make() => new("user", "Names who may use locks, maps and other typed primitives (serve --users FILE).") { Add() };
+    public static Command Make() =>
+        new("user", "Manages who may use locks, maps and other typed primitives (serve --users FILE).") { Add(), Remove() };
 
     private static Command Add()
     {
-        var name = new Argument<string>("NAME") { Description = "the user; anyone: whoever does not say who he is" };
-        var file = new Option<string>("--file")
-        {
-            Description = "the users file; it is made when there is none", HelpName = "FILE", DefaultValueFactory = _ => "users",
-        };
+        var name = new Argument<string>("NAME") { Description = "the user; anyone: every client that does not log in" };
+        var file = FileOption("the users file; it is created if it does not exist");
         var certificate =
-            new Option<bool>("--certificate") { Description = "known by a certificate with this common name, not by a password" };
+            new Option<bool>("--certificate") { Description = "log in by a certificate with this common name instead of a password" };
         var rights = new (Right Right, Option<string?> Option)[]
         {
-            (Right.Read, new("--read") { Description = "names, by how they begin, that he may read; *: all", HelpName = "PREFIX,..." }),
-            (Right.Write, new("--write") { Description = "that he may change", HelpName = "PREFIX,..." }),
-            (Right.Hold, new("--hold") { Description = "locks, elections and semaphores that he may take", HelpName = "PREFIX,..." }),
+            (Right.Read, new("--read") { Description = "name prefixes that the user may read; *: all" }),
+            (Right.Write, new("--write") { Description = "name prefixes that the user may change; *: all, and it includes --manage '*'" }),
+            (Right.Hold, new("--hold") { Description = "prefixes of the locks, elections and semaphores that the user may take" }),
+            (Right.Manage, new("--manage") { Description = "prefixes of the groups that the user may create, change and delete" }),
         };
-        var command = new Command("add", "Adds a user, or replaces him. The password is the first line of the standard input. "
+        var command = new Command("add", "Adds or replaces a user. The password is the first line of the standard input. "
             + "Members read the file again by themselves.")
         {
             name, file, certificate,
         };
-        foreach (var (_, option) in rights) command.Options.Add(option);
+        foreach (var (_, option) in rights)
+        {
+            option.HelpName = "PREFIX,...";
+            command.Options.Add(option);
+        }
         command.SetAction(parsed =>
         {
             string user = parsed.GetValue(name)!, path = parsed.GetValue(file)!;
-            if (user.Length == 0 || user.Any(c => char.IsWhiteSpace(c) || c == '#'))
-                throw new CommandException($"NAME: '{user}' must be one word without #");
             var given = rights.SelectMany(r => Prefixes(r.Option.Name, parsed.GetValue(r.Option)).Select(p => (p, r.Right))).ToArray();
-            string secret = parsed.GetValue(certificate) ? UserLine.ByCertificate
-                : user == IUsers.Anyone ? UserLine.Nobody : UserLine.SecretOf(Password(user));
-            Write(path, new UserLine(user, secret, given));
+            var line = new UserLine(user, SecretOf(user, parsed.GetValue(certificate)), given);
+            Replace(path, user, line);
+            foreach (string warning in line.Warnings()) Console.Error.WriteLine("warning: " + warning);
             string mayNothing = given.Length > 0 ? "" : ", and may do nothing yet: see --read, --write and --hold";
             Console.WriteLine($"{user} is in {path}{mayNothing}");
             return 0;
         });
         return command;
+    }
+
+    private static Command Remove()
+    {
+        var name = new Argument<string>("NAME") { Description = "the user" };
+        var file = FileOption("the users file");
+        var command = new Command("remove", "Removes a user. Members read the file again by themselves, and disconnect the user's clients.")
+        {
+            name, file,
+        };
+        command.SetAction(parsed =>
+        {
+            string user = parsed.GetValue(name)!, path = parsed.GetValue(file)!;
+            Replace(path, user, null);
+            Console.WriteLine($"{user} was removed from {path}");
+            return 0;
+        });
+        return command;
+    }
+
+    private static Option<string> FileOption(string description) =>
+        new("--file") { Description = description, HelpName = "FILE", DefaultValueFactory = _ => "users" };
+
+    private static string SecretOf(string user, bool byCertificate)
+    {
+        if (user.Length == 0 || user.Any(c => char.IsWhiteSpace(c) || c == '#'))
+            throw new CommandException($"NAME: '{user}' must be one word without #");
+        if (user == UsersFile.Member) throw new CommandException($"NAME: '{user}' is reserved for the member itself: choose another name");
+        return byCertificate ? UserLine.ByCertificate : user == IUsers.Anyone ? UserLine.Nobody : UserLine.SecretOf(Password(user));
     }
 
     private static string[] Prefixes(string option, string? text)
@@ -57,8 +87,11 @@ internal static class UserCommand
     private static string Password(string user)
     {
         if (!Console.IsInputRedirected) Console.Error.Write($"Password of {user}: ");
-        string typed = Console.IsInputRedirected ? Console.ReadLine() ?? "" : ReadHidden();
-        return typed.Length > 0 ? typed : throw new CommandException("the password is empty");
+        string typed = (Console.IsInputRedirected ? Console.ReadLine() ?? "" : ReadHidden()).TrimStart('\uFEFF'); // a byte order mark
+        if (typed.Length == 0) throw new CommandException("the password is empty");
+        if (typed.Trim() != typed)
+            Console.Error.WriteLine("warning: the password begins or ends with white space, which clients must send as part of it");
+        return typed;
     }
 
     private static string ReadHidden()
@@ -73,19 +106,21 @@ internal static class UserCommand
         return typed.ToString();
     }
 
-    /// <summary>Whole, or not at all: a member may read it at any moment. Other lines stay as they are, comments too.</summary>
-    private static void Write(string path, UserLine user)
+    /// <summary>
+    /// Replaces or removes the line of a user, and keeps all other lines. The file is replaced atomically, because a member may read it at
+    /// any moment. If the path is a symbolic link, its target is replaced.
+    /// </summary>
+    private static void Replace(string path, string name, UserLine? user)
     {
         try
         {
-            if (File.Exists(path)) UsersFile.Read(path); // what is broken is not written anew
-            string[] before = File.Exists(path) ? File.ReadAllLines(path) : [];
-            var lines = before.Where(l => l.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).FirstOrDefault() != user.Name);
-            string next = path + ".new";
-            File.WriteAllLines(next, [.. lines, user.ToString()]);
-            if (!OperatingSystem.IsWindows())
-                File.SetUnixFileMode(next, File.Exists(path) ? File.GetUnixFileMode(path) : UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            File.Move(next, path, overwrite: true);
+            string target = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(true)!.FullName : path;
+            bool exists = File.Exists(target);
+            bool isKnown = exists && UsersFile.Read(target).ContainsKey(name); // it throws for a broken file, which is left alone
+            if (user is null && !isKnown) throw new CommandException($"cannot remove {name}: there is no such user in {path}");
+            List<string> lines = exists ? [.. File.ReadLines(target).Where(line => UserLine.NameIn(line) != name)] : [];
+            if (user is not null) lines.Add(user.ToString());
+            Write(target, lines, exists);
         }
         catch (QuorateConfigurationException wrong)
         {
@@ -95,5 +130,20 @@ internal static class UserCommand
         {
             throw new CommandException($"{path}: {no.Message}");
         }
+    }
+
+    private static void Write(string path, List<string> lines, bool exists)
+    {
+        string next = path + ".new";
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        File.Delete(next);
+        using (var file = new FileStream(next, options))
+        {
+            file.Write(Encoding.UTF8.GetBytes(string.Concat(lines.Select(line => line + Environment.NewLine))));
+            file.Flush(flushToDisk: true);
+        }
+        if (exists && !OperatingSystem.IsWindows()) File.SetUnixFileMode(next, File.GetUnixFileMode(path));
+        File.Move(next, path, overwrite: true);
     }
 }
