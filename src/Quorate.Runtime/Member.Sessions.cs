@@ -58,7 +58,8 @@ internal sealed partial class Member
     /// </summary>
     public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
-        if (change == MembershipChange.Remove && Groups?.WhyNotEmpty(id) is { } moving) answer(moving);
+        if (change == MembershipChange.Remove && Groups?.Drains.WhyNotEmpty(id) is { } moving) answer(moving);
+        else if (change == MembershipChange.Keep && Groups is { } groups) groups.Drains.Keep(id, answer);
         else Membership.Change(change, id, address, answer);
     }
 

@@ -29,6 +29,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     public int Number => number;
     public SessionHost Sessions => sessions;
     public IFace Face => face;
+    public PeerRuns Linked => linked;
     public Membership.Membership Membership => membership;
 
     /// <summary>Null before the root is formed.</summary>
@@ -100,6 +101,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
         _linksTold = _linksTold || linked.TellWhenBegun(now, Host!);
         Host!.Pump(now);
         Host.IsCalled = false;
+        if (number != 0) FollowIncarnations(now);
         membership.Pump(now);
         long wanted = Math.Min(Host.NextWake, membership.NextWake);
         bool leads = Standing.Role == Role.Leader;
@@ -140,10 +142,28 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
         return (line, line + grid / 2);
     }
 
-    public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run)
+    /// <summary>A peer has taken this partition back. From now on it counts as a peer that reconnected with a new directory.</summary>
+    public void OnIncarnation(Instant now, ReplicaId peer, uint incarnation)
+    {
+        linked.SetIncarnation(peer, incarnation);
+        if (linked.RunOf(peer) is not { } run) return;
+        OnLinkDown(now, peer);
+        Link(now, peer, linked.DirectoryOf(peer), run);
+    }
+
+    /// <summary>Without this, a leader would take a silent replica that its member took back for one whose disk was replaced.</summary>
+    private void FollowIncarnations(Instant now)
+    {
+        foreach (var m in sessions.Configuration.Members)
+            if (linked.IncarnationIn(m) is var named && named > linked.IncarnationOf(m.Id)) OnIncarnation(now, m.Id, named);
+    }
+
+    public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run) =>
+        Link(now, peer, linked.NameOf(directory, run) + linked.IncarnationOf(peer), run);
+
+    private void Link(Instant now, ReplicaId peer, ulong directory, ulong run)
     {
         _isCalled = true;
-        directory = linked.NameOf(directory, run);
         membership.OnLinkUp(peer, directory);
         Host?.OnLinkUp(now, peer, directory, run);
         LinkChanged(now, peer);

@@ -32,6 +32,22 @@ internal sealed partial class MemberStore
         Snapshots.Forget(partition);
     }
 
+    /// <summary>Gets the directory id of this store's replica of a partition (partitions.md §4.3).</summary>
+    public ulong DirectoryOf(int partition) => Journal.DirectoryOf(partition);
+
+    /// <summary>
+    /// Clears what is left of a forgotten partition, so that it can start again empty. Call it until it returns <see langword="true"/>.
+    /// </summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="firstBatch">The <see cref="Seat.FirstBatch"/> of the next incarnation.</param>
+    public bool TryClear(int partition, out ulong firstBatch)
+    {
+        Invariant.That(Seats.IsOver(partition), "OnlyWhatIsOverIsForgotten", $"partition {partition}");
+        firstBatch = Journal.DurableNumber + 1;
+        // The snapshots come first: one that is just being published still touches the log.
+        return Snapshots.TryDrop(partition) && Journal.TryDrop(partition) && Snapshots.TryPurge(partition);
+    }
+
     /// <summary>
     /// The cluster has groups. From now on a release that has never heard of them must not open this directory: it would leave them out,
     /// and lead the root without a word for them.

@@ -8,7 +8,7 @@ internal enum SeatState : byte
     /// <summary>It began, and goes on after each start without asking anybody.</summary>
     Begun = 2,
 
-    /// <summary>Given up for ever: nobody begins it again, and what the journal holds of it is nothing.</summary>
+    /// <summary>Given up: this incarnation never starts again, and recovery ignores its records.</summary>
     Over = 3,
 }
 
@@ -23,6 +23,15 @@ internal sealed record Seat(int Partition, SeatState State, string Group, string
 {
     /// <summary>As <see cref="StorageOptions.EntriesAreVotes"/>, for its log.</summary>
     public bool EntriesAreVotes { get; init; }
+
+    /// <summary>Gets how often this store gave the partition up before. The replica adds it to the store's directory id.</summary>
+    public uint Incarnation { get; init; }
+
+    /// <summary>Gets the first journal batch that can hold records of this incarnation.</summary>
+    public ulong FirstBatch { get; init; }
+
+    /// <summary>Gets the incarnation that a replica's directory id stands for; null if the id belongs to another store.</summary>
+    public static uint? IncarnationOf(ulong replica, ulong store) => replica - store < 1 << 24 ? (uint)(replica - store) : null;
 }
 
 /// <summary>All seats of a directory, in one small file that is replaced whole.</summary>
@@ -55,10 +64,13 @@ internal sealed class Seats
     internal void TakeFrom(Seats former)
     {
         foreach (var seat in former.All)
-            if (seat.State != SeatState.Over) Set(seat);
+            if (seat.State != SeatState.Over) Set(seat with { Incarnation = 0, FirstBatch = 0 });
     }
 
     internal bool IsOver(int partition) => Find(partition & ~PartitionLog.RecordsBit) is { State: SeatState.Over };
+
+    /// <summary>Determines whether a partition's records in this batch belong to a replica that has ended.</summary>
+    internal bool IsObsolete(int partition, ulong batch) => IsOver(partition) || batch < Find(partition)?.FirstBatch;
 
     internal byte[] Encode()
     {
@@ -74,6 +86,12 @@ internal sealed class Seats
             w.UInt32(s.Epoch);
             w.Bool(s.EntriesAreVotes);
             w.Sized(s.State == SeatState.Over ? ClusterConfiguration.None.Encode() : s.Formed.Encode());
+        }
+        foreach (var s in _seats.Values.Where(static s => s.Incarnation > 0)) // without any, the file keeps its first format
+        {
+            w.Int32(s.Partition);
+            w.UInt32(s.Incarnation);
+            w.UInt64(s.FirstBatch);
         }
         w.UInt32(Crc32C.Of(w.Written));
         return w.Written.ToArray();
@@ -110,7 +128,12 @@ internal sealed class Seats
             if (ClusterConfiguration.Decode(r.Sized()) is not { } formed) return false;
             _seats[partition] = new Seat(partition, state, group, protocol, epoch, formed) { EntriesAreVotes = votes };
         }
-        return r.Ok && r.AtEnd;
+        while (r.Ok && !r.AtEnd)
+        {
+            if (Find(r.Int32()) is not { } seat) return false;
+            _seats[seat.Partition] = seat with { Incarnation = r.UInt32(), FirstBatch = r.UInt64() };
+        }
+        return r.Ok;
     }
 }
 

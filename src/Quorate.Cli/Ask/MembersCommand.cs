@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Quorate.Http;
+using Quorate.Runtime.Groups;
 using Spectre.Console;
 
 namespace Quorate.Cli.Ask;
@@ -25,7 +26,8 @@ internal static class MembersCommand
         command.SetAction(parsed => List(http.Of(parsed), parsed.GetValue(json)));
         command.Subcommands.Add(Add(http));
         command.Subcommands.Add(OfOne("promote", "Gives a learner that has caught up its vote.", http));
-        command.Subcommands.Add(OfOne("remove", "Removes a member.", http));
+        command.Subcommands.Add(Remove(http));
+        command.Subcommands.Add(OfOne("keep", "Cancels the drain that remove has started: the member may hold replicas again.", http));
         command.Subcommands.Add(Voters(http));
         command.Subcommands.Add(Approve(http));
         command.Subcommands.Add(Keys(http));
@@ -88,6 +90,36 @@ internal static class MembersCommand
         var id = Id();
         var command = new Command(name, about) { id };
         command.SetAction(parsed => Do(http.Of(parsed), $"{Members}{name}?id={IdText(parsed.GetValue(id))}"));
+        return command;
+    }
+
+    private static Command Remove(AskingOptions http)
+    {
+        var id = Id();
+        var command = new Command("remove", "Removes a member. Its replicas of groups move to other members first.") { id };
+        var timeout = new TimeoutOption(command, "waits so long for its replicas to move; default: reports the progress and exits with 1");
+        command.SetAction(parsed =>
+        {
+            string path = $"{Members}remove?id={IdText(parsed.GetValue(id))}", last = "no member has answered";
+            if (!timeout.IsGiven(parsed)) return Do(http.Of(parsed), path);
+            return timeout.Run(parsed, async cancelled =>
+            {
+                for (bool drains = false; ; await Task.Delay(250, cancelled).ConfigureAwait(false))
+                {
+                    try
+                    {
+                        await Member.DoAsync(http.Of(parsed), path).WaitAsync(cancelled).ConfigureAwait(false);
+                        Console.WriteLine("done");
+                        return 0;
+                    }
+                    catch (CommandException notYet)
+                        when (drains || notYet.Message.Contains(MemberDrains.InProgress, StringComparison.Ordinal))
+                    {
+                        (drains, last) = (true, notYet.Message); // from now on, a change of leaders is waited out as well
+                    }
+                }
+            }, () => last);
+        });
         return command;
     }
 

@@ -23,6 +23,7 @@ internal static class GroupsCommand
             + "The group default is not among them: every cluster has it.");
         var talking = new Talking(command, isRecursive: true);
         command.Subcommands.Add(Create(talking));
+        command.Subcommands.Add(GroupsSetCommand.Make(talking, Name()));
         command.Subcommands.Add(Delete(talking));
         command.Subcommands.Add(Balance(talking));
         command.Subcommands.Add(Promote(talking));
@@ -62,7 +63,7 @@ internal static class GroupsCommand
         };
         var replicas = new Option<int?>("--replicas")
         {
-            Description = "members that hold each; default: 3, or as many as there are", HelpName = "N",
+            Description = "members that hold each; default: 3, or all members until there are 3", HelpName = "N",
         };
         var protocol = new Option<string>("--protocol")
         {
@@ -89,7 +90,8 @@ internal static class GroupsCommand
         {
             name, partitions, replicas, protocol, storage, label, replication,
         };
-        command.SetAction(parsed => Interrupt.Run(cancelled => talking.RunAsync(parsed, async client =>
+        var timeout = new TimeoutOption(command);
+        command.SetAction(parsed => timeout.Run(parsed, cancelled => talking.RunAsync(parsed, async client =>
         {
             string wanted = parsed.GetValue(name)!;
             if (parsed.GetValue(replicas) is < 1) throw new CommandException("--replicas: must be more than 0");
@@ -109,7 +111,7 @@ internal static class GroupsCommand
             else foreach (var group in await client.Groups.ListAsync(cancelled).ConfigureAwait(false))
                 if (group.Name == wanted) Shown.Line(json => GroupJson.Write(json, group));
             return 0;
-        })));
+        }), () => $"the group {parsed.GetValue(name)} does not serve yet"));
         return command;
     }
 
@@ -127,15 +129,9 @@ internal static class GroupsCommand
         // Whoever can cancel waits through outages of any length: that there is no member at all must be said before.
         await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
         var made = client.Groups.CreateAsync(name, options, cancelled);
-        for (string said = ""; await Task.WhenAny(made, Task.Delay(s_usual, cancelled)).ConfigureAwait(false) != made;)
-        {
-            if (cancelled.IsCancellationRequested) break;
-            string waits = await WaitsForAsync(client, name, cancelled).ConfigureAwait(false);
-            if (waits != said) Console.Error.WriteLine(said = waits);
-        }
         try
         {
-            await made.ConfigureAwait(false);
+            await ReportWhileAsync(made, () => WaitsForAsync(client, name, cancelled), cancelled).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -143,6 +139,18 @@ internal static class GroupsCommand
                 + $"delete {name} ends it");
             throw;
         }
+    }
+
+    /// <summary>Waits for a change. If it takes long, prints what it waits for whenever that differs.</summary>
+    public static async Task ReportWhileAsync(Task change, Func<Task<string>> describe, CancellationToken cancelled)
+    {
+        for (string said = ""; await Task.WhenAny(change, Task.Delay(s_usual, cancelled)).ConfigureAwait(false) != change;)
+        {
+            if (cancelled.IsCancellationRequested) break;
+            string waits = await describe().ConfigureAwait(false);
+            if (waits != said) Console.Error.WriteLine(said = waits);
+        }
+        await change.ConfigureAwait(false);
     }
 
     private static async Task<string> WaitsForAsync(QuorateClient client, string name, CancellationToken cancelled)

@@ -17,7 +17,10 @@ internal static class LockCommand
         {
             Description = "what runs, with its arguments; -- stands before it", Arity = ArgumentArity.OneOrMore,
         };
-        var wait = new Option<double?>("--wait") { Description = "gives up after so long; default: waits for ever", HelpName = "SECONDS" };
+        var wait = new Option<double?>("--wait", "--timeout")
+        {
+            Description = "gives up after so long; default: waits for ever", HelpName = "SECONDS",
+        };
         var command = new Command("lock",
             "Runs a command while it holds a lock, and ends with the command's exit code. The command finds its fencing token in "
                 + $"{LockedProcess.FenceVariable}, and is killed when the lock is lost. Other exit codes: {Lost} the lock was lost, "

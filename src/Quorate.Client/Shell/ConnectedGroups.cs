@@ -21,8 +21,8 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         ArgumentException.ThrowIfNullOrEmpty(options.Storage, nameof(options));
         ArgumentNullException.ThrowIfNull(options.Labels, nameof(options));
         var labels = Labels.Parse(options.Labels, isChoice: true, out string why) ?? throw new ArgumentException(why, nameof(options));
-        long until = cancellationToken.CanBeCanceled ? Instant.Never : ClientClock.Micros() + client.TimeoutMicros;
-        await WaitWhileAsync(name, static state => state == GroupState.Leaving, until, cancellationToken).ConfigureAwait(false);
+        long until = Deadline(cancellationToken);
+        await WaitWhileAsync(name, static g => g.State == GroupState.Leaving, until, cancellationToken).ConfigureAwait(false);
         var call = _rows.Client.Calls.Begin(_rows);
         call.Arguments.Text(name);
         call.Arguments.Text(options.Protocol);
@@ -34,7 +34,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         await RunAsync(call, GroupOperation.Create, "create", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         var made = await WaitWhileAsync(
-            name, static state => state is GroupState.Wanted or GroupState.Offered, until, cancellationToken).ConfigureAwait(false);
+            name, static g => g.State is GroupState.Wanted or GroupState.Offered, until, cancellationToken).ConfigureAwait(false);
         if (made is not { State: GroupState.Listed })
             throw new QuorateException($"the group \"{name}\" was deleted by somebody else while it was being made");
         await ServeAsync(made, cancellationToken).ConfigureAwait(false);
@@ -56,6 +56,28 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         call.Recycle();
         return isDone;
     }
+
+    public override async Task SetReplicasAsync(string name, int replicas, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentOutOfRangeException.ThrowIfNegative(replicas);
+        long until = Deadline(cancellationToken);
+        var call = _rows.Client.Calls.Begin(_rows);
+        call.Arguments.Text(name);
+        call.Arguments.Int32(replicas);
+        await RunAsync(call, GroupOperation.SetReplicas, "set replicas", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        if (replicas == 0) return; // only the members know what the default amounts to
+        var group = await WaitWhileAsync(
+            name, g => IsWanted(g) && !g.Partitions.All(IsDone), until, cancellationToken).ConfigureAwait(false);
+        if (group is null || !IsWanted(group))
+            throw new QuorateException($"the group \"{name}\" was changed or deleted by another client before it had {replicas} replicas");
+        bool IsWanted(GroupRow g) => g.State == GroupState.Listed && g.Replicas == replicas;
+        bool IsDone(GroupPartition p) => p.Present.Members.Length == replicas && p.Wanted.Members.Length == replicas;
+    }
+
+    private long Deadline(CancellationToken cancellationToken) =>
+        cancellationToken.CanBeCanceled ? Instant.Never : ClientClock.Micros() + client.TimeoutMicros;
 
     public override async Task BalanceAsync(CancellationToken cancellationToken = default)
     {
@@ -86,7 +108,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
             GroupState.Leaving => QuorateGroupState.Deleting,
             _ => QuorateGroupState.Making,
         };
-        int replicas = row.Partitions.Count > 0 ? row.Partitions.Max(p => p.Present.Members.Length) : row.Replicas;
+        int replicas = row.Partitions.Count > 0 ? row.Partitions.Min(p => p.Present.Members.Length) : row.Replicas;
         int[] members = [.. row.Partitions.SelectMany(p => p.Present.Members).Select(m => (int)m.Id.Value).Distinct().Order()];
         return new(row.Name, state, row.Protocol, row.PartitionCount, replicas, members, row.Trouble)
         {
@@ -122,13 +144,13 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         return [.. greeted];
     }
 
-    /// <summary>The group when its state is another one; null when there is none.</summary>
+    /// <summary>The group when the condition no longer holds; null when there is none.</summary>
     private async Task<GroupRow?> WaitWhileAsync(
-        string name, Func<GroupState, bool> isSo, long until, CancellationToken cancellationToken)
+        string name, Func<GroupRow, bool> isSo, long until, CancellationToken cancellationToken)
     {
         while (await FindAsync(name, cancellationToken).ConfigureAwait(false) is { } group)
         {
-            if (!isSo(group.State)) return group;
+            if (!isSo(group)) return group;
             if (ClientClock.Micros() >= until) throw TakesLong(group);
             await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
         }
@@ -137,7 +159,12 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
 
     private static QuorateUnavailableException TakesLong(GroupRow group)
     {
-        string what = group.State == GroupState.Leaving ? "was deleted, and its name is not free yet" : "is still being made";
+        string what = group.State switch
+        {
+            GroupState.Leaving => "was deleted, and its name is not free yet",
+            GroupState.Listed => "is still changing its replicas",
+            _ => "is still being made",
+        };
         string trouble = group.Trouble.Length > 0 ? ": " + group.Trouble : "";
         return new($"the group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows how far it is; a call with a cancellation " +
             "token waits longer");

@@ -35,6 +35,15 @@ public abstract class QuorateGroups
     public virtual Task<bool> DeleteAsync(string name, bool force, CancellationToken cancellationToken = default) =>
         force ? throw new NotSupportedException() : DeleteAsync(name, cancellationToken);
 
+    /// <summary>Changes the number of replicas of every partition of a group. The partitions keep serving meanwhile.</summary>
+    /// <param name="name">The group.</param>
+    /// <param name="replicas">The new number, or 0 for the default: three, or as many as the cluster has members.</param>
+    /// <param name="cancellationToken">Stops the waiting. The cluster continues with the change.</param>
+    /// <returns>A task that completes when every partition has that many replicas, or for 0, when the change is accepted.</returns>
+    /// <exception cref="QuorateUnavailableException">The change is not finished in time. A call with a token waits longer.</exception>
+    public virtual Task SetReplicasAsync(string name, int replicas, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>Replicas begin to move until all members have about as many: after members were added.</summary>
     public virtual Task BalanceAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -50,14 +59,14 @@ public abstract class QuorateGroups
         throw new NotSupportedException();
 }
 
-/// <summary>What a group is made with, and keeps for ever.</summary>
+/// <summary>The options of a new group. Only the number of replicas can be changed later.</summary>
 [Experimental("QUORATE001")]
 public sealed class QuorateGroupOptions
 {
     /// <summary>Its names are spread over so many logs, each with a leader of its own: 1 to 64.</summary>
     public int Partitions { get; set; } = GroupRow.UsualPartitions;
 
-    /// <summary>On how many members each partition lives; 0: on three, or as many as there are.</summary>
+    /// <summary>On how many members each partition lives; 0: on three, or on all members until the cluster has three.</summary>
     public int Replicas { get; set; }
 
     /// <summary>"raft", "multi-paxos", "zab" or "primary-backup".</summary>
@@ -97,7 +106,7 @@ public enum QuorateReplication
 /// <param name="State">Where it is in its life.</param>
 /// <param name="Protocol">Of each of its partitions.</param>
 /// <param name="Partitions">How many it has.</param>
-/// <param name="Replicas">On how many members each lives; 0: that is not decided yet.</param>
+/// <param name="Replicas">The fewest replicas that any partition has now; 0 if that is not decided yet.</param>
 /// <param name="Members">The ids of all members that hold a part of it.</param>
 /// <param name="Trouble">Why it does not get on; empty when nothing is wrong.</param>
 [Experimental("QUORATE001")]

@@ -62,6 +62,8 @@ internal enum GroupOperation : byte
     /// <summary>
     /// Of whoever leads the root: a replica moves. Int32 partition; Int64 version of its group's row as for Offer; Sized configuration with
     /// the one that is to come; Byte the one that is to go. An empty configuration calls a move off: the one that was to come goes again.
+    /// From <see cref="RulesLevel.V1"/> on, member 0 as the one to go adds a replica, and an empty configuration with a member that holds
+    /// the partition removes one.
     /// Answer: Done; No when the row has changed, or there is none.
     /// </summary>
     Move = 9,
@@ -137,6 +139,12 @@ internal enum GroupOperation : byte
     /// version as for Offer. All are taken to have ended it. Answer: Done; No when the row has changed, or there is none.
     /// </summary>
     Abandon = 20,
+
+    /// <summary>
+    /// Sets <see cref="GroupRow.Replicas"/>; the root's leader then adds or removes replicas. It needs <see cref="RulesLevel.V1"/>.
+    /// Text group; Int32 replicas (0: the default). Answer: Done.
+    /// </summary>
+    SetReplicas = 21,
 }
 
 internal enum GroupState : byte
@@ -172,11 +180,12 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     /// <summary>It is to get a replica, and has no vote before the partition's leader gives it one.</summary>
     public ConfiguredMember? Coming { get; init; }
 
-    /// <summary>It is to give its replica up, behind the one that comes. Alone, when a move was called off.</summary>
+    /// <summary>It gives its replica up after the one that comes. It is alone if a move was called off or the group shrinks.</summary>
     public ConfiguredMember? Going { get; init; }
 
     /// <summary>
-    /// Directories that have given the partition up. They never get it again: their journals may still have records of it.
+    /// Gets the directory ids that have given the partition up. An id never returns, because its votes are forgotten: a member takes
+    /// the partition back under the next id (<see cref="DirectoryOf"/>).
     /// </summary>
     public IReadOnlyList<(ReplicaId Id, ulong Directory)> Left { get; init; } = [];
 
@@ -275,6 +284,15 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         foreach (var left in Left)
             if (left == (id, directory)) return true;
         return false;
+    }
+
+    /// <summary>Gets the directory id under which a member holds this partition, or would hold it (partitions.md §4.3).</summary>
+    /// <param name="id">The member.</param>
+    /// <param name="directory">The id of its store. Each time the member gives the partition up, the next higher id takes over.</param>
+    public ulong DirectoryOf(ReplicaId id, ulong directory)
+    {
+        while (HasLeft(id, directory)) directory++;
+        return directory;
     }
 
     internal void Write(ByteWriter w)
@@ -441,6 +459,20 @@ internal sealed record GroupRow
     /// members know them (partitions.md §8).
     /// </summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
+
+    /// <summary>Reads the arguments of <see cref="GroupOperation.Create"/> without validating them.</summary>
+    /// <returns>The wanted group with epoch 0, or <see langword="null"/> if the arguments are malformed.</returns>
+    public static GroupRow? ReadCreate(ref ByteReader r)
+    {
+        var wanted = new GroupRow
+        {
+            Name = r.Text(), Protocol = r.Text().ToLowerInvariant(), PartitionCount = r.Int32(), Replicas = r.Int32(),
+            Storage = r.AtEnd ? Disk : r.Text().ToLowerInvariant(), IsAsynchronous = !r.AtEnd && r.Bool(),
+            State = GroupState.Wanted, Epoch = 0,
+        };
+        var labels = r.AtEnd ? [] : Typed.Labels.Read(ref r);
+        return r.Failed || labels is null ? null : wanted with { Labels = labels };
+    }
 
     /// <summary>What <see cref="GroupOperation.Create"/> says has labels behind everything else.</summary>
     public static bool NamesLabels(ReadOnlySpan<byte> create)

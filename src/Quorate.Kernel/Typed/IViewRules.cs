@@ -38,6 +38,9 @@ internal interface IViewRules
     /// </summary>
     bool IsLeft(ReadOnlySpan<byte> row, Func<ReplicaId, bool> hasEnded);
 
+    /// <summary>Determines whether a member is in sync, with this very directory.</summary>
+    bool IsInSync(ReadOnlySpan<byte> row, ConfiguredMember member);
+
     /// <summary>The directory with which a member has its seat; 0: it has none.</summary>
     ulong DirectoryOf(ReadOnlySpan<byte> row, ReplicaId member);
 }

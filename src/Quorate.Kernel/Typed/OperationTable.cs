@@ -147,6 +147,7 @@ internal static class OperationTable
             Command((byte)GroupOperation.Delete, "delete", Permission.Manage, RoomNeed.None, NamesGroup);
             Command((byte)GroupOperation.Balance, "balance", Permission.Manage, RoomNeed.Reserve);
             Command((byte)GroupOperation.Promote, "promote", Permission.Manage, RoomNeed.Reserve, NamesGroup);
+            Command((byte)GroupOperation.SetReplicas, "setreplicas", Permission.Manage, RoomNeed.Reserve, NamesGroup);
             Ask((byte)GroupOperation.Read, "read", Permission.None);
             Watch(Permission.None);
             MemberOnly((byte)GroupOperation.Offer, "offer");

@@ -25,7 +25,7 @@ internal sealed class CataloguedViews : IViewRules
         var now = Read(row);
         var seat = now.SeatOf(going);
         if (seat.IsNone) return row.ToArray();
-        bool hasCome = coming is null || Array.Exists(now.InSync, s => (s.Id, s.Directory) == (coming.Id, coming.Directory));
+        bool hasCome = coming is null || IsInSync(row, coming);
         Mutants.Swap(Mutant.OldBackupLeavesFirst, ref hasCome, true);
         if (!hasCome) return null;
         var verdict = ViewRules.Judge(now, new ViewRequest(ViewRequestKind.Dismiss, Of: seat) { Term = now.Term, Version = now.Version });
@@ -61,6 +61,9 @@ internal sealed class CataloguedViews : IViewRules
         Mutants.Swap(Mutant.LastInSyncForgotten, ref holders, now.Learners);
         return holders.Length == 0 || Array.Exists(holders, s => hasEnded(s.Id));
     }
+
+    public bool IsInSync(ReadOnlySpan<byte> row, ConfiguredMember member) =>
+        Array.Exists(Read(row).InSync, s => (s.Id, s.Directory) == (member.Id, member.Directory));
 
     public ulong DirectoryOf(ReadOnlySpan<byte> row, ReplicaId member) => Read(row).SeatOf(member).Directory;
 

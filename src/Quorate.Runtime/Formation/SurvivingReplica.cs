@@ -37,7 +37,7 @@ internal sealed class SurvivingReplica
     public SessionHost Sessions { get; }
 
     /// <summary>Whose copy it is.</summary>
-    public (ReplicaId Id, ulong Directory) Owner => (_store.Identity.Self, _store.Identity.Directory);
+    public (ReplicaId Id, ulong Directory) Owner => (_store.Identity.Self, _store.DirectoryOf(Number));
 
     /// <summary>The members, as the newest configuration in its log has them.</summary>
     public ClusterConfiguration Latest => _store.LatestConfiguration(Number) ?? Sessions.Configuration;

@@ -27,7 +27,7 @@ internal sealed class DeadEnds(Member member, ICatalogue catalogue, GroupLevels 
         foreach (var m in levels.MembersFor(group).Members)
         {
             if (m.Id != member.Options.Self && !member.Mesh.IsUp(m.Id)) continue;
-            if (p.Names(m.Id, m.Directory)) said.Add(m.Id.Value);
+            if (p.Names(m.Id, p.DirectoryOf(m.Id, m.Directory))) said.Add(m.Id.Value);
             else if (group.IsForgetful && p.Names(m.Id)) emptied.Add(m.Id.Value);
         }
         var then = p with { Said = [.. said.Distinct()], Emptied = emptied };

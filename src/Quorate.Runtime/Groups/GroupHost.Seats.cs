@@ -12,12 +12,16 @@ namespace Quorate.Runtime.Groups;
 ///    name it, so it has no vote until the partition's leader gives it one.
 /// 4. The group is deleted: clients are hung up, the seat is written down as over, Over is said, and the room is free. So it is, without a
 ///    word, when the catalogue says that this directory has given the partition up.
+/// 5. A member that gets such a partition back clears what is left of it, and joins as in step 3 under a new directory id.
 /// </code>
 /// </summary>
 internal sealed partial class GroupHost
 {
     /// <summary>So often what was said in vain is said again.</summary>
     private const long AgainMicros = 1_000_000;
+
+    /// <summary>How often a member checks whether the records of an earlier replica are cleared.</summary>
+    private const long ClearMicros = 50_000;
 
     private readonly Dictionary<int, long> _written = []; // the version of the seats that must be on the disk
     private readonly SortedSet<int> _kept = [];            // over, and not forgotten yet
@@ -58,11 +62,11 @@ internal sealed partial class GroupHost
         }
         if (_levels.FindStore(group) is not { } store)
         {
-            _reviewAt = _now.Micros + AgainMicros;
+            _reviewAt = Math.Min(_reviewAt, now.Micros + AgainMicros);
             return;
         }
-        ulong directory = _levels.DirectoryOf(group);
-        bool said = p.HasSaidOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = p.HasLeft(self, directory);
+        ulong first = _levels.DirectoryOf(group), held = first + (seat?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
+        bool said = p.HasSaidOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = seat is not null && directory != held;
         bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Coming?.Id == self && p.Coming.Directory == directory));
         switch (p.StateIn(group))
         {
@@ -70,14 +74,14 @@ internal sealed partial class GroupHost
             case GroupState.Offered when isFounder && !said && seat is { State: SeatState.Offered } && IsWritten(p.Number):
                 Say(now, GroupOperation.Ready, p.Number, directory);
                 break;
-            case GroupState.Listed when hasLeft:
+            case GroupState.Listed when hasLeft || (seat is null && joins):
                 if (seat is { State: not SeatState.Over }) End(seat, "it has moved to another member");
+                else if (joins) Join(now, store, SeatOf(group, p, SeatState.Begun) with { Incarnation = (uint)(directory - first) });
                 break;
             case GroupState.Listed when seat is { State: SeatState.Offered }:
                 Write(store, seat with { State = SeatState.Begun });
                 Begin(now, seat, store);
                 break;
-            case GroupState.Listed when seat is null && joins: Write(store, SeatOf(group, p, SeatState.Begun)); break;
             case GroupState.Listed when seat is { State: SeatState.Begun } && !isNamed:
                 Say(now, GroupOperation.Stray, p.Number, directory);
                 break;
@@ -89,6 +93,15 @@ internal sealed partial class GroupHost
                 Say(now, GroupOperation.Over, p.Number, directory, seat?.Epoch ?? 0);
                 break;
         }
+    }
+
+    /// <summary>Writes the seat of a replica that joins. Records of an earlier replica of the partition must be cleared first.</summary>
+    private void Join(Instant now, MemberStore store, Seat seat)
+    {
+        if (store.Seats.Find(seat.Partition) is null) Write(store, seat);
+        else if (!_kept.Contains(seat.Partition) && store.TryClear(seat.Partition, out ulong firstBatch))
+            Write(store, seat with { FirstBatch = firstBatch });
+        else _reviewAt = Math.Min(_reviewAt, now.Micros + ClearMicros);
     }
 
     private bool IsUnknown(int partition) => Find(partition) is null && FindClosed(partition) is null;
@@ -131,7 +144,7 @@ internal sealed partial class GroupHost
 
     private void Say(Instant now, GroupOperation operation, int partition, ulong directory, uint epoch = 0)
     {
-        _reviewAt = now.Micros + AgainMicros;
+        _reviewAt = Math.Min(_reviewAt, now.Micros + AgainMicros);
         if (_client.IsPending(_reports.GetValueOrDefault(partition))) return;
         _reports[partition] = _client.Say(operation, w =>
         {

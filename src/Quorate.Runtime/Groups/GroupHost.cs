@@ -42,6 +42,8 @@ internal sealed partial class GroupHost
         _transactions = new TransactionWatch(member, catalogue, _client);
         DeadEnds = new DeadEnds(member, catalogue, _levels, Primaries);
         _planner = new GroupPlanner(member, catalogue, _client, _levels, Losses, Primaries, doors.Notes) { DeadEnds = DeadEnds };
+        Admission = new GroupAdmission(member, catalogue, _planner, Losses);
+        Drains = new MemberDrains(member, catalogue, _client, Admission);
     }
 
     /// <summary>In order of their numbers.</summary>
@@ -57,6 +59,10 @@ internal sealed partial class GroupHost
     public LossWatch Losses { get; }
 
     public DeadEnds DeadEnds { get; }
+
+    public GroupAdmission Admission { get; }
+
+    public MemberDrains Drains { get; }
 
     public Partition? Find(int partition)
     {
@@ -79,36 +85,6 @@ internal sealed partial class GroupHost
     /// <summary>Clients of this partition need not look for it any more.</summary>
     public bool IsOver(int partition) => _catalogue.IsGone(partition)
         || _catalogue.Groups.Any(g => g.Partitions.Any(p => p.Number == partition && p.StateIn(g) == GroupState.Leaving));
-
-    /// <summary>
-    /// Before an operator removes a member: null when it holds nothing. Else it is drained from now on, and the line says how far that is,
-    /// or what is lacking.
-    /// </summary>
-    public string? WhyNotEmpty(ReplicaId member)
-    {
-        int held = 0;
-        bool isDrained = true;
-        string trouble = "";
-        foreach (var group in _catalogue.Groups)
-        {
-            int here = group.Partitions.Count(p => p.Names(member));
-            if (here == 0) continue;
-            held += here;
-            isDrained &= group.Drained.Contains(member.Value);
-            if (trouble.Length == 0) trouble = group.Trouble;
-        }
-        if (held == 0) return null;
-        if (!isDrained) Drain(member, true);
-        return isDrained && trouble.Length > 0 ? trouble
-            : $"member {member.Value} holds {held} replicas of groups, which move to other members now: remove it when they are there";
-    }
-
-    /// <summary>An operator's word: all replicas of a member are to move to others, and it gets none; or it may have some again.</summary>
-    public void Drain(ReplicaId member, bool drains) => _client.Say(GroupOperation.Drain, w =>
-    {
-        w.Byte(member.Value);
-        w.Bool(drains);
-    });
 
     /// <summary>An operator's word: replicas are to move until all members have about as many.</summary>
     public void Balance() => _client.Say(GroupOperation.Balance, static w => w.Bool(true));
@@ -266,10 +242,15 @@ internal sealed partial class GroupHost
     {
         var r = new ByteReader(body);
         int number = r.Int32();
-        var kind = (FrameKind)r.Byte();
+        var kind = PeerFrames.ReadKind(ref r, out uint incarnation);
         if (r.Failed) return false;
+        if (Find(number) is not { } partition) return true;
+        uint known = partition.Linked.IncarnationOf(from.Id);
+        if (incarnation < known) return true; // from a replica that has ended, and does not know it yet
+        if (incarnation > known)
+            partition.Within((now, from.Id, incarnation), static (p, a) => p.OnIncarnation(a.now, a.Id, a.incarnation));
         var frame = new PeerFrame(now, from, kind, r.Bytes(r.Remaining));
-        return Find(number)?.Within(frame, static (p, f) => p.OnFrame(f.Now, f.From, f.Kind, f.Body), true) != false;
+        return partition.Within(frame, static (p, f) => p.OnFrame(f.Now, f.From, f.Kind, f.Body), true);
     }
 
     public void Retire(Instant now)
@@ -331,15 +312,15 @@ internal sealed partial class GroupHost
 
     private void Begin(Instant now, Seat seat, MemberStore store, GroupProtocol protocol, PartitionNotes notes, Bulkhead bulkhead)
     {
-        var (options, mesh, linked) = (_member.Options, _member.Mesh, _levels.LinkedOf(store));
-        var frames = new PeerFrames(mesh, seat.Partition);
+        var (options, mesh, linked) = (_member.Options, _member.Mesh, _levels.LinkedOf(store).ForPartition());
+        var frames = new PeerFrames(mesh, seat.Partition, seat.Incarnation);
         var machine = _doors.Faces.CreatePartitionMachine();
         var settings = options.Sessions with
         {
             CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants, BeatMicros = BeatMicros,
         };
-        var sessions = new SessionHost(options.Self, store.Identity.Directory, store.Identity.Run, settings, machine, frames, _doors.Seed,
-            notes)
+        ulong directory = store.DirectoryOf(seat.Partition);
+        var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _doors.Seed, notes)
         {
             Share = _window, Time = _member.Sessions.Time, Bulkhead = bulkhead,
         };
@@ -358,7 +339,7 @@ internal sealed partial class GroupHost
         {
             IsRoots = false, IsDecidedElsewhere = seat.Protocol == GroupRow.PrimaryBackup,
         };
-        foreach (var (peer, directory, _) in linked.Standing) membership.OnLinkUp(peer, directory);
+        foreach (var link in linked.Standing) membership.OnLinkUp(link.Peer, link.Directory);
         var partition = new Partition(seat.Partition, sessions, face, membership, linked)
         {
             GridMicros = BeatMicros, Bulkhead = bulkhead,

@@ -22,7 +22,7 @@ internal sealed class GroupPlanner(
     /// <summary>The same limit if all awaited members are reachable. Their disks may only be slow.</summary>
     private const long SlowMicros = 30_000_000;
 
-    /// <summary>So long a partition that is deleted by force may still be ended by members that come up.</summary>
+    /// <summary>How long a forced deletion, or a creation with fewer replicas, waits for members that are just starting.</summary>
     private const long SettleMicros = 2_000_000;
 
     private readonly Dictionary<string, (string State, long Since)> _since = [];
@@ -86,15 +86,24 @@ internal sealed class GroupPlanner(
         }
     }
 
+    /// <summary>Describes the members for <see cref="Moves"/>.</summary>
+    public MembersNow Members(Func<ReplicaId, long> awayFor) => new(member.Sessions.Configuration, awayFor)
+    {
+        ReplaceAfter = ReplaceAfterMicros, CallOffAfter = CallOffAfterMicros, For = levels.MembersFor, Sites = new Sites(LabelsOf),
+        Level = member.Rules.Level,
+    };
+
+    /// <summary>Gets the members that may get partitions of a new group: all that are not being drained.</summary>
+    public ClusterConfiguration Undrained(GroupRow group) =>
+        new(levels.MembersFor(group).Members.Where(m => !group.Drained.Contains(m.Id.Value)));
+
+    private long AwayFor(Instant now, ReplicaId id) => IsHere(id) ? 0 : Math.Max(1, now.Micros - _seenAt[id.Value]);
+
     private void PlanMoves(Instant now)
     {
         if (catalogue.Version == _movesPlanned && now.Micros < _planMovesAt) return;
         (_movesPlanned, _planMovesAt) = (catalogue.Version, now.Micros + IdleMicros);
-        var moves = new Moves(catalogue.Groups, new MembersNow(member.Sessions.Configuration, AwayFor)
-        {
-            ReplaceAfter = ReplaceAfterMicros, CallOffAfter = CallOffAfterMicros, For = levels.MembersFor, Sites = new Sites(LabelsOf),
-        });
-        long AwayFor(ReplicaId id) => IsHere(id) ? 0 : Math.Max(1, now.Micros - _seenAt[id.Value]);
+        var moves = new Moves(catalogue.Groups, Members(id => AwayFor(now, id)));
         if (moves.Next() is { } move)
         {
             client.Say(GroupOperation.Move, w =>
@@ -167,8 +176,8 @@ internal sealed class GroupPlanner(
     /// <summary>True: something was said.</summary>
     private bool Plan(Instant now, GroupRow group) => group.State switch
     {
-        GroupState.Wanted => Offer(group),
-        GroupState.Offered => IsStuck(now, group.Name, group, group.Partitions) && Offer(group),
+        GroupState.Wanted => Offer(now, group),
+        GroupState.Offered => IsStuck(now, group.Name, group, group.Partitions) && Offer(now, group),
         GroupState.Listed => group.Partitions.Any(p => Renew(now, group, p)),
         GroupState.Leaving => IsLeft(group) ? LastsFor(now, group, "left", HoldAfterDeletion) && Forget(group)
             : group.Partitions.Any(p => SpeakForRemoved(group, p)) || (group.IsForced && Abandon(now, group)),
@@ -237,13 +246,15 @@ internal sealed class GroupPlanner(
         return now.Micros - known.Since >= micros;
     }
 
-    private bool Offer(GroupRow group)
+    private bool Offer(Instant now, GroupRow group)
     {
         string? why = WhyNotYet() ?? member.Groups!.WhyTaken(group.Name);
         if (why is null && catalogue.Next == 1 && !AreAllBound()) return false;
+        var members = Undrained(group);
+        bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
+            && members.Members.All(m => IsHere(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
         var (plan, trouble) = why is not null ? new Plan([], why)
-            : Placement.Of(group, levels.MembersFor(group), IsFree, catalogue.Groups, catalogue.Next, new Sites(LabelsOf));
-        bool IsFree(ReplicaId id) => IsHere(id) && !group.Drained.Contains(id.Value);
+            : Placement.Of(group, members, IsHere, catalogue.Groups, catalogue.Next, new Sites(LabelsOf), mayStartSmall);
         if (plan.Length == 0 && trouble == group.Trouble) return false;
         client.Say(GroupOperation.Offer, w =>
         {
@@ -270,7 +281,7 @@ internal sealed class GroupPlanner(
             : IsLeft(group, p) && LastsFor(now, which, "left", HoldAfterLoss);
         if (!isDue) return false;
         int stay = member.Sessions.Configuration.Members.Count(m => !group.Drained.Contains(m.Id.Value)); // some were removed, maybe
-        int replicas = Math.Clamp(stay, 1, p.Formed.Members.Length);
+        int replicas = Math.Clamp(stay, 1, p.Wanted.Members.Length);
         var wanted = group with { Name = "", PartitionCount = 1, Replicas = replicas, Partitions = [] };
         var others = catalogue.Groups.Select(g => g == group ? g with { Partitions = [.. g.Partitions.Where(other => other != p)] } : g);
         var plan = Placement.Of(wanted, levels.MembersFor(group), id => IsHere(id) && !group.Drained.Contains(id.Value), [.. others],
@@ -308,7 +319,7 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>And it has said where it stands.</summary>
-    private bool IsHere(ReplicaId id) => id == member.Options.Self || (member.Mesh.IsUp(id) && member.Facts.HasSpoken(id));
+    public bool IsHere(ReplicaId id) => id == member.Options.Self || (member.Mesh.IsUp(id) && member.Facts.HasSpoken(id));
 
     private IReadOnlyList<Label> LabelsOf(ReplicaId id) =>
         id == member.Options.Self ? member.Options.Labels : member.Facts.Of(id)?.Labels ?? [];

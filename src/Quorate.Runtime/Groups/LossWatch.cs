@@ -141,7 +141,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         if (host.Core is PrimaryBackupCore) return partition.Sessions.AppliedIndex == 0 && host.Unapplied == 0;
         var newest = store.LatestConfiguration(partition.Number) ?? partition.Sessions.Configuration;
         var group = catalogue.Groups.FirstOrDefault(g => g.Partitions.Any(p => p.Number == partition.Number));
-        return !Membership.Membership.CanGoOn(newest, new NotGone(this, group, levels.LinkedOf(store), partition.Sessions));
+        return !Membership.Membership.CanGoOn(newest, new NotGone(this, group, partition.Linked, partition.Sessions));
     }
 
     private void Judge(Instant now, GroupRow group, GroupPartition p)

@@ -4,8 +4,8 @@ namespace Quorate.Runtime.Groups;
 
 /// <summary>The next move of a replica.</summary>
 /// <param name="Partition">Of which partition.</param>
-/// <param name="Coming">Who gets one; null: whoever was to come goes again.</param>
-/// <param name="Going">Who gives one up.</param>
+/// <param name="Coming">The member that gets a replica; null if the partition shrinks, or if a move is called off.</param>
+/// <param name="Going">The member that gives a replica up; none if the partition grows.</param>
 internal sealed record Move(GroupPartition Partition, ConfiguredMember? Coming, ReplicaId Going);
 
 /// <summary>What whoever leads the root knows of the members.</summary>
@@ -22,6 +22,9 @@ internal readonly record struct MembersNow(ClusterConfiguration Root, Func<Repli
     /// <summary>Where they stand; null: nobody has labels.</summary>
     public Sites? Sites { get; init; }
 
+    /// <summary>Gets the rules in force. From V1 on, partitions grow and shrink, and members take partitions back.</summary>
+    public RulesLevel Level { get; init; }
+
     public ClusterConfiguration Of(GroupRow group) => For?.Invoke(group) ?? Root;
 
     /// <summary>So long one that was to get a replica may be away before another one is asked.</summary>
@@ -31,8 +34,8 @@ internal readonly record struct MembersNow(ClusterConfiguration Root, Func<Repli
 /// <summary>
 /// Which replica moves next, and where (partitions.md §6). It is pure: whoever leads the root asks it again behind each change of the
 /// catalogue, so that any other leader goes on in the middle. First nothing may wait for a member that cannot take what it was to get; then
-/// members are emptied that are drained, removed or away for long; then, if an operator asked for it, replicas go to members that have the
-/// group's labels, then apart from each other, and then all get their share.
+/// surplus replicas go; then members are emptied that are drained, removed or away for long; then missing replicas are added; then, if an
+/// operator asked for it, replicas go to members that have the group's labels, then apart from each other, and then all get their share.
 /// </summary>
 internal sealed class Moves
 {
@@ -59,7 +62,7 @@ internal sealed class Moves
     }
 
     /// <summary>Null: all is where it should be, or nothing can be done.</summary>
-    public Move? Next() => CalledOff() ?? (_moving >= AtOnce ? null : Emptied() ?? Balanced());
+    public Move? Next() => CalledOff() ?? (_moving >= AtOnce ? null : Shrunk() ?? Emptied() ?? Grown() ?? Balanced());
 
     /// <summary>Nothing moves, and no move would make it more even.</summary>
     public bool IsEven => _moving == 0 && Balanced() is null;
@@ -69,18 +72,55 @@ internal sealed class Moves
     {
         foreach (var p in group.Partitions)
         {
-            if (p.Coming is { } late && IsLate(group, late.Id) && Newcomer(group, p, p.Going!.Id) is null)
+            if (p is { Coming: { } late, Going: { } going } && IsLate(group, late.Id) && Newcomer(group, p, going.Id) is null)
             {
-                return $"member {p.Going!.Id.Value} keeps its replica of partition {p.Number}: member {late.Id.Value} was to take it, " +
+                return $"member {going.Id.Value} keeps its replica of partition {p.Number}: member {late.Id.Value} was to take it, " +
                     $"and is {(group.Drained.Contains(late.Id.Value) ? "drained, too. Add a member" : "away. Start it, or add a member")}";
             }
+            if (p.IsMoving || Surplus(group, p) is not null) continue;
             foreach (var m in p.Present.Members)
-            {
-                if (p.IsMoving || !group.Drained.Contains(m.Id.Value)) continue;
-                if (Newcomer(group, p, m.Id) is null) return WhyNobody(group, p, m.Id);
-            }
+                if (group.Drained.Contains(m.Id.Value) && Newcomer(group, p, m.Id) is null) return WhyNobody(group, p, m.Id);
+            if (IsShort(group, p) && Newcomer(group, p, ReplicaId.None) is null) return WhyNobody(group, p, ReplicaId.None);
         }
         return "";
+    }
+
+    /// <summary>Plans all moves that empty a drained member. The plan uses up capacity in this instance, so call it only once.</summary>
+    /// <returns>The reason why a replica cannot move, or <see langword="null"/> if all can.</returns>
+    public string? WhyNotEmptied(ReplicaId id)
+    {
+        foreach (var (group, partition) in Serving)
+        {
+            var p = Settled(partition);
+            if (!p.Names(id) || Surplus(group, p) is not null) continue;
+            if (Reserve(group, p, id) is null) return WhyNobody(group, p, id);
+        }
+        return null;
+    }
+
+    /// <summary>Plans all replicas that a group lacks. The plan uses up capacity in this instance, so call it only once.</summary>
+    /// <returns>The reason why a replica cannot be added, or <see langword="null"/> if all can.</returns>
+    public string? WhyNotGrown(GroupRow group)
+    {
+        foreach (var partition in group.Partitions)
+        {
+            for (var p = Settled(partition); IsShort(group, p);)
+            {
+                if (Reserve(group, p, ReplicaId.None) is not { } coming) return WhyNobody(group, p, ReplicaId.None);
+                p = p with { Present = p.Present.With(coming) };
+            }
+        }
+        return null;
+    }
+
+    private static GroupPartition Settled(GroupPartition p) => p with { Present = p.Wanted, Coming = null, Going = null };
+
+    private ConfiguredMember? Reserve(GroupRow group, GroupPartition p, ReplicaId going)
+    {
+        if (Newcomer(group, p, going) is not { } coming) return null;
+        _held[coming.Id.Value]++;
+        _load[coming.Id.Value]++;
+        return coming;
     }
 
     private IEnumerable<(GroupRow Group, GroupPartition Partition)> Serving =>
@@ -91,8 +131,9 @@ internal sealed class Moves
         foreach (var (group, p) in Serving)
         {
             if (p.Coming is not { } coming) continue;
-            bool isLost = !_members.Of(group).Names(coming.Id, coming.Directory);
-            if (isLost || (IsLate(group, coming.Id) && Newcomer(group, p, p.Going!.Id) is not null)) return new Move(p, null, coming.Id);
+            bool isLost = _members.Of(group).Find(coming.Id) is not { } now || p.DirectoryOf(now.Id, now.Directory) != coming.Directory;
+            if (isLost || (IsLate(group, coming.Id) && (p.Going is null || Newcomer(group, p, p.Going.Id) is not null)))
+                return new Move(p, null, coming.Id);
         }
         return null;
     }
@@ -111,6 +152,53 @@ internal sealed class Moves
                 if (!p.IsMoving && MustGo(group, m.Id) && Newcomer(group, p, m.Id) is { } coming) return new Move(p, coming, m.Id);
         return null;
     }
+
+    private Move? Shrunk()
+    {
+        foreach (var (group, p) in Serving)
+            if (!p.IsMoving && Surplus(group, p) is { } going) return new Move(p, null, going.Id);
+        return null;
+    }
+
+    private Move? Grown()
+    {
+        foreach (var (group, p) in Serving.OrderBy(static of => of.Partition.Present.Members.Length)) // the fewest copies first
+            if (!p.IsMoving && IsShort(group, p) && Newcomer(group, p, ReplicaId.None) is { } coming) return new Move(p, coming, default);
+        return null;
+    }
+
+    /// <summary>Determines whether a partition lacks a replica. A learner of the root does not raise the default count.</summary>
+    private bool IsShort(GroupRow group, GroupPartition p)
+    {
+        int wanted = group.Replicas > 0 ? group.Replicas
+            : Math.Min(GroupRow.DefaultReplicas, Eligible(group).Count(static m => m.Voter || m.Returning));
+        return _members.Level >= RulesLevel.V1 && p.Present.Members.Length < wanted;
+    }
+
+    /// <summary>
+    /// Chooses the replica that goes without a successor; null if there is none. A group with the default count also gives up the replica
+    /// of a dead member that is being removed from a cluster that is too small to replace it. It grows again with the cluster.
+    /// </summary>
+    private ConfiguredMember? Surplus(GroupRow group, GroupPartition p)
+    {
+        var present = p.Present.Members;
+        if (_members.Level < RulesLevel.V1 || present.Length == 1) return null;
+        if (present.Length > (group.Replicas > 0 ? group.Replicas : GroupRow.DefaultReplicas))
+        {
+            return present.MaxBy(m =>
+                (IsOut(group, p, m), MustGo(group, m.Id), !_sites.Suits(group, m.Id), Shared(m, p, m.Id), _load[m.Id.Value]));
+        }
+        if (group.Replicas > 0 || group.Drained.Count == 0 || present.Length <= Eligible(group).Count()) return null;
+        return Array.Find(present, m => group.Drained.Contains(m.Id.Value) && _members.AwayFor(m.Id) > 0);
+    }
+
+    /// <summary>Determines whether a replica is of no use to its partition now: its member is unreachable, or has lost it.</summary>
+    private bool IsOut(GroupRow group, GroupPartition p, ConfiguredMember m) => !m.Voter || _members.AwayFor(m.Id) > 0
+        || _members.Of(group).Find(m.Id) is not { } now || p.DirectoryOf(m.Id, now.Directory) != m.Directory;
+
+    /// <summary>Gets the members that may hold the group. The labels of an unreachable member may be unknown, so it counts.</summary>
+    private IEnumerable<ConfiguredMember> Eligible(GroupRow group) => _members.Of(group).Members.Where(m =>
+        !group.Drained.Contains(m.Id.Value) && (_sites.Suits(group, m.Id) || _members.AwayFor(m.Id) > 0));
 
     private bool MustGo(GroupRow group, ReplicaId id) =>
         group.Drained.Contains(id.Value) || _members.Root.Find(id) is null || _members.AwayFor(id) >= _members.ReplaceAfter;
@@ -137,7 +225,7 @@ internal sealed class Moves
                     var then = Shared(coming, p, m.Id);
                     int load = _load[coming.Id.Value] - _load[m.Id.Value] + 1; // one replica more is as even as one less
                     var change = (suits, then.Zone - now.Zone, then.Rack - now.Rack, then.Host - now.Host, load);
-                    if (change.CompareTo(least) < 0) (best, least) = (new Move(p, coming, m.Id), change);
+                    if (change.CompareTo(least) < 0) (best, least) = (new Move(p, Joining(p, coming), m.Id), change);
                 }
             }
         }
@@ -155,14 +243,19 @@ internal sealed class Moves
             var cost = (Shared(m, partition, going), _load[m.Id.Value]);
             if (best is null || cost.CompareTo(least) < 0) (best, least) = (m, cost);
         }
-        return best;
+        return best is null ? null : Joining(partition, best);
     }
+
+    private static ConfiguredMember Joining(GroupPartition p, ConfiguredMember m) =>
+        m with { Directory = p.DirectoryOf(m.Id, m.Directory) };
+
+    private bool IsBarred(GroupPartition p, ConfiguredMember m) => _members.Level < RulesLevel.V1 && p.HasLeft(m.Id, m.Directory);
 
     private bool MayCome(GroupRow group, GroupPartition partition, ConfiguredMember m)
     {
         bool isThere = partition.Names(m.Id);
         Mutants.Swap(Mutant.MoveToWhoHasOne, ref isThere, false);
-        return m.Directory != 0 && !isThere && !partition.HasLeft(m.Id, m.Directory) && _members.AwayFor(m.Id) == 0
+        return m.Directory != 0 && !isThere && !IsBarred(partition, m) && _members.AwayFor(m.Id) == 0
             && !group.Drained.Contains(m.Id.Value) && _held[m.Id.Value] < Placement.MostReplicas && _sites.Suits(group, m.Id);
     }
 
@@ -175,21 +268,25 @@ internal sealed class Moves
         return shared;
     }
 
+    /// <summary>Explains why no member can take the replica of <paramref name="going"/>, or an additional one (none).</summary>
     private string WhyNobody(GroupRow group, GroupPartition partition, ReplicaId going)
     {
         int replicas = partition.Present.Members.Length;
         string with = group.Labels.Count > 0 ? $" with the label {Labels.Text(group.Labels)}" : "";
-        var others = _members.Of(group).Members.Where(m => !group.Drained.Contains(m.Id.Value) && _sites.Suits(group, m.Id)).ToList();
-        string head = $"member {going.Value} keeps its replica of partition {partition.Number}: ";
-        if (others.Count < replicas)
-            return head + $"{replicas} replicas need {replicas} other members{with}, and there are {others.Count}. Add a member";
+        var others = Eligible(group).ToList();
         var free = others.Where(m => !partition.Names(m.Id)).ToList();
-        if (free.Find(m => m.Directory == 0 || _members.AwayFor(m.Id) > 0) is { } away) return head + $"start member {away.Id.Value}";
-        if (free.Find(m => partition.HasLeft(m.Id, m.Directory)) is { } former)
+        string head = going.IsNone ? $"partition {partition.Number} cannot get more than {replicas} replicas: "
+            : $"member {going.Value} keeps its replica of partition {partition.Number}: ";
+        if (free.Count == 0)
         {
-            return head + $"member {former.Id.Value} gave it up before, and takes it again only with a new data directory. Add a " +
-                $"member, or start member {former.Id.Value} with an empty one";
+            string lower = others.Count == 0 || _members.Level < RulesLevel.V1 ? ""
+                : $", or run: quorate groups set {group.Name} --replicas {others.Count}";
+            return head + (going.IsNone ? $"there is no other member{with}"
+                : $"{replicas} replicas need {replicas} other members{with}, and there are {others.Count}") + $". Add a member{lower}";
         }
+        if (free.Find(m => m.Directory == 0 || _members.AwayFor(m.Id) > 0) is { } away) return head + $"start member {away.Id.Value}";
+        if (free.Find(m => IsBarred(partition, m)) is { } former)
+            return head + $"member {former.Id.Value} gave it up before, and can take it back when all members run release 0.2.0";
         return head + $"all others hold {Placement.MostReplicas} replicas. Add a member";
     }
 }

@@ -47,9 +47,13 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     public bool IsPending(long number) => (_inFlight.TryPeek(out var oldest) || _unsent.TryPeek(out oldest)) && number >= oldest.Number;
 
     /// <summary>Queues an operation on the catalogue.</summary>
+    /// <param name="operation">The operation.</param>
+    /// <param name="arguments">Writes its arguments.</param>
+    /// <param name="heard">Receives the answer.</param>
+    /// <param name="lost">Is called instead if the session breaks while the command is in flight.</param>
     /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
-    public long Say(GroupOperation operation, Action<ByteWriter> arguments) =>
-        Say(PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)operation, arguments, null);
+    public long Say(GroupOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null, Action? lost = null) =>
+        Say(PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)operation, arguments, heard, lost);
 
     /// <summary>Queues an operation on a transaction that spans partitions.</summary>
     /// <param name="operation">The operation.</param>
@@ -57,7 +61,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     /// <param name="heard">Receives the answer. It is not called if the command is lost.</param>
     /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
     public long Say(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null) =>
-        Say(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments, heard);
+        Say(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments, heard, null);
 
     public void Pump(Instant now)
     {
@@ -75,14 +79,14 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
         }
     }
 
-    private long Say(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard)
+    private long Say(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard, Action? lost)
     {
         var w = new ByteWriter(256);
         w.Byte((byte)kind);
         w.Text(name);
         w.Byte(operation);
         arguments(w);
-        _unsent.Enqueue(new OwnCommand(++_lastNumber, w.Written.ToArray(), heard));
+        _unsent.Enqueue(new OwnCommand(++_lastNumber, w.Written.ToArray(), heard, lost));
         return _lastNumber;
     }
 
@@ -124,12 +128,12 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     {
         if (link != _link) return; // it was being closed, and had nothing in flight
         _link = null;
-        _inFlight.Clear();
+        while (_inFlight.TryDequeue(out var command)) command.Lost?.Invoke();
     }
 
     private void OnClosed(Link link) => sessions.Gone(link);
 
-    private sealed record OwnCommand(long Number, byte[] Bytes, Action<AnswerCode>? Heard);
+    private sealed record OwnCommand(long Number, byte[] Bytes, Action<AnswerCode>? Heard, Action? Lost);
 
     /// <summary>The connection of one session.</summary>
     private sealed class Link(OwnClient client) : SessionConnection

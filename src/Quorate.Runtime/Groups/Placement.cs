@@ -17,8 +17,6 @@ internal sealed class Placement
     /// <summary>Replicas of one member (partitions.md §1).</summary>
     public const int MostReplicas = 64;
 
-    private const int UsualReplicas = 3;
-
     private readonly ConfiguredMember[] _members; // by id
     private readonly Site[] _sites; // of each
     private readonly int[] _load, _leads;
@@ -45,26 +43,28 @@ internal sealed class Placement
     /// <param name="groups">All groups that there are.</param>
     /// <param name="next">The number that the first partition will have (<see cref="ICatalogue.Next"/>).</param>
     /// <param name="sites">Where the members stand; null: nobody has labels.</param>
+    /// <param name="mayStartSmall">Whether a majority of the replicas is enough. <see cref="Moves"/> adds the others later.</param>
     public static Plan Of(GroupRow wanted, ClusterConfiguration root, Func<ReplicaId, bool> isHere, IReadOnlyList<GroupRow> groups,
-        int next, Sites? sites = null)
+        int next, Sites? sites = null, bool mayStartSmall = false)
     {
         sites ??= new Sites();
         var all = root.Members.Where(m => m.Directory != 0).ToArray();
-        int replicas = wanted.Replicas > 0 ? wanted.Replicas : Math.Min(UsualReplicas, all.Length);
+        int replicas = wanted.Replicas > 0 ? wanted.Replicas : Math.Min(GroupRow.DefaultReplicas, all.Length);
         if (replicas == 0) return new([], "no member has formed its cluster yet");
         if (replicas > all.Length)
         {
-            return new([], $"{replicas} replicas need {replicas} members, and the cluster has {all.Length}: add members, or delete the " +
-                "group and create it with fewer replicas");
+            return new([], $"{replicas} replicas need {replicas} members, and the cluster has {all.Length}: add members, or create the " +
+                "group with fewer replicas");
         }
         all = [.. all.Where(m => sites.Suits(wanted, m.Id))];
         if (replicas > all.Length)
         {
             return new([], $"{replicas} replicas need {replicas} members with the label {Labels.Text(wanted.Labels)}, and {all.Length} " +
-                "that are there have it: start more with it, or delete the group and create it with fewer replicas");
+                "that are there have it: start more with it, or create the group with fewer replicas");
         }
         var here = all.Where(m => isHere(m.Id)).ToArray();
         Mutants.Swap(Mutant.PlacementChoosesWhoIsAway, ref here, all);
+        if (mayStartSmall && here.Length > replicas / 2) replicas = Math.Min(replicas, here.Length);
         if (here.Length < replicas)
         {
             string away = string.Join(", ", all.Where(m => !isHere(m.Id)).Select(m => m.Id.Value));
@@ -79,7 +79,7 @@ internal sealed class Placement
             return new([.. placement._seats.Select(placement.Configuration)], "");
         }
         return new([], $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {MostReplicas} " +
-            "replicas. Add members, or delete groups that nobody needs");
+            "replicas. Use fewer partitions, add members, or delete groups that nobody needs");
     }
 
     /// <summary>

@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Membership;
 
-internal enum MembershipChange : byte { Add, Remove, Promote }
+internal enum MembershipChange : byte { Add, Remove, Promote, Keep }
 
 /// <summary>
 /// Changes of the configuration, one voter at a time (Raft §4.1). A listed member with a directory that the configuration does not record becomes a learner and takes its vote back by itself,
@@ -114,7 +114,7 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
     public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
         var present = sessions.Configuration;
-        if ((WhyNotNow() ?? Why(change, id, address, present)) is { } wrong)
+        if (WhyNot(change, id, address) is { } wrong)
         {
             answer(wrong);
             return;
@@ -123,10 +123,16 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         {
             MembershipChange.Add => present.With(new ConfiguredMember(id, _linked[id.Value], false, address)),
             MembershipChange.Remove => present.Without(id),
+            MembershipChange.Keep => present,
             _ => present.With(present.Find(id)! with { Voter = true, Returning = false }),
         };
-        ProposeAsked(next, answer);
+        if (ReferenceEquals(next, present)) answer(null);
+        else ProposeAsked(next, answer);
     }
+
+    /// <summary>Explains why a change would be refused now, or returns <see langword="null"/>.</summary>
+    public string? WhyNot(MembershipChange change, ReplicaId id, string address) =>
+        WhyNotNow() ?? Why(change, id, address, sessions.Configuration);
 
     /// <summary>An operator's word on all votes at once: exactly these members vote, whoever else did stays as a learner. One record where the protocol bears that (zab.md §4.2); the others change one voter at a time, and refuse.</summary>
     public void SetVoters(IReadOnlyCollection<ReplicaId> voters, Action<string?> answer)
@@ -156,7 +162,7 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
             MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
             MembershipChange.Add when ownAddress.Length == 0 => WithoutAddress(sessions.Self),
             MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other => $"{address} is the address of member {other.Id.Value}",
-            MembershipChange.Remove when member is null => $"member {id.Value} is not in the configuration",
+            MembershipChange.Remove or MembershipChange.Keep when member is null => $"member {id.Value} is not in the configuration",
             MembershipChange.Remove when member!.Voter && present.VoterCount == 1 => "the last voter cannot be removed",
             MembershipChange.Promote when member is null => $"member {id.Value} is not in the configuration",
             MembershipChange.Promote when member!.Voter => $"member {id.Value} votes already",

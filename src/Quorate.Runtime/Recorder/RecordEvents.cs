@@ -64,6 +64,7 @@ internal enum RecordAsk : byte
 
     /// <summary>What the shell measured, to be told to the other members.</summary>
     Load,
+    Keep,
 }
 
 /// <summary>Calls of the disk, as records name them.</summary>

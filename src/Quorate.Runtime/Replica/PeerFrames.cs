@@ -4,14 +4,17 @@ namespace Quorate.Runtime.Replica;
 
 /// <summary>
 /// The members' links as one partition uses them. The root's frames and snapshots are those of the first release; the others have the
-/// partition's number in front.
+/// partition's number in front, and the incarnation of a replica that its member took back (partitions.md §4.3).
 /// </summary>
-internal sealed class PeerFrames(Mesh mesh, int partition = 0)
+internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation = 0)
 {
     /// <summary>No message of a protocol begins with it.</summary>
     private const byte BulkMark = 0xFF;
 
     private const int BulkHeadBytes = 1 + 4;
+
+    /// <summary>Precedes an incarnation other than 0. No <see cref="FrameKind"/> has this value.</summary>
+    private const byte IncarnationMark = 0xFF;
 
     public int Partition => partition;
 
@@ -21,8 +24,21 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0)
         if (partition == 0) return mesh.Begin(to, kind);
         var w = mesh.Begin(to, FrameKind.Partition);
         w?.Int32(partition);
+        if (incarnation > 0)
+        {
+            w?.Byte(IncarnationMark);
+            w?.UInt32(incarnation);
+        }
         w?.Byte((byte)kind);
         return w;
+    }
+
+    /// <summary>Reads what <see cref="Begin"/> writes after the partition's number.</summary>
+    public static FrameKind ReadKind(ref ByteReader r, out uint incarnation)
+    {
+        byte first = r.Byte();
+        incarnation = first == IncarnationMark ? r.UInt32() : 0;
+        return (FrameKind)(first == IncarnationMark ? r.Byte() : first);
     }
 
     public void End(ReplicaId to) => mesh.End(to);

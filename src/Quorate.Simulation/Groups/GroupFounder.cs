@@ -42,6 +42,12 @@ internal sealed class GroupFounder : INotes
 
     public void Delete(string group) => Say(GroupOperation.Delete, w => w.Text(group));
 
+    public void SetReplicas(string group, int replicas) => Say(GroupOperation.SetReplicas, w =>
+    {
+        w.Text(group);
+        w.Int32(replicas);
+    });
+
     public void Leave()
     {
         _core.Close();

@@ -51,7 +51,7 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         .Select(static m => m.Member.Groups!.Catalogue).MaxBy(static c => c.Version);
 
     /// <summary>This member is to be emptied.</summary>
-    public void Drain(int number, bool drains) => Say(g => g.Drain(new ReplicaId((byte)number), drains));
+    public void Drain(int number, bool drains) => Say(g => g.Drains.Drain(new ReplicaId((byte)number), drains));
 
     /// <summary>It holds nothing, or one line says why.</summary>
     public bool IsEmpty(int number) => Catalogue is { } catalogue && catalogue.Groups.All(g => g.Drained.Contains((byte)number)

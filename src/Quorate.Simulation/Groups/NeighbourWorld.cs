@@ -24,7 +24,7 @@ internal sealed class NeighbourWorld : IMemberWorld
     private readonly MemberChecker _checker;
     private readonly SortedDictionary<int, DigestChecker> _digests = [];
     private readonly HashSet<(int Member, int Partition)> _breaks = [];
-    private readonly IReadOnlyList<(ReplicaId Id, string Address)> _listed;
+    private IReadOnlyList<(ReplicaId Id, string Address)> _listed;
     private Prng _seeds;
     private GroupFounder? _founder;
 
@@ -60,13 +60,22 @@ internal sealed class NeighbourWorld : IMemberWorld
     public GroupRow? Group => _members.Where(static m => m is { Alive: true, Member.Groups: not null })
         .Select(static m => m.Member.Groups!.Catalogue).MaxBy(static c => c.Version) is { Groups: [var group, ..] } ? group : null;
 
+    /// <summary>Gets the operator's client, which exists after <see cref="Start"/>.</summary>
+    public GroupFounder Founder => _founder!;
+
+    /// <summary>Starts all members and the operator's client.</summary>
+    public void Start()
+    {
+        foreach (var member in _members) member.Start();
+        _founder = new GroupFounder(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
+    }
+
     /// <summary>The root forms, and the group with a client in each of its partitions; returns when all have written.</summary>
     public void Form(int partitions, string protocol = "raft", int replicas = 0, string storage = GroupRow.Disk)
     {
-        foreach (var member in _members) member.Start();
+        Start();
         var servers = _members.ConvertAll(static m => m.ClientAddress);
-        _founder = new GroupFounder(Fabric, servers, NewClock());
-        _founder.Create(Name, protocol, partitions, replicas, storage);
+        Founder.Create(Name, protocol, partitions, replicas, storage);
         Until(() => Group is { State: GroupState.Listed }, "the group is there");
         foreach (var p in Group!.Partitions) _clients.Add(new Neighbour(Fabric, servers, NewClock(), p.Number) { AtOnce = 1 });
         Until(() => _clients.TrueForAll(static c => c.Written > 0), "every partition serves");
@@ -125,11 +134,37 @@ internal sealed class NeighbourWorld : IMemberWorld
         Until(() =>
         {
             if (_members.Find(static m => m.Alive && m.Member.Sessions.Leading) is not { } leader) return false;
-            if (leader.Member.Groups!.WhyNotEmpty(id) is null)
+            if (leader.Member.Groups!.Drains.WhyNotEmpty(id) is null)
                 leader.Member.Membership.Change(MembershipChange.Remove, id, "", why => isDone |= why is null);
             leader.WakeAfter(1);
             return isDone;
         }, $"n{gone.Number} is removed");
+    }
+
+    /// <summary>Starts a new member, adds it to the cluster and gives it its vote.</summary>
+    public SimMember Add()
+    {
+        var added = new SimMember(this, _members.Count + 1, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next());
+        _members.Add(added);
+        _listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
+        Until(() => Ask(MembershipChange.Add, added) is null, $"n{added.Number} is added");
+        added.Start();
+        Until(() => Ask(MembershipChange.Promote, added) is null, $"n{added.Number} votes");
+        return added;
+    }
+
+    /// <summary>Asks the root's leader for a change of the members, and runs until it answers.</summary>
+    /// <returns>The refusal, or <see langword="null"/> if the change is done.</returns>
+    public string? Ask(MembershipChange change, SimMember of)
+    {
+        Until(() => _members.Exists(Leads), "the root has a leader");
+        var leader = _members.Find(Leads)!;
+        (bool IsThere, string? Text) answer = default;
+        leader.Member.Change(change, new ReplicaId((byte)of.Number), of.PeerAddress, why => answer = (true, why));
+        leader.WakeAfter(1);
+        Until(() => answer.IsThere, "the leader answers");
+        return answer.Text;
+        static bool Leads(SimMember m) => m.Alive && m.Member.Sessions.Leading;
     }
 
     private static IEnumerable<long> Indexes(long first, long last)

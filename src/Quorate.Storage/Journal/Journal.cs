@@ -104,6 +104,27 @@ internal sealed partial class Journal
 
     internal PartitionLog? Find(int number) => _partitions.Find(p => p.Number == number);
 
+    internal ulong DirectoryOf(int partition) => Directory + (Seats.Find(partition)?.Incarnation ?? 0);
+
+    /// <summary>Gets the number of the newest batch that was begun.</summary>
+    internal ulong NewestNumber => _nextNumber - 1;
+
+    private ulong _droppedUpTo; // the last batch whose opening may name a log that was dropped
+
+    /// <summary>Removes the log of a forgotten partition.</summary>
+    /// <returns><see langword="true"/> when no batch above <see cref="DurableNumber"/> can hold a record of it.</returns>
+    internal bool TryDrop(int partition)
+    {
+        if (Find(partition) is { } log)
+        {
+            if (log.ForgottenIn > _durableNumber) return false;
+            _partitions.Remove(log);
+            _movers.Remove(log);
+            _droppedUpTo = _lastNumber;
+        }
+        return _durableNumber >= _droppedUpTo;
+    }
+
     /// <summary>Four of the largest entry's batches and an opening with both its headers (§1.1).</summary>
     internal static long LeastSegmentBytes(int maxEntryBytes, int partitions)
     {

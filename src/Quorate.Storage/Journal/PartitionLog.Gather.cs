@@ -249,7 +249,11 @@ internal sealed partial class PartitionLog
         while (_staged.Count > 0) DropStagedFrom(_staged[0].First);
         EmptyAt(Map.BeginIndex, Map.BeginTerm);
         _runBatch = 0;
+        ForgottenIn = _journal.NewestNumber;
     }
+
+    /// <summary>Gets the last batch that can hold operations on this log, once it is forgotten.</summary>
+    internal ulong ForgottenIn { get; private set; }
 
     private void Release(Position position)
     {

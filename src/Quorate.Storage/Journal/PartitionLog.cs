@@ -70,7 +70,7 @@ internal sealed partial class PartitionLog : IEntrySource
         return new Recovered
         {
             Self = self,
-            Directory = _journal.Directory,
+            Directory = _journal.DirectoryOf(Number),
             Run = _journal.Run,
             Seed = seed,
             Promise = _facts.Promise,

@@ -194,7 +194,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         for (int i = 0; i < h.Ops.Length; i++)
         {
             ref readonly var op = ref h.Ops[i];
-            bool isOver = Seats.IsOver(op.Partition);
+            bool isOver = Seats.IsObsolete(op.Partition, h.Number);
             Mutants.Swap(Mutant.OverReadAgain, ref isOver, false);
             if (isOver) continue;
             if (!_partitions.TryGetValue(op.Partition, out var p)) _partitions.Add(op.Partition, p = new RecoveredPartition(op.Partition));

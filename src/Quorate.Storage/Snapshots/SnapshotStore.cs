@@ -32,6 +32,7 @@ internal sealed partial class SnapshotStore
     private readonly List<SnapshotEvent> _events = [];
     private readonly Stack<byte[]> _blocks = new();
     private readonly List<(int Partition, long Token, ulong Batch)> _switching = [];
+    private readonly Dictionary<int, PurgeSnapshotsWork> _purges = [];
     private long _nextToken = 1;
     private long _allowance, _allowanceAt;
 
@@ -99,6 +100,25 @@ internal sealed partial class SnapshotStore
             file.Retired = true;
             if (file.Pins <= 0) LetGo(file);
         }
+    }
+
+    /// <summary>Forgets a partition, including snapshots that were still being written when it ended.</summary>
+    /// <returns><see langword="true"/> when none of its files is being written, read or renamed any more.</returns>
+    internal bool TryDrop(int partition)
+    {
+        Forget(partition);
+        _events.RemoveAll(e => e.Partition == partition);
+        return !_sinks.Exists(s => s.Partition == partition) && !_files.Exists(f => f.Partition == partition) && _becoming is null;
+    }
+
+    /// <summary>Deletes the files of a dropped partition durably, so that no recovery takes them for those of its next replica.</summary>
+    /// <returns><see langword="true"/> once, when the deletion has completed.</returns>
+    internal bool TryPurge(int partition)
+    {
+        if (_purges.GetValueOrDefault(partition) is { IsDone: true }) return _purges.Remove(partition);
+        if (_purges.ContainsKey(partition)) return false;
+        _disk.Submit(DiskQueue.Background, _purges[partition] = new PurgeSnapshotsWork(_folder, partition));
+        return false;
     }
 
     /// <summary>
@@ -222,6 +242,13 @@ internal sealed partial class SnapshotStore
                 return true;
             case DropSnapshotWork:
                 return true; // what could not be removed is removed at the next start
+            case PurgeSnapshotsWork purge:
+                purge.IsDone = true;
+                if (purge.Failure is null) return true;
+                _purges.Remove(purge.Partition);
+                _notes.Note(NoteKind.DiskFailed, 2,
+                    $"old snapshots of partition {purge.Partition} could not be deleted: {purge.Failure.Message}; it is tried again");
+                return true;
             case GrowReserveWork grow:
                 Grown(grow);
                 return true;

@@ -89,6 +89,20 @@ internal sealed class DropSnapshotWork(SnapshotSink? sink, IDiskFile? file, stri
     }
 }
 
+/// <summary>Deletes all snapshots of a partition, and syncs the folder.</summary>
+internal sealed class PurgeSnapshotsWork(string folder, int partition) : DiskWork
+{
+    public int Partition => partition;
+    public bool IsDone { get; set; }
+
+    public override void Run(IDisk disk)
+    {
+        foreach (string name in disk.List(folder))
+            if (StorePaths.TrySnapshot(name, out int of, out _, out _, out _) && of == partition) disk.Delete(Path.Join(folder, name));
+        disk.SyncDirectory(folder);
+    }
+}
+
 /// <summary>Makes the reserve as large as it must be; reserved, not filled (storage.md §3.3).</summary>
 internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDiskFile? file, long bytes) : DiskWork
 {

@@ -119,6 +119,10 @@ public sealed partial class QuorateMember : IServed
     public Task RemoveAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Remove, id, "", cancellationToken);
 
+    /// <summary>Cancels the drain that <see cref="RemoveAsync"/> started for a member that holds replicas of groups.</summary>
+    public Task KeepAsync(byte id, CancellationToken cancellationToken = default) =>
+        ChangeAsync(MembershipChange.Keep, id, "", cancellationToken);
+
     /// <summary>Gives a learner that has caught up its vote.</summary>
     public Task PromoteAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Promote, id, "", cancellationToken);
@@ -207,6 +211,7 @@ public sealed partial class QuorateMember : IServed
                 {
                     MembershipChange.Add => RecordAsk.Add,
                     MembershipChange.Remove => RecordAsk.Remove,
+                    MembershipChange.Keep => RecordAsk.Keep,
                     _ => RecordAsk.Promote,
                 };
                 _recording?.Ask(ask, [id], address);

@@ -80,7 +80,7 @@ public class LifeTests
         world.Form(1, replicas: 3);
         var partition = world.Clients[0].Partition;
         var former = world.Members.First(m => m.Member.Groups!.Find(partition) is not null);
-        former.Member.Groups!.Drain(new ReplicaId((byte)former.Number), true);
+        former.Member.Groups!.Drains.Drain(new ReplicaId((byte)former.Number), true);
         former.WakeAfter(1);
         world.Until(() => world.Group!.Partitions[0] is { IsMoving: false } p && !p.Names(new ReplicaId((byte)former.Number)), "it moves");
         world.Until(() => former.Member.Groups!.Find(partition) is null, "the old one ends");

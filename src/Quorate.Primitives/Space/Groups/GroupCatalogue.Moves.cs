@@ -18,11 +18,17 @@ internal sealed partial class GroupCatalogue
         if (r.Failed || coming is not { Members.Length: <= 1 }) return AnswerCode.Invalid; // whoever called says so
         if (CatalogueRows.FindListed(rows, partition) is not { } group || group.Version != version) return AnswerCode.No;
         var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        bool mayResize = rows.Level >= RulesLevel.V1;
         if (coming.Members is [var newcomer])
         {
-            if (WhyNot(at, newcomer, going) is { } why) throw new FunctionException(why);
+            if (WhyNot(at, newcomer, going, mayResize) is { } why) throw new FunctionException(why);
             newcomer = newcomer with { Voter = true, Returning = false };
             Begin(rows, group, at with { Coming = newcomer, Going = at.Present.Find(going), Moves = at.Moves + 1 });
+            return AnswerCode.Done;
+        }
+        if (mayResize && at is { IsMoving: false, Present.Members.Length: > 1 } && at.Present.Find(going) is { } surplus)
+        {
+            Begin(rows, group, at with { Going = surplus, Moves = at.Moves + 1 });
             return AnswerCode.Done;
         }
         if (at.Coming is not { } left || left.Id != going)
@@ -42,14 +48,15 @@ internal sealed partial class GroupCatalogue
         Seat(rows, group, moving, moving.Coming is { } coming ? Views.Admit(view, coming) : view);
     }
 
-    private static string? WhyNot(GroupPartition at, ConfiguredMember coming, ReplicaId going)
+    private static string? WhyNot(GroupPartition at, ConfiguredMember coming, ReplicaId going, bool mayResize)
     {
         bool hasLeft = at.HasLeft(coming.Id, coming.Directory);
         Mutants.Swap(Mutant.MoveTakesFormerDirectory, ref hasLeft, false);
         return at.IsMoving ? $"a replica of partition {at.Number} is moving: the next one can when it is there"
-            : at.Present.Find(going) is null ? $"member {going.Value} does not hold partition {at.Number}: it cannot give it up"
+            : at.Present.Find(going) is null && !(mayResize && going.IsNone)
+                ? $"member {going.Value} does not hold partition {at.Number}: it cannot give it up"
             : at.Present.Find(coming.Id) is not null ? $"member {coming.Id.Value} holds partition {at.Number} already"
-            : hasLeft ? $"member {coming.Id.Value} has given partition {at.Number} up: only with a new data directory can it hold it again"
+            : hasLeft ? $"member {coming.Id.Value} has given partition {at.Number} up under this directory id, which cannot hold it again"
             : null;
     }
 
@@ -101,6 +108,24 @@ internal sealed partial class GroupCatalogue
             var others = group.Drained.Where(m => m != member);
             Change(rows, group with { Drained = [.. drains ? others.Append(member) : others] });
         }
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode SetReplicas(ref ByteReader r, Rows rows)
+    {
+        string name = r.Text();
+        int replicas = r.Int32();
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+        var group = CatalogueRows.Find(rows, name);
+        string? why = rows.Level < RulesLevel.V1 ? "not every member is known to run release 0.2.0: upgrade and start all members"
+            : group is null ? "there is no such group; \"quorate groups\" lists them"
+            : group.Name != name ? $"the group is named \"{group.Name}\": use that spelling" // permissions apply to names as written
+            : group.Protocol == GroupRow.Gossip ? "every member holds all of a gossip group"
+            : group.State == GroupState.Leaving ? "the group was deleted"
+            : group.State != GroupState.Listed ? "the group is still being created: wait for it, or delete it"
+            : Refusal(name, group.Protocol, group.PartitionCount, replicas);
+        if (why is not null) throw new FunctionException($"cannot change the replicas of group \"{name}\": {why}");
+        if (group!.Replicas != replicas) Change(rows, group with { Replicas = replicas });
         return AnswerCode.Done;
     }
 

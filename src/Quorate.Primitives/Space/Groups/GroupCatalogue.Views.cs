@@ -59,6 +59,8 @@ internal sealed partial class GroupCatalogue
             next = at with { Present = at.Wanted, Coming = null, Going = null, Left = [.. left] };
             view = without;
         }
+        else if (at is { Going: null, Coming: { } added } && Views.IsInSync(view, added))
+            next = at with { Present = at.Wanted, Coming = null };
         CatalogueRows.PutView(rows, at.Number, view);
         next = WithDirectories(next, view);
         if (!ReferenceEquals(next.Present, at.Present)) next = next with { PresentAt = at.PresentAt + 1 };

@@ -39,6 +39,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             GroupOperation.Promote => Promote(ref arguments, rows),
             GroupOperation.BeginAnew => BeginAnew(ref arguments, rows),
             GroupOperation.Abandon => Abandon(ref arguments, rows),
+            GroupOperation.SetReplicas => SetReplicas(ref arguments, rows),
             _ => throw new FunctionException("the leader's release knows no such change of groups"),
         };
     }
@@ -69,15 +70,12 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
 
     private static AnswerCode Create(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        string name = r.Text(), protocol = r.Text().ToLowerInvariant();
-        int partitions = r.Int32(), replicas = r.Int32();
-        string storage = r.AtEnd ? GroupRow.Disk : r.Text().ToLowerInvariant();
-        bool isAsynchronous = !r.AtEnd && r.Bool();
-        var labels = r.AtEnd ? [] : Labels.Read(ref r);
-        if (r.Failed || labels is null) return AnswerCode.Invalid; // whoever called says so
+        if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // whoever called says so
+        string name = wanted.Name, protocol = wanted.Protocol;
         var head = CatalogueRows.Head(rows);
-        if ((Refusal(name, protocol, partitions, replicas) ?? RefusalOf(storage)) is { } refusal) throw new FunctionException(refusal);
-        if (isAsynchronous && protocol != GroupRow.PrimaryBackup)
+        if ((Refusal(name, protocol, wanted.PartitionCount, wanted.Replicas) ?? RefusalOf(wanted.Storage)) is { } refusal)
+            throw new FunctionException(refusal);
+        if (wanted.IsAsynchronous && protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{protocol} waits for most replicas, always: only {GroupRow.PrimaryBackup} can be asynchronous");
         if (CatalogueRows.Find(rows, name) is { } other) throw new FunctionException(Taken(other));
         if (head.Groups >= GroupRow.MostGroups)
@@ -97,12 +95,8 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             answer.Int64(rows.Version);
             return AnswerCode.Done;
         }
-        CatalogueRows.Put(rows, new GroupRow
-        {
-            Name = name, State = GroupState.Wanted, Protocol = protocol, PartitionCount = partitions, Replicas = replicas,
-            Storage = storage, IsAsynchronous = isAsynchronous, Labels = labels, Epoch = highest + 1,
-            Drained = CatalogueRows.All(rows) is [var one, ..] ? one.Drained : [],
-        });
+        byte[] drained = [.. CatalogueRows.All(rows).SelectMany(static g => g.Drained).Distinct()];
+        CatalogueRows.Put(rows, wanted with { Epoch = highest + 1, Drained = drained });
         answer.Int64(rows.Version);
         return AnswerCode.Done;
     }

@@ -280,6 +280,7 @@ internal sealed class Replay
                 var change = ask switch { RecordAsk.Add => MembershipChange.Add, RecordAsk.Remove => MembershipChange.Remove, _ => MembershipChange.Promote };
                 _member.Change(change, new ReplicaId((byte)numbers[0]), text, static _ => { });
                 break;
+            case RecordAsk.Keep: _member.Change(MembershipChange.Keep, new ReplicaId((byte)numbers[0]), "", static _ => { }); break;
             case RecordAsk.Voters: _member.Membership.SetVoters([.. numbers.Select(static n => new ReplicaId((byte)n))], static _ => { }); break;
             case RecordAsk.Transfer: _member.Host!.Ask(ProposalKind.Transfer, null, new ReplicaId((byte)numbers[0]), static (_, _) => { }); break;
             case RecordAsk.AcceptLoss: _member.Host!.AcceptLoss(new Instant(numbers[0], numbers[1]), numbers[2..], static (_, _) => { }); break;

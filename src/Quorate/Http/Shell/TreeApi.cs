@@ -17,6 +17,7 @@ internal sealed class TreeApi(QuorateMember member, ChangeGuard guard)
     [
         OfTheLeader(Members + "add", (query, stop) => member.AddAsync(Id(query), query["address"].ToString(), stop)),
         OfTheLeader(Members + "remove", (query, stop) => member.RemoveAsync(Id(query), stop)),
+        OfTheLeader(Members + "keep", (query, stop) => member.KeepAsync(Id(query), stop)),
         OfTheLeader(Members + "promote", (query, stop) => member.PromoteAsync(Id(query), stop)),
         OfTheLeader(Members + "voters", (query, stop) => member.SetVotersAsync(Ids(query), stop)),
         OfTheLeader("/api/transfer", (query, stop) => member.TransferAsync(query.ContainsKey("to") ? Id(query, "to") : (byte)0, stop)),

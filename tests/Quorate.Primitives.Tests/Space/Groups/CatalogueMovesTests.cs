@@ -39,6 +39,49 @@ public sealed class CatalogueMovesTests
         w.UInt64((ulong)directory);
     });
 
+    private Answer SetReplicas(string name, int replicas) => _ground.Say(GroupOperation.SetReplicas, w =>
+    {
+        w.Text(name);
+        w.Int32(replicas);
+    });
+
+    [Fact]
+    public void The_replica_count_changes_within_its_limits_and_a_refusal_changes_nothing()
+    {
+        Assert.Equal(AnswerCode.Done, SetReplicas("orders", GroupRow.MostReplicas).Code);
+        _ground.Create("presence", GroupRow.Gossip);
+        _ground.Create("wanted");
+        long version = _ground.Group("orders").Version;
+        Assert.Contains("replicas, and not", SetReplicas("orders", GroupRow.MostReplicas + 1).Reason, StringComparison.Ordinal);
+        Assert.Contains("replicas, and not", SetReplicas("orders", -1).Reason, StringComparison.Ordinal);
+        Assert.Contains("use that spelling", SetReplicas("Orders", 1).Reason, StringComparison.Ordinal);
+        Assert.Contains("no such group", SetReplicas("other", 1).Reason, StringComparison.Ordinal);
+        Assert.Contains("gossip group", SetReplicas("presence", 1).Reason, StringComparison.Ordinal);
+        Assert.Contains("still being created", SetReplicas("wanted", 1).Reason, StringComparison.Ordinal);
+        Assert.Equal((GroupRow.MostReplicas, version), (_ground.Group("orders").Replicas, _ground.Group("orders").Version));
+    }
+
+    [Fact]
+    public void A_new_group_inherits_a_drain_even_if_a_newer_gossip_group_sorts_first()
+    {
+        _ground.Say(GroupOperation.Drain, static w => w.Bytes([3, 1]));
+        _ground.Create("a", GroupRow.Gossip);
+        _ground.Create("next");
+        Assert.Equal([3], _ground.Group("next").Drained);
+    }
+
+    [Fact]
+    public void A_member_takes_a_partition_back_only_under_its_next_directory_id()
+    {
+        Assert.Equal(AnswerCode.Done, Move(null, 3).Code);
+        Assert.Equal(AnswerCode.Done, Moved(5, Member(1), Member(2)).Code);
+        Assert.Equal(AnswerCode.Invalid, Move(Member(3), 0).Code);
+        Assert.Equal(4ul, Partition.DirectoryOf(new ReplicaId(3), 3));
+        Assert.Equal(AnswerCode.Done, Move(Member(3, directory: 4), 0).Code);
+        Assert.Equal(AnswerCode.No, Moved(7, Member(1), Member(2), Member(3)).Code);
+        Assert.Equal(AnswerCode.Done, Moved(7, Member(1), Member(2), Member(3, directory: 4)).Code);
+    }
+
     [Fact]
     public void A_move_ends_by_the_word_that_the_new_one_votes_and_the_old_one_is_out()
     {
@@ -63,7 +106,7 @@ public sealed class CatalogueMovesTests
     {
         Move(Member(4), 1);
         Moved(8, Member(2), Member(3), Member(4));
-        Assert.Contains("only with a new data directory", Move(Member(1), 2).Reason, StringComparison.Ordinal);
+        Assert.Contains("under this directory id", Move(Member(1), 2).Reason, StringComparison.Ordinal);
         Assert.Contains("does not hold", Move(Member(5), 1).Reason, StringComparison.Ordinal);
         Assert.Contains("already", Move(Member(4), 2).Reason, StringComparison.Ordinal);
         Assert.Equal(AnswerCode.Done, Move(Member(1, directory: 11), 2).Code);

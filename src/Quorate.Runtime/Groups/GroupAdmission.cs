@@ -1,0 +1,73 @@
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Runtime.Groups;
+
+/// <summary>
+/// Refuses an operator's request that the present members cannot carry out, before anything is changed (partitions.md §6). It plans with
+/// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalogue refuses them.
+/// </summary>
+internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupPlanner planner, LossWatch losses)
+{
+    private MembersNow Members => planner.Members(id => planner.IsHere(id) ? 0 : 1);
+
+    /// <summary>Checks the arguments of a client's <see cref="GroupOperation"/>.</summary>
+    /// <returns>The refusal, or <see langword="null"/> if the command may go to the catalogue.</returns>
+    public string? WhyNot(GroupOperation operation, ByteReader arguments) => operation switch
+    {
+        GroupOperation.Create => WhyNotCreated(ref arguments),
+        GroupOperation.SetReplicas => WhyNotResized(arguments.Text(), arguments.Int32()),
+        _ => null,
+    };
+
+    /// <summary>Checks that every replica of a member can move away, or may go without a successor.</summary>
+    /// <returns>The reason why one cannot, or <see langword="null"/>.</returns>
+    public string? WhyNotDrained(ReplicaId id)
+    {
+        var groups = new List<GroupRow>();
+        foreach (var group in catalogue.Groups)
+        {
+            // A partition that its other members forgot starts again without this member, and nothing has to move (partitions.md §4.6).
+            if (group.IsForgetful && !planner.IsHere(id) && losses.TroubleOf(group).Length > 0) continue;
+            if (group.Partitions.FirstOrDefault(p => p.Names(id) && IsStopped(group, p)) is { } stopped)
+            {
+                return $"partition {stopped.Number} of group {group.Name} cannot move, because too few of its members are reachable. " +
+                    "Start them, or delete the group";
+            }
+            groups.Add(group with { Drained = [.. group.Drained, id.Value] });
+        }
+        return new Moves(groups, Members).WhyNotEmptied(id);
+    }
+
+    private bool IsStopped(GroupRow group, GroupPartition p)
+    {
+        if (group.IsForgetful || p.StateIn(group) != GroupState.Listed) return false;
+        int needed = group.Protocol == GroupRow.PrimaryBackup ? 1 : p.Present.Members.Length / 2 + 1;
+        return p.Present.Members.Count(m => planner.IsHere(m.Id)) < needed;
+    }
+
+    /// <summary>Unreachable members may return with any labels, and deleted groups free their capacity: both count as usable.</summary>
+    private string? WhyNotCreated(ref ByteReader r)
+    {
+        if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 and <= GroupRow.MostPartitions } wanted) return null;
+        if (wanted.Replicas is < 0 or > GroupRow.MostReplicas || wanted.Protocol == GroupRow.Gossip) return null;
+        if (catalogue.Groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase))) return null;
+        wanted = wanted with { Drained = [.. catalogue.Groups.SelectMany(static g => g.Drained)] };
+        var members = planner.Undrained(wanted).Members;
+        if (!members.All(m => planner.IsHere(m.Id))) wanted = wanted with { Labels = [] };
+        var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
+        var staying = catalogue.Groups.Where(static g => g.State != GroupState.Leaving).ToList();
+        var plan = Placement.Of(wanted, started, static _ => true, staying, catalogue.Next, Members.Sites);
+        if (plan.Missing.Length == 0) return null;
+        string drained = wanted.Drained.Count > 0 ? $". Member {wanted.Drained[0]} is being drained, and does not count" : "";
+        return $"cannot create group \"{wanted.Name}\": {plan.Missing}{drained}";
+    }
+
+    private string? WhyNotResized(string name, int replicas)
+    {
+        string? why = member.Rules.WhyNot(RulesLevel.V1);
+        if (why is null && replicas is > 0 and <= GroupRow.MostReplicas
+            && catalogue.Groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
+            why = new Moves(catalogue.Groups, Members).WhyNotGrown(group with { Replicas = replicas });
+        return why is null ? null : $"cannot change the replicas of group \"{name}\": {why}";
+    }
+}
