@@ -21,6 +21,7 @@ internal sealed partial class Member : IMeshHandler
     public void OnLinkDown(ReplicaId peer)
     {
         _formation?.OnLinkDown(peer);
+        _memory?.OnReport(peer, Runtime.Memory.MemoryLevel.Normal);
         _kind.OnLinkDown(_now, peer);
     }
 
@@ -34,7 +35,9 @@ internal sealed partial class Member : IMeshHandler
             case FrameKind.Facts when _facts is not null:
                 if (!_facts.OnFrame(from, body)) return false;
                 _copies!.Heard(from, _now);
-                if (_facts.Of(from.Id) is { } fact) _kind.OnFacts(from.Id, fact);
+                if (_facts.Of(from.Id) is not { } fact) return true;
+                _memory?.OnReport(from.Id, fact.Memory);
+                _kind.OnFacts(from.Id, fact);
                 return true;
             case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _copies?.IsOlder(from.Id) == true: return true;
             default: return _kind.OnFrame(_now, from, kind, body);

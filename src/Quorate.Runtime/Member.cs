@@ -111,6 +111,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
         var fact = _kind.Listen(PeerFacts.LifeOf(now));
         if (_formation is not null) StartFacts(fact);
         _kind.Start(now);
+        StartMemory();
     }
 
     private void StartFormation(FormedList? stored)
@@ -164,6 +165,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
             _unsaved = _copies?.Pump(now, host, _kind.Newest);
             if (_unsaved is not null) return Instant.Never; // an older copy
             _kind.Pump(now);
+            _memory?.Pump(now);
         }
         _kind.PumpClients(now);
         _mesh!.Pump(now); // last: chunks of bodies stand behind the turn's urgent frames
@@ -177,6 +179,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
             long wake = Math.Min(_mesh!.NextWake, _kind.NextWake);
             if (_formation is not null) wake = Math.Min(wake, _formation.NextWake);
             if (Host is not null && _copies is not null) wake = Math.Min(wake, _copies.NextWake);
+            if (_memory is not null) wake = Math.Min(wake, _memory.NextWake);
             return Math.Min(wake, _store!.NextWake);
         }
     }

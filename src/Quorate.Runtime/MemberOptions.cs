@@ -60,6 +60,8 @@ internal sealed class MemberOptions
 
     public SessionOptions Sessions { get; init; } = new();
 
+    public Memory.MemoryLimits Memory { get; init; } = Runtime.Memory.MemoryLimits.Unlimited;
+
     /// <summary>What its operator says of it: its zone, its rack, and whatever groups may ask for.</summary>
     public IReadOnlyList<Kernel.Typed.Label> Labels { get; init; } = [];
 

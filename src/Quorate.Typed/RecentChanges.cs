@@ -29,7 +29,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
     private readonly Queue<Segment> _free = new();
     private Segment[] _segments = [];
     private long[] _lastPlaces = [];
-    private long _first, _next, _bytes;
+    private long _first, _next, _bytes, _limit = long.MaxValue;
 
     private sealed class Segment(int capacity)
     {
@@ -66,6 +66,15 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         IsOn = false;
     }
 
+    /// <summary>Keeps at most the specified number of bytes from now on, but always the newest segment.</summary>
+    public void Limit(long bytes)
+    {
+        _limit = bytes;
+        if (_bytes <= bytes) return;
+        while (_first < _next - 1 && _bytes > bytes) Drop();
+        _free.Clear();
+    }
+
     public long Add(in RowChange change)
     {
         int length = HeaderBytes + 1 + change.Name.Length + KeyAt + 4 + change.Key.Length + 1 + 4 + change.Value.Length;
@@ -94,7 +103,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
 
     private void AddSegment(int length, long version)
     {
-        while (_first < _next && _bytes + Math.Max(length, segmentBytes) > mostBytes) Drop();
+        while (_first < _next && _bytes + Math.Max(length, segmentBytes) > Math.Min(mostBytes, _limit)) Drop();
         if (length > segmentBytes || !_free.TryDequeue(out var segment)) segment = new Segment(Math.Max(length, segmentBytes));
         segment.FirstVersion = version;
         _bytes += segment.Bytes.Capacity;
@@ -108,7 +117,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         _bytes -= segment.Bytes.Capacity;
         Since = segment.LastVersion; // of which there may be more in the next one, but no longer all
         segment.Bytes.Clear();
-        if (segment.Bytes.Capacity == segmentBytes) _free.Enqueue(segment);
+        if (segment.Bytes.Capacity == segmentBytes && _free.Count == 0) _free.Enqueue(segment);
     }
 
     // ---- Reading

@@ -31,7 +31,7 @@ internal sealed partial class TypedConnection
             RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid, "this client has a watch of that id");
         else if (_follows.Count == MostFollows)
             RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid, string.Create(s_plain, $"a client may follow {MostFollows:N0} ranges"));
-        else
+        else if (TryCharge(ClientFrame.Follow, id, kind, FollowCost(name.Length, from.Length, to.Length)))
         {
             long applied = _sessions.LastZxid;
             _face.Recent.Begin(applied);
@@ -51,6 +51,7 @@ internal sealed partial class TypedConnection
     private bool Unfollow(long id)
     {
         if (!_follows.Remove(id, out var follow)) return true;
+        Charge(-FollowCost(follow.Range.Scope.Length - 1, follow.Range.From.Length, follow.Range.To.Length));
         _face.Follows.Remove(follow);
         _face.Tally.Watches--;
         return true;

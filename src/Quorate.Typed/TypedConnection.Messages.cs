@@ -1,5 +1,6 @@
 using System.Text;
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Memory;
 using Quorate.Runtime.Messages;
 
 namespace Quorate.Typed;
@@ -58,14 +59,17 @@ internal sealed partial class TypedConnection : IMessageLine
         if (operation == MessageOperation.Leave)
         {
             if (r.Failed || !r.AtEnd) return false;
-            messenger.Leave(_messages!, id, number);
+            if (_messages!.Listeners.ContainsKey(number)) Charge(-ClientMemory.SubscriptionBytes);
+            messenger.Leave(_messages, id, number);
             return true;
         }
         var role = (TopicRole)r.Byte();
         bool begins = r.Bool();
         int most = r.Int32();
         if (r.Failed || !r.AtEnd || !Enum.IsDefined(role)) return false;
-        messenger.Take(_messages!, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new Taking(number, begins, most));
+        bool isNew = !_messages!.Listeners.ContainsKey(number) && _messages.Listeners.Count < MessageClient.MostListeners;
+        if (isNew && !TryCharge(ClientFrame.Ask, id, MessageLimits.Kind, ClientMemory.SubscriptionBytes)) return true;
+        messenger.Take(_messages, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new Taking(number, begins, most));
         return true;
     }
 

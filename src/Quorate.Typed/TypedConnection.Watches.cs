@@ -25,7 +25,7 @@ internal sealed partial class TypedConnection
             RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid, "this client has a watch of that id");
         else if (_watches.Count == MostWatches)
             RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid, string.Create(s_plain, $"a client may have {MostWatches:N0} watches"));
-        else
+        else if (TryCharge(ClientFrame.Watch, id, kind, WatchCost(name, key)))
         {
             var watch = _face.Watches.Add(this, id, kind, name, key);
             _watches.Add(id, watch);
@@ -38,6 +38,7 @@ internal sealed partial class TypedConnection
     private bool Unwatch(long id)
     {
         if (!_watches.Remove(id, out var watch)) return Unfollow(id);
+        Charge(-WatchCost(watch.Name, watch.Key));
         _face.Watches.Remove(watch);
         _face.Tally.Watches--;
         return true;

@@ -64,6 +64,7 @@ internal sealed partial class TypedConnection : PacedConnection
         while (_stage < Stage.Ending && TakeFrame(bytes[used..], out int took)) used += took;
         if (_stage == Stage.Handshaking && used < bytes.Length) Holding(Hold.Handshake);
         if (_access.MustPause(bytes.Length - used)) Holding(Hold.Handshake);
+        HoldInput(bytes.Length - used);
         _called = false;
         Flush();
         return _stage >= Stage.Ending ? bytes.Length : used;
@@ -167,6 +168,7 @@ internal sealed partial class TypedConnection : PacedConnection
         LeavePeers();
         LeaveMessages();
         LeaveLocks();
+        Charge(-_charged);
         _face.Tally.Watches -= _watches.Count + _follows.Count;
         _face.Forget(this, _watches.Values, _follows.Values);
     }

@@ -7,7 +7,7 @@ internal sealed partial class TypedFace
 {
     private readonly List<FollowedRange> _found = [], _held = [];
     private long _version;
-    private bool _isHungUp;
+    private bool _isHungUp, _sharesMemory;
 
     internal RecentChanges Recent { get; init; } = new();
     internal RowFollows Follows { get; } = new();
@@ -37,6 +37,7 @@ internal sealed partial class TypedFace
             range.Held = -1;
         }
         _held.Clear();
+        ShareMemory(Recent.IsOn && !_isHungUp);
     }
 
     private void Tell(FollowedRange range, bool isLast)
@@ -54,5 +55,14 @@ internal sealed partial class TypedFace
     {
         if (_isHungUp) Recent.Forget();
         _isHungUp = true;
+        ShareMemory(false);
+    }
+
+    /// <summary>The partitions that keep recent changes divide the memory for them evenly.</summary>
+    private void ShareMemory(bool keepsChanges)
+    {
+        if (keepsChanges != _sharesMemory) Shares.Memory.FollowedPartitions += keepsChanges ? 1 : -1;
+        _sharesMemory = keepsChanges;
+        if (keepsChanges) Recent.Limit(Shares.Memory.RecentChangesEach);
     }
 }

@@ -123,6 +123,7 @@ public sealed partial class QuorateOptions
         if (Record.Length > 0 && IsRingAlone)
             return Wrong("record", Record, $"empty with totem={Totem}: the flight recorder keeps members with ZooKeeper's clients");
         if (RecordSize < 64 * 1024 * 1024) return Wrong("recordSize", RecordSize, "bytes from 67108864");
+        if (CheckMemory() is { } budget) return budget;
         return SnapshotDueBytes < 64 * 1024 ? Wrong("snapshotDueBytes", SnapshotDueBytes, "bytes from 65536") : null;
     }
 

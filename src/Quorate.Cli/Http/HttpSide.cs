@@ -17,6 +17,9 @@ namespace Quorate.Cli.Http;
 /// <summary>Kestrel alone, without a host around it: it starts beside the member, and SIGTERM is ours (dotnet.md §1.3).</summary>
 internal sealed class HttpSide : IAsyncDisposable
 {
+    /// <summary>Unread input of one connection. The default of 1 MiB would let all connections together hold 512 MiB.</summary>
+    private const int ReadBufferBytes = 64 * 1024;
+
     private readonly KestrelServer _server;
     private readonly ServiceProvider _services;
 
@@ -30,28 +33,32 @@ internal sealed class HttpSide : IAsyncDisposable
     public string Bound { get; private set; } = "";
 
     /// <summary>Throws <see cref="IOException"/> when the address is taken.</summary>
-    public static async Task<HttpSide> StartAsync(HttpPlace place, RequestDelegate answer, Certificates? certificates = null)
+    public static async Task<HttpSide> StartAsync(
+        HttpPlace place, RequestDelegate answer, Certificates? certificates = null, INotes? notes = null)
     {
+        var connections = new HttpConnections(warning => notes?.Note(NoteKind.HttpCrowded, 2, warning));
         var address = place.Address;
         var tls = place.Tls ? new HttpTls(certificates!) : null;
         void Configure(ListenOptions listen)
         {
             listen.Protocols = HttpProtocols.Http1;
+            listen.Use(connections.Track);
             if (tls is not null) listen.Use(tls.Before);
         }
         var services = new ServiceCollection().AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance)
             .AddSingleton(typeof(ILogger<>), typeof(NullLogger<>)).BuildServiceProvider();
         var options = new KestrelServerOptions { ApplicationServices = services, AddServerHeader = false };
         options.Limits.MaxRequestBodySize = RequestBody.DroppedBytes; // also of a request that is refused unread
-        options.Limits.MaxConcurrentConnections = 256;
+        options.Limits.MaxRequestBufferSize = ReadBufferBytes;
         if (IPAddress.TryParse(address.Host, out var host)) options.Listen(host, address.Port, Configure);
         else options.ListenLocalhost(address.Port, Configure);
-        var sockets = new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance);
+        var transport = new SocketTransportOptions { MaxReadBufferSize = ReadBufferBytes };
+        var sockets = new SocketTransportFactory(Options.Create(transport), NullLoggerFactory.Instance);
         var server = new KestrelServer(Options.Create(options), sockets, NullLoggerFactory.Instance);
         var side = new HttpSide(server, services);
         try
         {
-            await server.StartAsync(new Application(answer), CancellationToken.None).ConfigureAwait(false);
+            await server.StartAsync(new Application(connections.Admit(answer)), CancellationToken.None).ConfigureAwait(false);
         }
         catch
         {

@@ -48,12 +48,12 @@ internal static class Server
         using var look = certificates is null ? null : new Timer(_ => certificates.Look(), null, s_look, s_look);
         var log = new ServeLog(options);
         var member = Make(options, log);
-        var life = MemberRunner.Of(member).Life;
+        var (life, notes) = (MemberRunner.Of(member).Life, MemberRunner.Of(member).Notes);
         RequestDelegate answer = new PlainRouter(MemberHttp.RoutesOf(member)).AnswerAsync;
         await using var stopping = asked.Register(() => life.Stopping(interrupt.Reason));
         using var pid = PidFile.Write(options.PidFile);
         // Beside the member's own start, which it need not wait for.
-        var opening = http is { } at ? Task.Run(() => HttpSide.StartAsync(at, answer, certificates), CancellationToken.None) : null;
+        var opening = http is { } at ? Task.Run(() => HttpSide.StartAsync(at, answer, certificates, notes), CancellationToken.None) : null;
         HttpSide? side = null;
         Exception? ended;
         try

@@ -59,6 +59,13 @@ internal enum NoteKind
 
     /// <summary>A quota of the tree: a write was refused, or a soft limit is exceeded.</summary>
     QuotaExceeded = 1412,
+
+    /// <summary>The memory budget is nearly or completely used up.</summary>
+    NoMemory = 1413,
+    MemoryAgain = 1414,
+
+    /// <summary>The HTTP port has reached its connection limit.</summary>
+    HttpCrowded = 1415,
     Damage = 1420,
     Mended = 1421,
 

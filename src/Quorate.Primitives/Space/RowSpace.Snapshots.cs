@@ -1,4 +1,5 @@
 using System.Numerics;
+using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Space;
 
@@ -11,7 +12,7 @@ internal sealed partial class RowSpace
 {
     internal const int SliceMark = -1;
     private const int RowBytes = 41;
-    private readonly ByteWriter _ahead = new();
+    private readonly RowsAhead _ahead = new();
     private ulong[] _settled = [];
     private int _frozenLimit, _cursor, _frozenCount;
     private ulong _frozenDigest;
@@ -21,7 +22,7 @@ internal sealed partial class RowSpace
     internal long EncodedBytes => _rows.Count == 0 ? 0 : (long)_rows.Count * RowBytes + _rows.Bytes + 64;
 
     /// <summary>Rows that were written before their change, and that no slice took yet.</summary>
-    internal int AheadBytes => _ahead.Length;
+    internal long AheadBytes => _ahead.Length;
 
     /// <summary>Rows of the frozen view are still to be written.</summary>
     internal bool IsSnapshotting => _snapshotting;
@@ -51,9 +52,8 @@ internal sealed partial class RowSpace
             _headed = true;
         }
         int rows = into.Length;
-        into.Bytes(_ahead.Written);
-        _ahead.Clear();
-        while (_cursor < _frozenLimit && into.Length - rows < bytes) // what stands before them does not count: each slice gets on
+        bool isLevel = _ahead.MoveTo(into);
+        while (isLevel && _cursor < _frozenLimit && into.Length - rows < bytes) // what stands before them does not count: each slice gets on
         {
             // Whole words of rows that need nothing are passed at once.
             ulong open = ~_settled[_cursor >> 6] >> (_cursor & 63);
@@ -86,7 +86,7 @@ internal sealed partial class RowSpace
         if (Mutants.On(Mutant.SpaceRowEncodedLate)) return;
 #endif
         if (!_snapshotting || row >= _frozenLimit || IsSettled(row)) return;
-        Encode(row, _ahead);
+        Encode(row, _ahead.NextRow());
         Settle(row);
     }
 

@@ -1,10 +1,14 @@
+using Quorate.Kernel.Typed;
 using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Space;
 
 /// <summary>Rows with their bytes, by key, in the order of their keys, and by what ends them.</summary>
-internal sealed class RowTable
+internal sealed class RowTable : IMeasuredState
 {
+    /// <summary>Bytes of a row with its share of the index and the orders.</summary>
+    private const int RowMemory = 88;
+
     private readonly StructPool<SpaceRow> _rows = new();
     private readonly ByteSlabs _bytes = new();
     private readonly HashIndex<SpaceRow> _index;
@@ -13,6 +17,7 @@ internal sealed class RowTable
     private readonly SortedRows<RowsByEnd>? _ending;
     private SortedRows<RowsByBucket>? _buckets;
     private int _free;
+    private long _coordination;
 
     /// <param name="findsEnds">Keeps an order by owner, too, and one by time.</param>
     public RowTable(bool findsEnds)
@@ -38,6 +43,30 @@ internal sealed class RowTable
 
     /// <summary>One more than the highest number that a row ever had.</summary>
     public int Limit => _rows.Limit;
+
+    public MemoryUse Memory => new((long)Count * RowMemory + _bytes.Live, (long)Limit * RowMemory + _bytes.Reserved, _coordination);
+
+    /// <summary>Runs one step of compaction. It is not for a table whose owner sets pieces aside.</summary>
+    public bool Compact()
+    {
+        if (!_bytes.BeginStep()) return false;
+        while (_bytes.NextRow(Limit) is not 0 and var row)
+        {
+            ref var r = ref _rows[row];
+            r.Key = _bytes.Relocate(r.Key, r.KeyLength);
+            r.Value = _bytes.Relocate(r.Value, r.ValueLength);
+        }
+        return true;
+    }
+
+    /// <summary>Returns the bytes of a row that belongs to a session, a lock, a barrier or the space itself, and 0 for data.</summary>
+    private long CoordinationOf(int row)
+    {
+        ref var r = ref _rows[row];
+        bool coordinates = _owned is not null
+            && (r.Owner != 0 || Key(row) is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier, ..]);
+        return coordinates ? RowMemory + r.KeyLength + r.ValueLength : 0;
+    }
 
     public ref SpaceRow this[int row] => ref _rows[row];
 
@@ -122,6 +151,7 @@ internal sealed class RowTable
         Count++;
         if (SpaceKeys.IsLock(key)) Locks++;
         Bytes += key.Length + value.Length;
+        _coordination += CoordinationOf(row);
         return row;
     }
 
@@ -135,6 +165,7 @@ internal sealed class RowTable
         if (r.Ends != 0) _ending?.Remove(row);
         _buckets?.Remove(row);
         Bytes -= r.KeyLength + r.ValueLength;
+        _coordination -= CoordinationOf(row);
         Count--;
         _bytes.Free(r.Key, r.KeyLength);
         _bytes.Free(r.Value, r.ValueLength);
@@ -146,6 +177,7 @@ internal sealed class RowTable
     {
         ref var r = ref _rows[row];
         Bytes += value.Length - r.ValueLength;
+        if (value.Length != r.ValueLength && CoordinationOf(row) > 0) _coordination += value.Length - r.ValueLength;
         r.Value = _bytes.Replace(r.Value, r.ValueLength, value);
         r.ValueLength = value.Length;
     }
@@ -170,7 +202,9 @@ internal sealed class RowTable
         ref var r = ref _rows[row];
         if (r.Owner == owner) return;
         if (r.Owner != 0) _owned?.Remove(row);
+        _coordination -= CoordinationOf(row);
         r.Owner = owner;
+        _coordination += CoordinationOf(row);
         if (owner != 0) _owned?.Add(row);
     }
 
@@ -192,6 +226,6 @@ internal sealed class RowTable
         _ending?.Clear();
         _buckets?.Clear();
         _free = Count = Locks = 0;
-        Bytes = 0;
+        Bytes = _coordination = 0;
     }
 }

@@ -5,9 +5,9 @@ namespace Quorate.Primitives.Tree;
 
 /// <summary>
 /// Names and data in slabs of up to 1 MiB, in size classes with free lists threaded through the free pieces; what is larger than 64 KiB has an array of its own.
-/// A reference is the address / 8 (so 32 GiB fit) or the number of the own array; which of the two, the length says. Pieces of one class are never given to another: a tree keeps the room of its fullest hour.
+/// A reference is the address / 8 (so 32 GiB fit) or the number of the own array; which of the two, the length says. Pieces of one class are never given to another; compaction releases sparse slabs.
 /// </summary>
-internal sealed class ByteSlabs
+internal sealed partial class ByteSlabs
 {
     /// <summary>Bytes of the largest piece within a slab.</summary>
     public const int MaxPiece = 64 * 1024;
@@ -18,13 +18,27 @@ internal sealed class ByteSlabs
     private const int Classes = 52;
     private readonly uint[] _free = new uint[Classes];
     private byte[][] _slabs = [];
-    private int _slabCount, _used;
+    private SlabState[] _states = [];
+    private readonly Stack<int> _released = new();
+    private int _slabCount, _used, _current = -1;
+    private long _slabBytes, _pieceBytes, _ownBytes;
     private byte[]?[] _own = new byte[4][];
     private int[] _ownFree = new int[4];
     private int _ownCount = 1, _ownFreeCount;
 
     /// <summary>Bytes taken from the collector.</summary>
-    public long Reserved { get; private set; }
+    public long Reserved => _slabBytes + _ownBytes;
+
+    /// <summary>Bytes of the pieces in use, each rounded up to its class.</summary>
+    public long Live => _pieceBytes + _ownBytes;
+
+    private struct SlabState
+    {
+        public int Live;
+        public bool IsDraining;
+    }
+
+    private ref SlabState SlabOf(uint at) => ref _states[at >> (SlabBits - UnitBits)];
 
     public Span<byte> Span(uint at, int length) =>
         length == 0 ? default
@@ -59,39 +73,46 @@ internal sealed class ByteSlabs
         if (length == 0) return;
         if (length > MaxPiece)
         {
-            Reserved -= _own[at]!.Length;
+            _ownBytes -= _own[at]!.Length;
             _own[at] = null;
             if (_ownFreeCount == _ownFree.Length) Array.Resize(ref _ownFree, _ownFreeCount * 2);
             _ownFree[_ownFreeCount++] = (int)at;
+            return;
         }
-        else Thread(at, ClassOf(length));
+        int c = ClassOf(length), size = SizeOf(c);
+        ref var slab = ref SlabOf(at);
+        slab.Live -= size;
+        _pieceBytes -= size;
+        if (!slab.IsDraining) Thread(at, c);
     }
 
     public void Clear()
     {
         Array.Clear(_free);
-        _slabs = [];
+        Array.Clear(_unfiltered);
+        _released.Clear();
+        (_slabs, _states) = ([], []);
         _own = new byte[4][];
-        _slabCount = _used = _ownFreeCount = 0;
-        _ownCount = 1;
-        Reserved = 0;
+        _slabCount = _used = _ownFreeCount = _nextRow = 0;
+        (_ownCount, _current) = (1, -1);
+        _slabBytes = _pieceBytes = _ownBytes = 0;
     }
 
     private uint Allocate(int length)
     {
         if (length == 0) return 0;
         if (length > MaxPiece) return AllocateOwn(length);
-        int c = ClassOf(length);
-        uint head = _free[c];
-        if (head != 0)
+        int c = ClassOf(length), size = SizeOf(c);
+        uint at = _free[c];
+        if (at != 0) _free[c] = BinaryPrimitives.ReadUInt32LittleEndian(Span(at, 4));
+        else
         {
-            _free[c] = BinaryPrimitives.ReadUInt32LittleEndian(Span(head, 4));
-            return head;
+            if (_current < 0 || _used + size > _slabs[_current].Length) NextSlab();
+            at = (uint)(((long)_current << SlabBits) + _used >> UnitBits);
+            _used += size;
         }
-        int size = SizeOf(c);
-        if (_slabCount == 0 || _used + size > _slabs[_slabCount - 1].Length) NextSlab();
-        uint at = (uint)(((long)(_slabCount - 1) << SlabBits) + _used >> UnitBits);
-        _used += size;
+        SlabOf(at).Live += size;
+        _pieceBytes += size;
         return at;
     }
 
@@ -105,26 +126,31 @@ internal sealed class ByteSlabs
             slot = _ownCount++;
         }
         _own[slot] = new byte[length];
-        Reserved += length;
+        _ownBytes += length;
         return (uint)slot;
     }
 
     private void NextSlab()
     {
-        if (_slabCount > 0) GiveRest();
-        if (_slabCount == _slabs.Length) Array.Resize(ref _slabs, Math.Max(4, _slabCount * 2));
+        if (_current >= 0) GiveRest();
+        if (_slabCount == _slabs.Length)
+        {
+            Array.Resize(ref _slabs, Math.Max(4, _slabCount * 2));
+            Array.Resize(ref _states, _slabs.Length);
+        }
 
         // Small trees stay small: 64 KiB, 128 KiB, ... up to 1 MiB.
         int bytes = 1 << Math.Min(SlabBits, FirstSlabBits + _slabCount);
-        _slabs[_slabCount++] = GC.AllocateArray<byte>(bytes, pinned: true);
-        Reserved += bytes;
-        _used = _slabCount == 1 ? 1 << UnitBits : 0;   // reference 0 is nobody's
+        _current = _released.Count > 0 ? _released.Pop() : _slabCount++;
+        _slabs[_current] = GC.AllocateArray<byte>(bytes, pinned: true);
+        _slabBytes += bytes;
+        _used = _current == 0 ? 1 << UnitBits : 0;   // reference 0 is nobody's
     }
 
     /// <summary>Cuts what the slab has left into pieces, so that nothing of it is lost.</summary>
     private void GiveRest()
     {
-        int slab = _slabCount - 1, end = _slabs[slab].Length;
+        int slab = _current, end = _slabs[slab].Length;
         while (end - _used >= 1 << UnitBits)
         {
             int room = Math.Min(end - _used, MaxPiece), c = ClassOf(room);

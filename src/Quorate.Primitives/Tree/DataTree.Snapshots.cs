@@ -11,7 +11,7 @@ internal sealed partial class DataTree
     private const uint SnapshotMark = 0x31_54_44_51;   // QDT1
     private const int SnapshotRowBytes = 41;
     private const int SnapshotSideBytes = 44;
-    private readonly ByteWriter _ahead = new();
+    private readonly RowsAhead _ahead = new();
     private ulong[] _settled = [];
     private int _frozenLimit, _cursor;
     private bool _snapshotting;
@@ -46,8 +46,7 @@ internal sealed partial class DataTree
     public bool WriteSnapshotSlice(int bytes, ByteWriter into)
     {
         int start = into.Length;
-        into.Bytes(_ahead.Written);
-        _ahead.Clear();
+        if (!_ahead.MoveTo(into)) return false;
         if (!_snapshotting) return true;
         while (_cursor < _frozenLimit && into.Length - start < bytes)
         {
@@ -82,7 +81,7 @@ internal sealed partial class DataTree
         if (Mutants.On(Mutant.RowEncodedLate)) return;
 #endif
         if (!_snapshotting || node >= _frozenLimit || IsSettled(node)) return;
-        Encode(node, _ahead);
+        Encode(node, _ahead.NextRow());
         Settle(node);
     }
 

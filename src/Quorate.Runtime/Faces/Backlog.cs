@@ -19,6 +19,7 @@ internal sealed class Backlog(ServingLimits options)
     private const int Share = 8;
 
     private readonly List<PacedConnection> _clients = [];
+    private readonly long _most = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
     private long _nextLook;
 
     /// <summary>Bytes that one connection may have unread while answers are made for it.</summary>
@@ -58,8 +59,8 @@ internal sealed class Backlog(ServingLimits options)
         }
         _clients.RemoveRange(kept, _clients.Count - kept);
         Bytes = total;
-        Room = Math.Clamp((options.MaxUnsentMemberBytes - total) / Share, 0, options.MaxAheadBytes);
-        while (total > options.MaxUnsentMemberBytes && Longest() is { } client)
+        Room = Math.Clamp((_most - total) / Share, 0, options.MaxAheadBytes);
+        while (total > _most && Longest() is { } client)
         {
             total -= client.UnreadBytes;
             client.HangUp(2, ClosingReasons.Crowded);

@@ -1,3 +1,5 @@
+using Quorate.Runtime.Memory;
+
 namespace Quorate.Runtime.Faces;
 
 /// <summary>
@@ -18,6 +20,7 @@ internal sealed class ClientShares
         _notes = notes;
         Backlog = new Backlog(limits);
         Turns = new TurnShare(limits);
+        Memory = new ClientMemory(limits.Memory);
         Closings = new ClosingNotes(notes);
     }
 
@@ -30,6 +33,7 @@ internal sealed class ClientShares
     /// <summary>What clients have not read yet.</summary>
     internal Backlog Backlog { get; }
     internal TurnShare Turns { get; }
+    internal ClientMemory Memory { get; }
     internal long Turn { get; private set; }
 
     /// <summary>Micros of the last pump. The sessions have no time before the cluster is formed; clients may connect sooner.</summary>

@@ -165,11 +165,21 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         bool known = _stage is Stage.Handshaking or Stage.Open or Stage.Ending;
         _stage = Stage.Gone;
         OnLeft();
+        _shares.Memory.HoldInput(ref _input, 0);
         _shares.Forget(this);
         if (known) _sessions.Gone(this);
     }
 
     // ---- Its turns
+
+    /// <summary>Bytes of unhandled input that are charged to the member's client memory.</summary>
+    private int _input;
+
+    /// <summary>Charges the input that stays unhandled after this turn, and closes the connection if it does not fit.</summary>
+    private protected void HoldInput(int bytes)
+    {
+        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes)) HangUp(2, Memory.ClientMemory.InputFull);
+    }
 
     /// <summary>The member calls it out of the line. Returns about what it will cost.</summary>
     internal int Call()

@@ -34,6 +34,8 @@ internal class ServingLimits
     /// <summary>Bytes of requests and answers that one turn takes and gives in all.</summary>
     public int TurnBytes { get; init; } = Limits.TurnBytes;
 
+    public Memory.MemoryLimits Memory { get; init; } = Runtime.Memory.MemoryLimits.Unlimited;
+
     internal int SmallestTimeout => MinSessionTimeoutMillis < 0 ? 2 * TickTimeMillis : MinSessionTimeoutMillis;
     internal int LargestTimeout => MaxSessionTimeoutMillis < 0 ? 20 * TickTimeMillis : MaxSessionTimeoutMillis;
 

@@ -114,6 +114,13 @@ internal interface ISessions
     /// (sessions.md §4.4).</summary>
     bool HasRoom { get; }
 
+    /// <summary>True while no member is known to be out of memory. Then a write need not be classified.</summary>
+    bool HasMemory => true;
+
+    /// <summary>Checks the memory of all replicas for a new write, before it gets a number (sessions.md §4.5).</summary>
+    /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
+    string? RefuseForMemory(Kernel.Typed.RoomNeed need) => null;
+
     /// <summary>False while not even a session can be opened for lack of room. Else clients may come, to delete something at
     /// least.</summary>
     bool TakesClients => HasRoom;

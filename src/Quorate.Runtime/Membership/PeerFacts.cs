@@ -1,6 +1,7 @@
 using System.Text;
 using Quorate.Kernel.Typed;
 using Quorate.Runtime.Health;
+using Quorate.Runtime.Memory;
 using Quorate.Transport;
 
 namespace Quorate.Runtime.Membership;
@@ -26,6 +27,9 @@ internal readonly record struct PeerFact(ulong Life, string Client, ulong Featur
 
     /// <summary>Gets the state of its replicas, or <see langword="null"/> if it has reported none.</summary>
     public MemberReport? Report { get; init; }
+
+    /// <summary>How much of its memory budget it uses.</summary>
+    public MemoryLevel Memory { get; init; }
 
     /// <summary>What its operator says of it; none where its release knows no labels.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
@@ -85,6 +89,9 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         /// <summary>Once for each: Int32 the partition, then its group.</summary>
         Unlisted = 10,
 
+        /// <summary>UInt64 the <see cref="MemoryLevel"/>; left out while it is normal.</summary>
+        Memory = 16,
+
         /// <summary>A <see cref="MemberReport"/>.</summary>
         Report = 11,
     }
@@ -117,6 +124,12 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void Say(bool lowSpace)
     {
         _own = _own with { LowSpace = lowSpace };
+        Say();
+    }
+
+    public void Say(MemoryLevel memory)
+    {
+        _own = _own with { Memory = memory };
         Say();
     }
 
@@ -176,6 +189,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Write(w, Tag.Life, _own.Life);
         Write(w, Tag.Features, _own.Features);
         if (_own.LowSpace) Write(w, Tag.LowSpace, 1);
+        if (_own.Memory != MemoryLevel.Normal) Write(w, Tag.Memory, (ulong)_own.Memory);
         if (Copies is { } copies) Write(w, copies.Own, copies.WordOf(peer));
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0) Write(w, Tag.Secure, _own.Secure);
@@ -195,6 +209,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     {
         var r = new ByteReader(body);
         var fact = new PeerFact(0, "", 0);
+        List<(int, string)> closed = [], unlisted = [];
         while (!r.AtEnd && !r.Failed)
         {
             var tag = (Tag)r.Byte();
@@ -203,6 +218,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             if (tag == Tag.Life) fact = fact with { Life = number.UInt64() };
             else if (tag == Tag.Features) fact = fact with { Features = number.UInt64() };
             else if (tag == Tag.LowSpace) fact = fact with { LowSpace = number.UInt64() != 0 };
+            else if (tag == Tag.Memory) fact = fact with { Memory = (MemoryLevel)Math.Min(number.UInt64(), (ulong)MemoryLevel.Exhausted) };
             else if (tag == Tag.Directory) fact = fact with { Directory =
                 new DirectoryFact(number.UInt64(), number.UInt64(), number.UInt64(), number.Bool(), number.Bool()) };
             else if (tag == Tag.OfYou) fact = fact with { OfYou = new DirectoryWord(number.UInt64(), number.UInt64(), number.Bool()) };
@@ -210,14 +226,13 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             else if (tag == Tag.Secure && value.Length <= MaxTextBytes) fact = fact with { Secure = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Labels && value.Length <= MaxLabelsBytes)
                 fact = fact with { Labels = Labels.Parse(Encoding.UTF8.GetString(value), isChoice: false, out _) ?? [] };
-            else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes)
-                fact = fact with { Closed = [.. fact.Closed, (number.Int32(), Shown(value))] };
-            else if (tag == Tag.Unlisted && value.Length <= sizeof(int) + MaxTextBytes)
-                fact = fact with { Unlisted = [.. fact.Unlisted, (number.Int32(), Shown(value))] };
+            else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes) closed.Add((number.Int32(), Shown(value)));
+            else if (tag == Tag.Unlisted && value.Length <= sizeof(int) + MaxTextBytes) unlisted.Add((number.Int32(), Shown(value)));
             else if (tag == Tag.Report) fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
             if (number.Failed || (tag == Tag.Report && fact.Report is null)) return false;
         }
         if (r.Failed) return false;
+        fact = fact with { Closed = [.. closed], Unlisted = [.. unlisted] };
         if (_facts[from.Id.Value]?.Client != fact.Client) Changes++;
         _facts[from.Id.Value] = fact;
         _said[from.Id.Value] = true;

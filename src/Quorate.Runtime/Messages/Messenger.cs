@@ -41,6 +41,9 @@ internal sealed partial class Messenger
         _tree.Start(now, self, life, _spread);
     }
 
+    /// <summary>The share of the member's memory for messages that wait for listeners.</summary>
+    public long QueueBudget { get; set; } = MostQueuedBytes;
+
     /// <summary>Messages of clients that were passed on, since the start.</summary>
     public long Passed { get; private set; }
 
@@ -152,7 +155,7 @@ internal sealed partial class Messenger
     private void Add(Listener listener, in QueuedMessage message)
     {
         int bytes = message.Value.Length;
-        while (!listener.HasRoomFor(bytes) || (_queued + bytes > MostQueuedBytes && listener.HasQueue))
+        while (!listener.HasRoomFor(bytes) || (_queued + bytes > Math.Min(QueueBudget, MostQueuedBytes) && listener.HasQueue))
         {
             var lost = listener.Drop();
             _queued -= lost.Value.Length;

@@ -1,4 +1,6 @@
+using Quorate.Kernel.Typed;
 using Quorate.Protocols.Quorums;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.Runtime.Sessions;
 
@@ -9,6 +11,13 @@ internal sealed partial class SessionHost
     /// <summary>False while not even a session can be opened, because the segment that is kept for what must not be refused is used
     /// up.</summary>
     public bool TakesClients => _prepare.IsOpen || _standing.OrdersRequests ? MayPrepare : !_beatClosed;
+
+    /// <summary>The memory budget of the member, which sets this when it first measures the partition.</summary>
+    public MemoryWatch? Memory { get; set; }
+
+    public bool HasMemory => Memory is not { IsAnyFull: true };
+
+    public string? RefuseForMemory(RoomNeed need) => Memory?.Refuse(need, Configuration);
 
     /// <summary>Set by the leader's beat.</summary>
     private bool _beatClosed;

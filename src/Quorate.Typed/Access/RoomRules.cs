@@ -4,8 +4,8 @@ using Quorate.Runtime.Faces;
 namespace Quorate.Typed;
 
 /// <summary>
-/// Decides whether a write is refused for lack of space. Requests that release something are always accepted; otherwise a lock that its
-/// holder has given up would stay held for as long as that client runs.
+/// Decides whether a write is refused for lack of disk space or memory. Requests that release something are always accepted; otherwise
+/// a lock that its holder has given up would stay held for as long as that client runs.
 /// </summary>
 internal static class RoomRules
 {
@@ -17,7 +17,7 @@ internal static class RoomRules
     {
         bool isLogged = request.Path == RequestPath.Command;
         if (isLogged && !sessions.HasRoom && NeedsRoom(request)) return new(AnswerCode.NoRoom, "the disks of the members are full");
-        return null;
+        return !sessions.HasMemory && sessions.RefuseForMemory(NeedOf(request)) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
 
     /// <summary>Checks whether a request is refused while the disks are full.</summary>

@@ -3,6 +3,7 @@ using Quorate.Primitives.Convergent;
 using Quorate.Primitives.Space;
 using Quorate.Runtime;
 using Quorate.Runtime.Faces;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.Typed.Gossip;
 
@@ -22,7 +23,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     private ClientAccess _access = null!;
     private string _group = "";
     private bool _isWelcome, _isGone;
-    private int _watches;
+    private int _watches, _buffered;
 
     public string Address { get; } = ClientAddress.Whole(ClientAddress.HostOf(own.RemoteAddress));
 
@@ -62,6 +63,12 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
             if (frame.IsEmpty && !broken) break;
             used += 4 + frame.Length;
             if (broken || !Take(connection, frame)) Close();
+        }
+        // Its unread answers count here too: unlike other clients, it is not in the backlog.
+        if (!_isGone && !shares.Memory.HoldInput(ref _buffered, bytes.Length - used + connection.Unsent))
+        {
+            Close(2, ClientMemory.InputFull);
+            connection.Abort();
         }
         if (_isGone) return bytes.Length;
         if (_access.MustPause(bytes.Length - used)) connection.Reading = false;
@@ -104,10 +111,16 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         long position = r.Int64();
         int millis = r.Int32();
         if (r.Failed) return false;
-        _watches++;
+        CountWatches(1);
         port.Begin(new GossipWatch(this, id, _key.Written[..Scope].ToArray(), position,
             Groups!.Now.Micros + Math.Clamp(millis, 0, MostWaitMillis) * 1_000L));
         return true;
+    }
+
+    private void CountWatches(int more)
+    {
+        _watches += more;
+        shares.Memory.AddWatches((long)more * ClientMemory.FollowBytes);
     }
 
     /// <summary>It reads slower than it is told: what it watches waits.</summary>
@@ -116,7 +129,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     /// <summary>Of a watch.</summary>
     internal void Answer(long id, Action<ByteWriter> write)
     {
-        _watches--;
+        CountWatches(-1);
         int start = Begin(own.Output, GossipFrame.Watch, id);
         own.Output.Byte((byte)AnswerCode.Done);
         write(own.Output);
@@ -127,7 +140,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     /// <summary>Ends a watch whose group was deleted or closed meanwhile.</summary>
     internal void Refuse(long id)
     {
-        _watches--;
+        CountWatches(-1);
         int start = Begin(own.Output, GossipFrame.Watch, id);
         string? unavailable = Groups?.WhyUnavailable(_group);
         own.Output.Byte((byte)(unavailable is null ? AnswerCode.No : AnswerCode.Busy));
@@ -215,6 +228,8 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         if (_isGone) return;
         _isGone = true;
         port.Forget(this);
+        CountWatches(-_watches);
+        shares.Memory.HoldInput(ref _buffered, 0);
         shares.Forget(this);
         _access.Leave();
     }
@@ -238,6 +253,9 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         if (Core is null) return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MostWatches)
             return new(AnswerCode.Invalid, $"a client watches at most {MostWatches} names of a group at once");
+        bool isModest = _watches * ClientMemory.FollowBytes < ClientMemory.ModestBytes;
+        if (frame == GossipFrame.Watch && !shares.Memory.Admits(ClientMemory.FollowBytes, isModest))
+            return new(AnswerCode.Invalid, ClientMemory.WatchesFull);
         return null;
     }
 

@@ -5,10 +5,8 @@ namespace Quorate.ZooKeeper;
 /// <summary>Turns a write of the wire into the tree's own request, field by field while it is decoded: Jute never passes the face (DESIGN §2). What is judged by state is not judged here.</summary>
 internal static class WriteTranslation
 {
-    /// <summary>Writes that need room in the log (sessions.md §4.4).</summary>
-    public static bool NeedsRoom(int op) => op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.SetData or OpCode.SetAcl or OpCode.Multi;
-
-    public static bool IsWrite(int op) => op == OpCode.Delete || NeedsRoom(op);
+    public static bool IsWrite(int op) => op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl
+        or OpCode.SetData or OpCode.SetAcl or OpCode.Multi or OpCode.Delete;
 
     /// <summary>Appends the request to <paramref name="into"/>; else the error that the client gets instead: the body cannot be decoded, so it gets no number.</summary>
     public static int Translate(int op, ref JuteReader r, ReadOnlySpan<byte> identities, ByteWriter into, ByteWriter scratch)

@@ -102,7 +102,7 @@ internal sealed partial class ZooKeeperConnection
     {
         int error = ErrorCode.SystemError;
         var request = _face.Request;
-        if (!WriteTranslation.NeedsRoom(op) || _sessions.HasRoom)
+        if (WriteNeeds.Fits(op, r, _sessions))
         {
             request.Clear();
             _face.Scratch.Clear();

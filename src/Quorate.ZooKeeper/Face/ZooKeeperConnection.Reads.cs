@@ -116,6 +116,7 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.NoAuth);
             return;
         }
+        if (watch && (node != 0 || op == OpCode.Exists) && !MayWatch(xid, path)) return;
         // Registered in the step that reads; on a missing node by exists only (zookeeper.md §1.7).
 #if MUTANTS
         if (watch && Mutants.On(Mutant.WatchRegisteredLate) && (node != 0 || op == OpCode.Exists))

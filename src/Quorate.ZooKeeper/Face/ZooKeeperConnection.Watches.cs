@@ -37,6 +37,14 @@ internal sealed partial class ZooKeeperConnection
     }
 #endif
 
+    /// <summary>Checks the memory for one more watch, and answers the request with an error if there is none.</summary>
+    private bool MayWatch(int xid, ReadOnlySpan<byte> path)
+    {
+        if (_face.Watches.Admits(Slot, path)) return true;
+        Refuse(xid, ErrorCode.SystemError);
+        return false;
+    }
+
     private void AddWatch(int xid, ref JuteReader r)
     {
         _face.Scratch.Clear();
@@ -47,6 +55,7 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.MarshallingError);
             return;
         }
+        if (!MayWatch(xid, path)) return;
         _face.Watches.Add(Slot, path, mode == 0 ? WatchModes.Persistent : WatchModes.Recursive);
         int frame = BeginReply(xid);
         Out.JuteInt(0);
@@ -101,6 +110,12 @@ internal sealed partial class ZooKeeperConnection
         if (check.Failed)
         {
             Refuse(xid, ErrorCode.MarshallingError);
+            return;
+        }
+        if (!_face.Watches.Admits(Slot, paths, r.Remaining))
+        {
+            // Clients ignore an error here and would believe that their watches are set. Disconnected, they try another member.
+            Refuse(2, Runtime.Memory.ClientMemory.WatchesFull);
             return;
         }
         if (paths >= ManyRows)

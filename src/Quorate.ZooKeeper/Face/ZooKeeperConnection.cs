@@ -56,6 +56,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
 #if MUTANTS
         if (Mutants.On(Mutant.TouchBehindHandshake) && _stage == Stage.Handshaking && used < bytes.Length) _sessions.Touch(this);
 #endif
+        HoldInput(bytes.Length - used);
         _called = false;
         Flush();
         return _stage >= Stage.Ending || _noMore ? bytes.Length : used;

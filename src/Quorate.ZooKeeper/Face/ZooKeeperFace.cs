@@ -36,6 +36,7 @@ internal sealed class ZooKeeperFace : IFace
         Long = new LongAnswers(tree);
         Digests = new Digests(tree);
         Shares = new ClientShares(options, notes);
+        Watches = new WatchTable(Shares.Memory);
         FourLetters = new FourLetterWords(this, sessions, figures);
     }
 
@@ -59,7 +60,7 @@ internal sealed class ZooKeeperFace : IFace
     public ClientShares Shares { get; }
 
     internal DataTree Tree { get; }
-    internal WatchTable Watches { get; } = new();
+    internal WatchTable Watches { get; }
     internal FourLetterWords FourLetters { get; }
     internal Digests Digests { get; }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.ZooKeeper;
 
@@ -18,8 +19,11 @@ internal enum WatchModes : byte
 /// The member's watches: rows of structs, found by path (own index) and by owner (a linked list each), no object a watch. An owner is the small number of a connection.
 /// One path and one owner have at most one row, so whoever watches a path in several ways gets one event. Owners of a path stand in the order in which they first registered.
 /// </summary>
-internal sealed class WatchTable
+/// <param name="memory">What the watches are charged to; null for no limit.</param>
+internal sealed class WatchTable(ClientMemory? memory = null)
 {
+    private const int RowBytes = 32, PathBytes = 64;
+
     private struct Row
     {
         public int Owner, Path;
@@ -82,6 +86,20 @@ internal sealed class WatchTable
         if (r < 0) r = AddRow(owner, p);
         SetModes(r, _rows[r].Modes | modes);
     }
+
+    /// <summary>Decides whether an owner may watch this path. A path that it watches already needs no memory.</summary>
+    public bool Admits(int owner, ReadOnlySpan<byte> path) =>
+        memory is null || memory.HasSpace(CostOf(1, path.Length)) || ModesOf(owner, path) != WatchModes.None || Admits(owner, 1, path.Length);
+
+    /// <summary>Decides whether an owner may watch so many more paths of this total length.</summary>
+    public bool Admits(int owner, int paths, int length)
+    {
+        long bytes = CostOf(paths, length), held = owner < _owners.Length ? (long)_owners[owner].Count * ClientMemory.WatchBytes : 0;
+        return paths == 0 || memory is null || memory.Admits(bytes, held + bytes <= ClientMemory.ModestBytes);
+    }
+
+    /// <summary>A path takes up to twice its length, because its piece is a power of two.</summary>
+    private static long CostOf(int paths, int length) => (long)paths * (RowBytes + PathBytes) + 2L * length;
 
     public WatchModes ModesOf(int owner, ReadOnlySpan<byte> path)
     {
@@ -202,6 +220,7 @@ internal sealed class WatchTable
     {
         SetModes(r, _rows[r].Modes & ~modes);
         if (_rows[r].Modes != WatchModes.None) return;
+        memory?.AddWatches(-RowBytes);
         ref var row = ref _rows[r];
         for (int i = 0; i < _walks.Count; i++)
             if (_walks[i].Next == r) _walks[i].Next = _walks[i].OfPath ? row.NextOfPath : row.NextOfOwner;
@@ -250,6 +269,7 @@ internal sealed class WatchTable
 
     private int AddRow(int owner, int p)
     {
+        memory?.AddWatches(RowBytes);
         int r = _freeRow;
         if (r >= 0)
         {
@@ -312,6 +332,7 @@ internal sealed class WatchTable
 
     private int AddPath(ReadOnlySpan<byte> path, ulong hash)
     {
+        memory?.AddWatches(PathBytes + 2L * path.Length);
         Grow();
         int p = _freePath;
         if (p >= 0)
@@ -332,6 +353,7 @@ internal sealed class WatchTable
     private void RemovePath(int p)
     {
         if (!Unchain(_buckets, p)) Unchain(_older!, p);
+        memory?.AddWatches(-PathBytes - 2L * _paths[p].Length);
         _slab.Free(_paths[p].Handle, _paths[p].Length);
         _paths[p].NextInBucket = _freePath;
         _paths[p].Head = -1;

@@ -10,8 +10,10 @@ internal sealed record MemberFigures : LoopFigures
     /// <summary>The disk of this member is full.</summary>
     public bool LowSpace { get; init; }
 
-    /// <summary>Too many disks are: new writes are refused.</summary>
+    /// <summary>Too many disks are, or the memory of a member is: new writes are refused.</summary>
     public bool WritesRefused { get; init; }
+
+    public MemoryFigures Memory { get; init; }
 
     /// <summary>New sessions can be opened.</summary>
     public bool TakesClients { get; init; }

@@ -32,6 +32,9 @@ public sealed partial class QuorateMember : IRunnable
 
     MemberRunner IRunnable.Runner => _runner;
 
+    /// <summary>The memory budgets, with defaults from the heap limit of this process, which follows a container's limit.</summary>
+    internal Runtime.Memory.MemoryLimits Memory => Options.MemoryLimitsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
     /// <summary>What stands between the member and its sockets: links that tests cut.</summary>
     internal Func<INetwork, Action<Action>, INetwork>? Through { get; init; }
 
@@ -126,7 +129,7 @@ public sealed partial class QuorateMember : IRunnable
         MaxSessionTimeoutMillis = Options.MaxSessionTimeout, MaxClientCnxns = Options.MaxClientCnxns, SuperDigest = Options.SuperDigest,
         ExtendedTypesEnabled = Options.ExtendedTypesEnabled, FourLetterWords = Options.FourLetterWords,
         MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
-        DataDirectory = Path.GetFullPath(Options.Data), Digest = DigestThrough(_recording),
+        DataDirectory = Path.GetFullPath(Options.Data), Digest = DigestThrough(_recording), Memory = Memory,
         SecureAddress = Options.SecureAddress()?.ToString() ?? "",
     };
 
@@ -158,7 +161,7 @@ public sealed partial class QuorateMember : IRunnable
             Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerOf(members),
             Peers = peers, ClientAddress = Options.ZooKeeper, HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
-            Group = _place?.Group, Signatures = _signatures, Links = _links, Agreement = agreement,
+            Group = _place?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = face.Memory,
             Groups = Options.WantedGroups(), Labels = Options.OwnLabels(), Release = QuorateVersion.Text,
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _place?.Group.Rules ?? new() })!,
             Quorums = QuorumChoice.Parse(Options.Quorums, [.. members.Select(static m => m.Id)], out _)!,

@@ -31,8 +31,9 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.journal.batches", "{batch}", "batches written to the journal; with storage disk each is one sync", true,
             f => f.Batches),
         new("quorate.journal.low_space", "", "1 while the disk of this member is full", false, f => f.LowSpace ? 1 : 0),
-        new("quorate.writes.refused", "", "1 while new writes are refused because too many disks are full", false, f => f.WritesRefused
-        ? 1 : 0),
+        new("quorate.writes.refused", "", "1 while new writes are refused because too many disks are full, or a member's memory is", false,
+            f => f.WritesRefused ? 1 : 0),
+        .. MemoryFigures.Table,
         new("quorate.journal.damaged", "{entry}", "damaged entries of this member's log that are not repaired yet", false, f => f.Damaged),
         new("quorate.journal.damaged.highest", "{entry}", "the highest of them, 0 for none", false, f => f.DamagedHighest),
         new("quorate.journal.mended", "{entry}",

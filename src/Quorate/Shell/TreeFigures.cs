@@ -29,7 +29,8 @@ internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tre
         var (standing, sessions, formed) = (member.Standing, member.Sessions, member.Formed);
         return _last = WithGroups(now, new MemberFigures
         {
-            Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !sessions.HasRoom,
+            Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasRoom && sessions.HasMemory),
+            Memory = MemoryFigures.Of(member.Memory, faces.Face.Shares.Memory),
             TakesClients = member.Serving && sessions.TakesClients,
             Damaged = standing.Marked, DamagedHighest = standing.MarkedHighest, Mended = _mended,
             Role = (int)standing.Role, Term = standing.Term, Leader = standing.Leader.Value, Elections = _elections,

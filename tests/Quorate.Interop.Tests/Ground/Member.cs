@@ -24,6 +24,8 @@ internal sealed record Setting
     public string Protocol { get; init; } = "raft";
     public IReadOnlyList<string> More { get; init; } = [];
     public int FileLimit { get; init; }
+    /// <summary>DOTNET_GCHeapHardLimit of our members, in bytes; 0 for none.</summary>
+    public long HeapLimit { get; init; }
 }
 
 /// <summary>One real server process, ZooKeeper's or ours; it can be killed, paused and started again on its data.</summary>
@@ -186,6 +188,9 @@ internal sealed class QuorateMember : Member
     public int PeerPort => _ports[Id - 1].Peer;
     public string DataDirectory { get; set; } = "";
 
+    /// <summary>Arguments that are added at the next start.</summary>
+    public IReadOnlyList<string> More { get; set; } = [];
+
     /// <summary>Which build runs at the next start.</summary>
     public string Program { get; set; } = Mode.Quorate;
 
@@ -215,7 +220,7 @@ internal sealed class QuorateMember : Member
         if (Setting.EnforceQuota) command.AddRange(["--set", "enforceQuota=true"]);
         if (Setting.Record) command.AddRange(["--record", RecordDirectory]);
         if (Setting.Protocol != "raft") command.AddRange(["--protocol", Setting.Protocol]);
-        command.AddRange(Setting.More);
+        command.AddRange([.. Setting.More, .. More]);
         return command;
     }
 
@@ -232,7 +237,8 @@ internal sealed class QuorateMember : Member
     protected override Child Spawn(string directory)
     {
         if (!File.Exists(Program)) throw new InvalidOperationException("there is no " + Program);
-        return new Child(directory, Command(), PidFile, 900, Setting.FileLimit, Setting.OwnClocks ? OwnClock() : []);
+        (string, string)[] heap = Setting.HeapLimit > 0 ? [("DOTNET_GCHeapHardLimit", $"0x{Setting.HeapLimit:x}")] : [];
+        return new Child(directory, Command(), PidFile, 900, Setting.FileLimit, [.. heap, .. Setting.OwnClocks ? OwnClock() : []]);
     }
 
     /// <summary>Sets this member's wall clock, now: so many seconds before or behind the machine's. Its monotone clock goes on.</summary>

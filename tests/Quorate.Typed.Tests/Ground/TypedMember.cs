@@ -49,6 +49,7 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
                 DataDirectory = "nowhere", Self = new ReplicaId(id), Level = StorageLevel.Memory, SegmentBytes = 2 * 1024 * 1024,
                 MaxEntryBytes = EntryBytes, SnapshotDueBytes = 2 * 1024 * 1024, RecentBytes = 1024 * 1024,
             },
+            Memory = limits.Memory,
             Protocol = GroupProtocol.Raft(new RaftOptions { MaxEntryBytes = EntryBytes }),
             Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
         }, new SimDisk(id), this, this, this, this);
@@ -121,6 +122,7 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
         ZooKeeper = new ZooKeeperFace(Machine.Tree, sessions, new FaceOptions
         {
             MaxClientCnxns = Limits.MaxClientCnxns, MaxAheadBytes = Limits.MaxAheadBytes, MaxParkedBytes = Limits.MaxParkedBytes,
+            Memory = Limits.Memory,
         }, this);
         Face = new TypedFace(Machine.Space, sessions, ZooKeeper.Shares, new ClusterView(member, this))
         {

@@ -121,7 +121,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         AnswerCode.Fenced => Fence!.Lost(this),
         AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
         AnswerCode.Locked => new QuorateUnavailableException($"{this}: {reason}"),
-        AnswerCode.NoRoom => new QuorateUnavailableException("the members' disks are full: make room there. " + reason),
+        AnswerCode.NoRoom => RoomErrors.Of(reason),
         AnswerCode.Invalid when kind == PrimitiveKind.Groups => new InvalidOperationException(reason),
         AnswerCode.Invalid => new InvalidOperationException($"the members refuse what was asked of {this}: {reason}"),
         _ => new QuorateException($"the members answer {code} for {this}, which this release does not know: {reason}"),

@@ -31,7 +31,7 @@ internal static class MemberHttp
 
     private static HttpRoute[] OfTree(QuorateMember member, ChangeGuard guard) =>
     [
-        .. new TreeApi(member, guard).Routes, .. new DataApi(new MemberClient(member), guard).Routes,
+        .. new TreeApi(member, guard).Routes, .. new DataApi(new MemberClient(member), guard, member.Memory).Routes,
         new("/health/safe-to-stop", HttpRoute.Reads, context => SafeToStopAsync(context, member)),
     ];
 

@@ -13,11 +13,17 @@ internal static class RequestBody
     /// </summary>
     public const int DroppedBytes = 64 * 1024 * 1024;
 
-    /// <summary>Throws <see cref="BadHttpRequestException"/> (413) when it has more than <paramref name="most"/> bytes.</summary>
-    public static async Task<byte[]> ReadAsync(HttpContext context, int most)
+    /// <summary>Raises the server's limit for this request, so that a body of more than <paramref name="most"/> bytes can be read.</summary>
+    public static void AllowDropping(HttpContext context, int most)
     {
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = most + DroppedBytes;
+    }
+
+    /// <summary>Throws <see cref="BadHttpRequestException"/> (413) when it has more than <paramref name="most"/> bytes.</summary>
+    public static async Task<byte[]> ReadAsync(HttpContext context, int most)
+    {
+        AllowDropping(context, most);
         using var body = new MemoryStream();
         byte[] piece = ArrayPool<byte>.Shared.Rent(16 * 1024);
         try

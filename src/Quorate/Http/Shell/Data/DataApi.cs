@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.Http.Data;
 
@@ -12,8 +13,7 @@ internal sealed class DataApi
     /// <summary>With the largest bodies some hundred MB; usual ones have a few hundred bytes.</summary>
     private const int MostAtOnce = 64;
 
-    /// <summary>Health checks and operators need connections, too, and `serve` has 256.</summary>
-    private const int MostWatches = 128;
+    private const int MostLockWaits = 128;
 
     private static readonly string[] s_mapMethods = [HttpMethods.Get, HttpMethods.Head, HttpMethods.Put, HttpMethods.Delete];
     private static readonly string[] s_counterMethods = [HttpMethods.Get, HttpMethods.Head, HttpMethods.Post];
@@ -21,14 +21,15 @@ internal sealed class DataApi
     private static readonly string[] s_lockMethods =
         [HttpMethods.Get, HttpMethods.Head, HttpMethods.Post, HttpMethods.Put, HttpMethods.Delete];
 
-    public DataApi(MemberClient member, ChangeGuard guard)
+    public DataApi(MemberClient member, ChangeGuard guard, MemoryLimits memory)
     {
         var answers = new DataAnswers(MostAtOnce);
-        var maps = new MapApi(member, answers, new MapWatch(member, new DataAnswers(MostWatches)));
-        var locks = new LockApi(member, answers, new DataAnswers(MostWatches));
+        var maps = new MapApi(member, answers, new MapWatch(member, new DataAnswers(memory.HttpStreams)));
+        var mapAnswer = new Uploads(memory.HttpBodies).Before(maps.AnswerAsync, MapApi.MostBodyBytes);
+        var locks = new LockApi(member, answers, new DataAnswers(MostLockWaits));
         Routes =
         [
-            new("/api/maps/" + HttpRoute.CatchAll, s_mapMethods, guard.Data(maps.AnswerAsync)) { Named = "/api/maps/NAME/KEY" },
+            new("/api/maps/" + HttpRoute.CatchAll, s_mapMethods, guard.Data(mapAnswer)) { Named = "/api/maps/NAME/KEY" },
             new("/api/counters/" + HttpRoute.CatchAll, s_counterMethods, guard.Data(answers.Of(context => CountAsync(context, member))))
             {
                 Named = "/api/counters/NAME",

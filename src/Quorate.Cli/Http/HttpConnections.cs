@@ -1,0 +1,136 @@
+using System.Globalization;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Quorate.Http;
+
+namespace Quorate.Cli.Http;
+
+/// <summary>
+/// Limits the connections of the HTTP port without ever shutting out a health probe or a metrics scrape. A new connection is always
+/// accepted; at the limit, the connection that has been idle longest is closed for it. An idle one always exists, because requests other
+/// than probes may occupy only <see cref="MostBusy"/> connections.
+/// </summary>
+/// <param name="warn">Writes a warning to the log.</param>
+internal sealed class HttpConnections(Action<string> warn)
+{
+    public const int Most = 512, MostBusy = 480;
+
+    private const long WarningPauseMillis = 60_000;
+
+    private readonly Lock _gate = new();
+
+    /// <summary>Oldest first. A connection that runs a probe stays here, so that a client cannot pin it by not reading the reply.</summary>
+    private readonly LinkedList<ConnectionContext> _idle = new();
+    private int _busy;
+    private long _closed, _refused, _warnAt;
+
+    /// <summary>The feature by which a request finds its connection. Its node is in the list only while it is idle.</summary>
+    private sealed record Tracked(LinkedListNode<ConnectionContext> Node);
+
+    /// <summary>Wraps the handling of a connection, including its TLS handshake.</summary>
+    public ConnectionDelegate Track(ConnectionDelegate next) => async connection =>
+    {
+        var tracked = new Tracked(new LinkedListNode<ConnectionContext>(connection));
+        connection.Features.Set(tracked);
+        if (Open(tracked) is { } oldest)
+        {
+            Warn();
+            oldest.Abort();
+        }
+        try
+        {
+            await next(connection).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                if (tracked.Node.List is not null) _idle.Remove(tracked.Node);
+            }
+        }
+    };
+
+    /// <summary>Wraps the handling of a request.</summary>
+    public RequestDelegate Admit(RequestDelegate answer) => async context =>
+    {
+        var tracked = context.Features.Get<Tracked>()!;
+        if (IsProbe(context.Request.Path))
+        {
+            lock (_gate) MarkIdle(tracked);
+            await answer(context).ConfigureAwait(false);
+            return;
+        }
+        if (!TryBegin(tracked))
+        {
+            Warn();
+            context.Response.Headers.Connection = "close";
+            await Reply.RefuseAsync(context, 503, $"{MostBusy} HTTP requests are in progress: nothing happened; try again")
+                .ConfigureAwait(false);
+            return;
+        }
+        try
+        {
+            await answer(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _busy--;
+                _idle.AddLast(tracked.Node);
+            }
+        }
+    };
+
+    private static bool IsProbe(PathString path) => path.Value is "/health" or "/health/live" or "/health/ready" or "/metrics";
+
+    /// <summary>Adds a connection, and returns the one that must close for it.</summary>
+    private ConnectionContext? Open(Tracked tracked)
+    {
+        lock (_gate)
+        {
+            _idle.AddLast(tracked.Node);
+            if (_idle.Count + _busy <= Most) return null;
+            var oldest = _idle.First!.Value;
+            _idle.RemoveFirst();
+            _closed++;
+            return oldest;
+        }
+    }
+
+    private void MarkIdle(Tracked tracked)
+    {
+        if (tracked.Node.List is null) return;
+        _idle.Remove(tracked.Node);
+        _idle.AddLast(tracked.Node);
+    }
+
+    /// <summary>Fails also for a connection that has just been closed for another: its request must have no effect.</summary>
+    private bool TryBegin(Tracked tracked)
+    {
+        lock (_gate)
+        {
+            if (tracked.Node.List is null || _busy == MostBusy)
+            {
+                _refused++;
+                return false;
+            }
+            _idle.Remove(tracked.Node);
+            _busy++;
+            return true;
+        }
+    }
+
+    private void Warn()
+    {
+        string totals;
+        lock (_gate)
+        {
+            if (Environment.TickCount64 < _warnAt) return;
+            _warnAt = Environment.TickCount64 + WarningPauseMillis;
+            totals = string.Create(CultureInfo.InvariantCulture, $"{_closed} idle connections closed, {_refused} requests refused");
+        }
+        warn($"the HTTP port has reached its limit of {Most} connections or {MostBusy} requests (since the start: {totals}). "
+            + "Health probes and metrics are still answered. Look for clients that leak connections");
+    }
+}

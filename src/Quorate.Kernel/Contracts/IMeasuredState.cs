@@ -1,0 +1,21 @@
+namespace Quorate.Kernel;
+
+/// <summary>The memory of a state, computed from its own counters, so that the same inputs always give the same numbers.</summary>
+/// <param name="Live">Bytes that the present rows need.</param>
+/// <param name="Held">Bytes taken from the garbage collector, including space that deleted rows left for reuse.</param>
+/// <param name="Coordination">The part of <paramref name="Live"/> that belongs to sessions, locks, fence marks and taken items.</param>
+internal readonly record struct MemoryUse(long Live, long Held, long Coordination)
+{
+    public static MemoryUse operator +(MemoryUse a, MemoryUse b) => new(a.Live + b.Live, a.Held + b.Held, a.Coordination + b.Coordination);
+}
+
+/// <summary>A state that reports its memory and can return unused memory to the garbage collector.</summary>
+internal interface IMeasuredState
+{
+    /// <summary>Gets the present use without visiting rows.</summary>
+    MemoryUse Memory { get; }
+
+    /// <summary>Runs one short step of compaction, which changes no content. Call it only while no span of the state is in use.</summary>
+    /// <returns><see langword="false"/> if there was nothing to do.</returns>
+    bool Compact();
+}

@@ -1,0 +1,34 @@
+namespace Quorate.Primitives.Tree;
+
+/// <summary>Reports the memory of the tree and compacts its names and data.</summary>
+internal sealed partial class DataTree : IMeasuredState
+{
+    /// <summary>Bytes of a row with its share of the index, of a side, and of a typical ephemeral node in all.</summary>
+    private const int RowMemory = 80, SideMemory = 64, EphemeralMemory = 512;
+
+    /// <summary>An access list is kept encoded, decoded and in an index.</summary>
+    private const int AccessListCopies = 4;
+
+    public MemoryUse Memory
+    {
+        get
+        {
+            long lists = AccessListCopies * (long)_access.Bytes;
+            return new MemoryUse((long)_nodes * RowMemory + (long)_sideCount * SideMemory + _slabs.Live + lists,
+                (long)_rows.Limit * RowMemory + (long)_sides.Limit * SideMemory + _slabs.Reserved + lists, _ephemerals * EphemeralMemory);
+        }
+    }
+
+    public bool Compact()
+    {
+        if (!_slabs.BeginStep()) return false;
+        while (_slabs.NextRow(_rows.Limit) is not 0 and var node)
+        {
+            if (!_rows.IsCovered(node)) continue;
+            ref var row = ref _rows[node];
+            row.Name = _slabs.Relocate(row.Name, row.NameLength);
+            row.Data = _slabs.Relocate(row.Data, row.StoredLength);
+        }
+        return true;
+    }
+}

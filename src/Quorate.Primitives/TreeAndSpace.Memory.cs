@@ -1,0 +1,8 @@
+namespace Quorate.Primitives;
+
+internal sealed partial class TreeAndSpace : IMeasuredState
+{
+    public MemoryUse Memory => tree.Memory + Space.Memory;
+
+    public bool Compact() => tree.Compact() || Space.Compact();
+}

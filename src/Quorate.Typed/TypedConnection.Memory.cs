@@ -1,0 +1,36 @@
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Memory;
+
+namespace Quorate.Typed;
+
+/// <summary>Charges the watches, follows and subscriptions of this connection to the member's client memory.</summary>
+internal sealed partial class TypedConnection
+{
+    private long _charged;
+
+    /// <summary>Charges a new watch, follow or subscription, or refuses its frame.</summary>
+    private bool TryCharge(ClientFrame frame, long id, PrimitiveKind kind, long bytes)
+    {
+        // A client waits for a lock by watching its own row, so other watches must not crowd these out.
+        bool waitsForLock = frame == ClientFrame.Watch && kind is >= PrimitiveKind.Lock and <= PrimitiveKind.Election;
+        if (!_shares.Memory.Admits(bytes, waitsForLock || _charged + bytes <= ClientMemory.ModestBytes))
+        {
+            RefuseFrame(frame, id, AnswerCode.Invalid, ClientMemory.WatchesFull);
+            return false;
+        }
+        Charge(bytes);
+        return true;
+    }
+
+    /// <summary>Adds bytes to the charge. A negative number releases them.</summary>
+    private void Charge(long bytes)
+    {
+        _charged += bytes;
+        _shares.Memory.AddWatches(bytes);
+    }
+
+    private static long WatchCost(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) => ClientMemory.WatchBytes + name.Length + key.Length;
+
+    /// <summary>The name is kept twice: by the range, and by the index of primitives.</summary>
+    private static long FollowCost(int name, int from, int to) => ClientMemory.FollowBytes + 2L * name + from + to;
+}

@@ -1,0 +1,68 @@
+using System.Buffers;
+using Microsoft.AspNetCore.Http;
+
+namespace Quorate.Http.Data;
+
+/// <summary>
+/// Receives the body of a PUT before the request takes its place among those that are answered. A slow upload therefore delays no other
+/// request, and all bodies together stay within a budget.
+/// </summary>
+/// <param name="budgetBytes">Bytes of all bodies that are being received or answered.</param>
+internal sealed class Uploads(long budgetBytes)
+{
+    public const int MostAtOnce = 128;
+
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(10);
+    private readonly DataAnswers _places = new(MostAtOnce);
+    private long _bytes;
+
+    /// <summary>Wraps a handler that accepts bodies of up to <paramref name="most"/> bytes, and itself rejects a longer one.</summary>
+    public RequestDelegate Before(RequestDelegate answer, int most) => context =>
+        HttpMethods.IsPut(context.Request.Method) ? _places.RunAsync(context, put => RunAsync(put, answer, most)) : answer(context);
+
+    private async Task RunAsync(HttpContext context, RequestDelegate answer, int most)
+    {
+        using var body = new MemoryStream();
+        try
+        {
+            await ReceiveAsync(context, body, most + 1).ConfigureAwait(false);
+            body.Position = 0;
+            context.Request.Body = body;
+            await answer(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Add(ref _bytes, -body.Length);
+        }
+    }
+
+    /// <summary>Reads the whole body and keeps its first <paramref name="kept"/> bytes.</summary>
+    private async Task ReceiveAsync(HttpContext context, MemoryStream body, int kept)
+    {
+        RequestBody.AllowDropping(context, kept);
+        using var stalled = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        byte[] piece = ArrayPool<byte>.Shared.Rent(16 * 1024);
+        try
+        {
+            while (true)
+            {
+                stalled.CancelAfter(s_longestPause);
+                int read = await context.Request.Body.ReadAsync(piece, stalled.Token).ConfigureAwait(false);
+                if (read == 0) return;
+                int taken = (int)Math.Min(read, kept - body.Length);
+                body.Write(piece, 0, taken);
+                if (Interlocked.Add(ref _bytes, taken) > budgetBytes && body.Length > piece.Length)
+                    throw new BadHttpRequestException(
+                        "the memory for uploads is used up: nothing happened; try again, or raise clientMemoryBudget", 503);
+            }
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            throw new BadHttpRequestException($"no part of the body arrived for {s_longestPause.TotalSeconds} s: nothing happened", 408);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(piece);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using Quorate.Runtime.Memory;
+
+namespace Quorate;
+
+public sealed partial class QuorateOptions
+{
+    /// <summary>
+    /// Gets or sets the bytes of memory that this member may use for data. Above it, writes that add data are refused. The default, 0,
+    /// means about 40% of the heap that the process may use. Set it explicitly if the application needs much memory itself.
+    /// </summary>
+    public long MemoryBudget { get; set; }
+
+    /// <summary>
+    /// Gets or sets the bytes of memory for watches, subscriptions, HTTP streams and the buffers of this member's clients. The default, 0,
+    /// means 25% of the heap that the process may use.
+    /// </summary>
+    public long ClientMemoryBudget { get; set; }
+
+    /// <summary>Returns the budgets for a process whose heap may grow to the specified size.</summary>
+    internal MemoryLimits MemoryLimitsFor(long heapBytes)
+    {
+        var defaults = MemoryLimits.For(heapBytes);
+        return new MemoryLimits(Math.Min(MemoryBudget > 0 ? MemoryBudget : defaults.Data, MemoryLimits.Most),
+            Math.Min(ClientMemoryBudget > 0 ? ClientMemoryBudget : defaults.Clients, MemoryLimits.Most));
+    }
+
+    private string? CheckMemory() =>
+        MemoryBudget is not 0 and < MemoryLimits.LeastData ? Wrong("memoryBudget", MemoryBudget, "0, or bytes from 1048576")
+        : ClientMemoryBudget is not 0 and < MemoryLimits.LeastClients
+            ? Wrong("clientMemoryBudget", ClientMemoryBudget, "0, or bytes from 8388608") : null;
+}

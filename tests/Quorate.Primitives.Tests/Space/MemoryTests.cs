@@ -1,0 +1,76 @@
+using Quorate.Primitives.Space;
+using Quorate.Primitives.Tree;
+
+namespace Quorate.Primitives.Tests.Space;
+
+/// <summary>The memory that rows report, and the compaction that gives it back.</summary>
+public class MemoryTests
+{
+    private static byte[] KeyOf(int number) => [5, .. BitConverter.GetBytes(number)];
+
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    public void Compaction_keeps_every_row_while_rows_change_between_its_steps(ulong seed)
+    {
+        var (table, model, chance) = (new RowTable(findsEnds: true), new SortedDictionary<int, byte[]>(), new Prng(seed));
+        int steps = 0;
+        foreach (int size in (int[])[300, 2_000, 24, 900, 70_000, 300])
+        {
+            int count = Math.Min(20_000, 6_000_000 / size);
+            for (int i = 0; i < count; i++) Set(i, size);
+            foreach (int gone in model.Keys.Where(_ => chance.Below(10) > 0).ToArray()) Remove(gone);
+            for (; table.Compact(); steps++)
+            {
+                for (int i = 0; i < 20; i++) Set((int)chance.Below(count), size);
+                for (int i = 0; i < 20; i++) Remove((int)chance.Below(count));
+            }
+            foreach (var (key, value) in model) Assert.True(table.Value(table.Find(KeyOf(key))).SequenceEqual(value));
+            Assert.InRange(table.Memory.Held, table.Memory.Live, table.Memory.Live * 5 / 4 + 3_200_000); // free rows, and the newest slab
+        }
+        Assert.True(steps > 10, $"{steps} steps");
+        foreach (int key in model.Keys.ToArray()) Remove(key);
+        Assert.Equal(0, table.Memory.Live);
+
+        void Set(int key, int size)
+        {
+            byte[] value = model[key] = new byte[size / 2 + (int)chance.Below(size)];
+            Array.Fill(value, (byte)chance.Next());
+            if (table.Find(KeyOf(key)) is not 0 and var row) table.SetValue(row, value);
+            else table.Add(KeyOf(key), value, 0);
+        }
+
+        void Remove(int key)
+        {
+            if (model.Remove(key)) table.Remove(table.Find(KeyOf(key)));
+        }
+    }
+
+    [Fact]
+    public void Only_rows_of_sessions_and_locks_count_as_coordination()
+    {
+        var table = new RowTable(findsEnds: true);
+        int data = table.Add(KeyOf(1), new byte[1000], 0);
+        Assert.Equal(0, table.Memory.Coordination);
+        table.SetOwner(data, 7);
+        table.SetValue(data, new byte[2000]);
+        Assert.InRange(table.Memory.Coordination, 2000, 2200);
+        table.SetOwner(data, 0);
+        int held = table.Add([1, 2, 3], new byte[100], 0);
+        Assert.InRange(table.Memory.Coordination, 100, 300);
+        table.Remove(held);
+        Assert.Equal(0, table.Memory.Coordination);
+    }
+
+    [Fact]
+    public void Rows_that_change_during_a_snapshot_leave_in_small_slices_and_in_order()
+    {
+        var (ahead, slice, all) = (new RowsAhead(), new ByteWriter(), new List<byte>());
+        for (int row = 0; row < 100; row++) ahead.NextRow().Take(50_000).Fill((byte)row);
+        for (bool isLast = false; !isLast; slice.Clear())
+        {
+            isLast = ahead.MoveTo(slice);
+            Assert.True(slice.Length <= 300_000 && slice.Length % 50_000 == 0, $"a slice of {slice.Length} bytes");
+            for (int at = 0; at < slice.Length; at += 50_000) all.Add(slice.Written[at]);
+        }
+        Assert.Equal(Enumerable.Range(0, 100).Select(static row => (byte)row), all);
+    }
+}

@@ -1,0 +1,182 @@
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Faces;
+using Quorate.Runtime.Memory;
+using Quorate.Typed.Tests.Ground;
+
+namespace Quorate.Typed.Tests;
+
+/// <summary>The memory budgets, on whole members (sessions.md §4.5).</summary>
+public class MemoryTests
+{
+    private const long Mebibyte = MemoryLimits.Mebibyte;
+    private long _number;
+
+    private static ServingLimits Budget(long data = MemoryLimits.Most, long clients = MemoryLimits.Most) =>
+        new() { Memory = new MemoryLimits(data, clients) };
+
+    /// <summary>Waits for the answer to the last command. Returns the reason if it was refused for lack of room.</summary>
+    private string? Outcome(TypedStage stage, RawClient client)
+    {
+        stage.Street.Until(() => client.Heard.Exists(static came => came.Kind is MemberFrame.Answer or MemberFrame.Refused));
+        if (client.Heard.Exists(static came => came.Kind == MemberFrame.Answer))
+        {
+            Assert.Equal(AnswerCode.Done, client.AwaitAnswer(_number));
+            return null;
+        }
+        var refused = client.AwaitRefused();
+        Assert.Equal((_number, AnswerCode.NoRoom), (refused.Id, refused.Code));
+        return refused.Reason;
+    }
+
+    private string? Change(TypedStage stage, RawClient client, int key, string? value)
+    {
+        client.Change(++_number, "M", ($"k{key}", value));
+        return Outcome(stage, client);
+    }
+
+    private string? Join(TypedStage stage, RawClient client, string name)
+    {
+        client.Join(++_number, name, confirmed: _number - 1);
+        return Outcome(stage, client);
+    }
+
+    /// <summary>Writes until a write is refused. Returns how many were accepted.</summary>
+    private int Fill(TypedStage stage, RawClient client, int size = 20_000)
+    {
+        for (int key = 0; key < 2_000; key++)
+            if (Change(stage, client, key, new string('x', size)) is not null) return key;
+        throw new Xunit.Sdk.XunitException("no write was refused");
+    }
+
+    [Fact]
+    public void A_full_member_refuses_data_and_still_reads_locks_and_deletes()
+    {
+        var stage = new TypedStage(limits: Budget(4 * Mebibyte));
+        var client = stage.Connect();
+        int count = Fill(stage, client);
+        Assert.InRange(stage[1].Member.Memory.Used, 4 * Mebibyte, 4 * Mebibyte + 90_000);
+        Assert.Contains(stage[1].Lines, static line => line.StartsWith("2 data uses 3.2 MiB", StringComparison.Ordinal));
+        long applied = stage[1].Member.Sessions.LastZxid;
+        Assert.StartsWith("the memory budget of member 1 is used up", Change(stage, client, 0, "x"), StringComparison.Ordinal);
+        Assert.Equal(applied, stage[1].Member.Sessions.LastZxid);
+
+        var newcomer = stage.Connect();
+        Assert.Null(Join(stage, newcomer, "L"));
+        newcomer.Ask(1);
+        newcomer.Await(MemberFrame.Reply, 1);
+        for (int key = 0; key < 3; key++) Assert.Null(Change(stage, client, key, null));
+        Assert.Null(Change(stage, client, count, "x"));
+    }
+
+    [Fact]
+    public void One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable()
+    {
+        var stage = new TypedStage(0);
+        for (byte id = 1; id <= 3; id++)
+        {
+            var limits = id == 3 ? Budget(4 * Mebibyte) : Budget();
+            stage.Members.Add(new TypedMember(stage.Street, id, 3, limits, true, 64 * 1024, null));
+        }
+        stage.Street.Until(() => stage.Members.TrueForAll(static m => m.Member.Serving));
+        var client = stage.Connect();
+        int count = Fill(stage, client);
+        Assert.StartsWith("the memory budget of member 3", Change(stage, client, 0, "x"), StringComparison.Ordinal);
+        stage.Street.Until(() => stage[3].Machine.Digest == stage[1].Machine.Digest);
+
+        for (int key = 0; key < 10; key++) Assert.Null(Change(stage, client, key, null));
+        stage.Street.Until(() => stage[1].Member.Memory.LevelOf(new ReplicaId(3)) < MemoryLevel.Full);
+        Assert.InRange(Fill(stage, client), 1, count + 1);
+
+        stage[3].Die();
+        stage.Street.Run(2_000);
+        Assert.Null(Change(stage, stage.Connect(), count + 5, "x"));
+    }
+
+    [Fact]
+    public void Locks_use_the_reserve_until_it_is_exhausted_and_a_release_restores_it()
+    {
+        var stage = new TypedStage(limits: Budget(Mebibyte));
+        var client = stage.Connect();
+        Fill(stage, client);
+        int locks = 0;
+        while (Join(stage, client, new string('l', 400) + locks) is null) Assert.True(++locks < 1_000, "no lock was refused");
+        Assert.True(locks > 50, $"{locks} locks");
+        Assert.Equal(MemoryLevel.Exhausted, stage[1].Member.Memory.Level);
+        var other = stage.Connect();
+        Assert.Contains("and its reserve are used up", Join(stage, other, "L"), StringComparison.Ordinal);
+        client.Bye();
+        stage.Street.Until(() => stage[1].Member.Memory.Level == MemoryLevel.Full);
+        Assert.Null(Join(stage, other, "L"));
+    }
+
+    /// <summary>Each size has its own class of pieces, so without compaction every round would take new memory.</summary>
+    [Fact]
+    public void Deleted_values_make_room_for_values_of_any_other_size()
+    {
+        var stage = new TypedStage(limits: Budget(16 * Mebibyte));
+        var client = stage.Connect();
+        for (int size = 60_000; size > 12_000; size = size * 3 / 4)
+        {
+            int count = Fill(stage, client, size);
+            Assert.True(count * (long)size > 3 * Mebibyte, $"only {count} values of {size} bytes fit");
+            for (int key = 0; key < count; key++) Assert.Null(Change(stage, client, key, null));
+            stage.Street.Run(100);
+        }
+    }
+
+    [Fact]
+    public void Watches_and_follows_have_a_budget_of_their_own_in_which_waiting_for_a_lock_comes_first()
+    {
+        var stage = new TypedStage(limits: Budget(clients: 4 * Mebibyte));
+        var (greedy, modest, memory) = (stage.Connect(), stage.Connect(), stage[1].ZooKeeper.Shares.Memory);
+        const int Each = 4_096, Fitting = 768 * 1024 / Each;
+        string from = new('f', Each - ClientMemory.FollowBytes - 2);
+        for (int id = 1; id <= Fitting + 1; id++) greedy.Follow(id, from);
+        Assert.Equal((ClientFrame.Follow, Fitting + 1L, AnswerCode.Invalid, ClientMemory.WatchesFull), greedy.AwaitRefused());
+
+        greedy.Watch(1_000, "waiter"u8);
+        Assert.Equal(-1, greedy.AwaitToken(1_000));
+        modest.Follow(1);
+        modest.AwaitFollowing(1);
+        Assert.Null(Change(stage, modest, 1, "data has another budget"));
+
+        greedy.Send(ClientFrame.Unwatch, static w => w.Int64(1));
+        greedy.Send(ClientFrame.Unwatch, static w => w.Int64(2));
+        greedy.Follow(2_000, from);
+        greedy.AwaitFollowing(2_000);
+        greedy.Break();
+        modest.Break();
+        stage.Street.Until(() => memory.Watches == 0);
+    }
+
+    [Fact]
+    public void Incomplete_large_requests_cannot_fill_the_memory()
+    {
+        var stage = new TypedStage(limits: Budget(clients: MemoryLimits.LeastClients));
+        var clients = Enumerable.Range(0, 17).Select(_ => stage.Connect()).ToList();
+        byte[] part = new byte[Mebibyte];
+        BitConverter.TryWriteBytes(part, 2 * (int)Mebibyte);
+        foreach (var client in clients)
+        {
+            client.Send(part);
+            stage.Street.Run(5);
+        }
+        Assert.Same(clients[^1], Assert.Single(clients, static c => c.Ended is not null));
+        Assert.Contains(stage[1].Closings, static line => line.Contains(ClientMemory.InputFull, StringComparison.Ordinal));
+        foreach (var client in clients) client.Break();
+        stage.Street.Until(() => stage[1].ZooKeeper.Shares.Memory.Input == 0);
+    }
+
+    [Fact]
+    public void Recent_changes_shrink_to_their_share()
+    {
+        var stage = new TypedStage(limits: Budget(clients: 2 * Mebibyte), recentBytes: 1024 * 1024);
+        var (writer, follower) = (stage.Connect(), stage.Connect());
+        follower.Follow(1, name: "other");
+        long began = follower.AwaitFollowing(1).Version;
+        for (int key = 0; key < 10; key++) Change(stage, writer, key, new string('x', 20_000));
+        Assert.Equal(began, stage[1].Recent.Since);
+        for (int key = 0; key < 10; key++) Change(stage, writer, key, new string('x', 20_000));
+        Assert.True(stage[1].Recent.Since > began);
+    }
+}
