@@ -1,0 +1,229 @@
+using Quorate.Kernel.Typed;
+using Quorate.Primitives;
+using Quorate.Runtime;
+using Quorate.Runtime.Faces;
+using Quorate.Runtime.Groups;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Memory;
+using Quorate.Runtime.Sessions;
+using Quorate.Runtime.Tests.Harness;
+using Quorate.Simulation;
+using Quorate.Storage;
+using Quorate.Transport;
+using Quorate.Transport.Doors;
+using Quorate.Typed.Gossip;
+using Quorate.ZooKeeper;
+
+namespace Quorate.Typed.Tests.Fuzz;
+
+/// <summary>Members with everything that a client or a peer can reach: all primitives, groups, gossip, messages and the list of peers.</summary>
+internal sealed class FuzzStage
+{
+    public const string GossipGroup = "rumors";
+
+    /// <summary>Far above what any input needs, and far below what a length taken on trust or a quadratic loop costs.</summary>
+    private const long MostAllocatedBytes = 32 * MemoryLimits.Mebibyte, MostProcessorMicros = 2_000_000;
+
+    private readonly Door _clients;
+
+    public FuzzStage(int members, string protocol = "raft")
+    {
+        Members = [.. Enumerable.Range(1, members).Select(id => new FuzzedMember(Street, (byte)id, members, protocol))];
+        _clients = Street.Open("clients:1");
+        Street.Until(() => Members.TrueForAll(static m => m.Member.Serving));
+    }
+
+    public Street Street { get; } = new();
+    public List<FuzzedMember> Members { get; }
+
+    public void AwaitGroups() => Street.Until(() => Members.TrueForAll(static m => m.Member.Groups is { All: [{ Sessions.Serving: true }] }
+        && ((GossipGroups)m.Member.Groups.Gossip!).Find(GossipGroup) is not null), 60_000);
+
+    /// <summary>Runs one input, and fails if it costs the members too much memory or processor time.</summary>
+    public static void Bounded(string input, Action run)
+    {
+        long allocated = GC.GetAllocatedBytesForCurrentThread(), worked = BootClock.ThreadMicros();
+        run();
+        (allocated, worked) = (GC.GetAllocatedBytesForCurrentThread() - allocated, BootClock.ThreadMicros() - worked);
+        Assert.True(allocated < MostAllocatedBytes && worked < MostProcessorMicros, $"{input}: {allocated} bytes, {worked} microseconds");
+    }
+
+    public FuzzClient ConnectTyped(int member = 1) => Connect(member, TypedFrames.Word, (byte)ClientFrame.Hello, static w =>
+    {
+        w.UInt16(TypedFrames.Version);
+        w.Bytes(new byte[8 + 16]); // no session yet, and no password
+        w.Int32(4_000);
+        w.Int64(0);
+        w.Text("fuzz");
+    });
+
+    public FuzzClient ConnectGossip(int member = 1) => Connect(member, GossipWire.Word, (byte)GossipFrame.Hello, static w =>
+    {
+        w.Int64(0);
+        w.Text(GossipGroup);
+        w.Text("");
+        w.Text("");
+    });
+
+    public FuzzClient Dial(int member, ReadOnlySpan<byte> word)
+    {
+        var client = new FuzzClient();
+        client.Connection = _clients.Connect($"m{member}:2181", client);
+        Street.Run(2);
+        client.Connection.Output.Bytes(word);
+        return client;
+    }
+
+    private FuzzClient Connect(int member, ReadOnlySpan<byte> word, byte hello, Action<ByteWriter> fields)
+    {
+        var client = Dial(member, word);
+        client.Send(hello, fields);
+        Street.Until(() => client.Frames > 0);
+        return client;
+    }
+}
+
+/// <summary>Sends frames, and counts those that come back.</summary>
+internal sealed class FuzzClient : IConnectionOwner
+{
+    public Connection Connection { get; set; } = null!;
+    public int Frames { get; private set; }
+    public bool IsClosed { get; private set; }
+
+    public void Send(byte kind, Action<ByteWriter> fields)
+    {
+        int start = TypedFrames.Begin(Connection.Output, kind);
+        fields(Connection.Output);
+        TypedFrames.End(Connection.Output, start);
+        Connection.Flush();
+    }
+
+    public void OnConnected(Connection connection)
+    {
+        // The stage writes first.
+    }
+
+    public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        int used = 0;
+        for (; TypedFrames.Next(bytes[used..], out _) is { IsEmpty: false } frame; used += 4 + frame.Length) Frames++;
+        return used;
+    }
+
+    public void OnClosed(Connection connection, string reason) => IsClosed = true;
+}
+
+/// <summary>One member of a <see cref="FuzzStage"/>. It keeps the frames that its peers send, and lets no partition fail silently.</summary>
+internal sealed class FuzzedMember : INetwork, INotes, ISeed, IFaceFactory
+{
+    private const int EntryBytes = 256 * 1024;
+    private readonly Door _peers, _clients;
+    private ClientShares? _shares;
+    private Prng _chance;
+
+    public FuzzedMember(Street street, byte id, int members, string protocol)
+    {
+        _chance = new Prng(id);
+        (_peers, _clients) = (street.Open($"m{id}:1", new Beginning(this)), street.Open($"m{id}:2181", new Ending(this)));
+        var agreement = new AgreementOptions { MaxEntryBytes = EntryBytes };
+        Member = new Member(new MemberOptions
+        {
+            Self = new ReplicaId(id), Members = [.. Enumerable.Range(1, members).Select(i => (new ReplicaId((byte)i), $"m{i}:1"))],
+            PeerAddress = members == 1 ? null : $"m{id}:1", ClientAddress = $"m{id}:2181", Release = "fuzz", Agreement = agreement,
+            Storage = new StorageOptions
+            {
+                DataDirectory = "/data", Self = new ReplicaId(id), Level = StorageLevel.Memory, SegmentBytes = 4 * 1024 * 1024,
+                MaxEntryBytes = EntryBytes, SnapshotDueBytes = 16 * 1024 * 1024, RecentBytes = 1024 * 1024,
+            },
+            Protocol = GroupProtocol.Find(protocol, agreement)!,
+            Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
+            Groups = [new("shop") { Partitions = 1 }, new(FuzzStage.GossipGroup) { Protocol = GroupRow.Gossip }],
+        }, new SimDisk(id), this, this, this, this);
+        Member.Start(street.Now);
+    }
+
+    public Member Member { get; }
+    public List<(FrameKind Kind, byte[] Body)> Received { get; } = [];
+    public ClientMemory ClientMemory => _shares!.Memory;
+
+    public ulong Features =>
+        MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.RulesV1;
+
+    public Connection Connect(string address, IConnectionOwner owner) => _peers.Connect(address, owner);
+
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => address == _clients.Address
+        ? _clients.Listen(address, accept)
+        : _peers.Listen(address, link => accept(link) is { } mesh ? new Tap(mesh, Received) : null);
+
+    public void Note(NoteKind kind, int level, string text)
+    {
+        // What the members log about hostile input is not checked.
+    }
+
+    public void Fill(Span<byte> bytes)
+    {
+        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)_chance.Next();
+    }
+
+    public IStateMachine CreateMachine() => new TreeAndSpace();
+
+    public IStateMachine CreatePartitionMachine() => new TreeAndSpace();
+
+    public ICatalogue? CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
+
+    public IGossipGroups? GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
+
+    public void OnBroken(int partition, Exception broken) => Assert.Fail($"partition {partition} failed: {broken}");
+
+    public IFace CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition) =>
+        new TypedFace(((TreeAndSpace)machine).Space, sessions, _shares!,
+            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration));
+
+    public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
+    {
+        var both = (TreeAndSpace)machine;
+        var face = new ZooKeeperFace(both.Tree, sessions, new FaceOptions(), this);
+        var typed = new TypedFace(both.Space, sessions, _shares = face.Shares, new ClusterView(member, this));
+        return new ClientPort(face, sessions, (TypedFrames.Word.ToArray(), typed),
+            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
+            (GossipWire.Word.ToArray(), new GossipPort(member, typed.Gate, face.Shares)));
+    }
+
+    private sealed class Beginning(FuzzedMember member) : IResident
+    {
+        public void BeginTurn(Instant now) => member.Member.BeginTurn(now);
+
+        public void Pump(Instant now)
+        {
+            // The door of the clients ends the turn.
+        }
+    }
+
+    private sealed class Ending(FuzzedMember member) : IResident
+    {
+        public void BeginTurn(Instant now)
+        {
+            // The door of the peers begins the turn.
+        }
+
+        public void Pump(Instant now) => member.Member.Pump(now);
+    }
+
+    private sealed class Tap(IConnectionOwner mesh, List<(FrameKind, byte[])> received) : IConnectionOwner
+    {
+        public void OnConnected(Connection connection) => mesh.OnConnected(connection);
+
+        public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+        {
+            int used = mesh.OnBytes(connection, bytes);
+            for (var rest = bytes[..used]; Frame.Read(rest, Limits.MaxFrameBytes, out var kind, out var body, out int size) == default;)
+            {
+                received.Add((kind, body.ToArray()));
+                rest = rest[size..];
+            }
+            return used;
+        }
+
+        public void OnClosed(Connection connection, string reason) => mesh.OnClosed(connection, reason);
+    }
+}
