@@ -25,6 +25,9 @@ public class MutantTests
         [Mutant.FollowGoesOnFromPart] = () => new FollowModelTests().Whatever_happens_a_follower_sees_the_states_that_there_were(),
         [Mutant.TypedReplyPassesChanges] = () => new FollowTests().A_reply_stands_behind_all_changes_that_it_shows(),
         [Mutant.FollowListsFirst] = () => new FollowModelTests().Whatever_happens_a_follower_sees_the_states_that_there_were(),
+        [Mutant.MemoryHasNoReserve] = () => new MemoryTests().A_full_member_refuses_data_and_still_reads_locks_and_deletes(),
+        [Mutant.MemoryOfPeersIgnored] = () => new MemoryTests().One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable(),
+        [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_make_room_for_values_of_any_other_size(),
         [Mutant.TypedBeforeAllKnow] = () => new UpgradeTests().Typed_primitives_wait_until_every_member_knows_them(),
     };
 
