@@ -13,6 +13,7 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
 {
     private readonly string[] _servers = options.ConnectionString.Split(',');
     private readonly SemaphoreSlim _connecting = new(1, 1);
+    private readonly GossipRoutes? _routes = options.Through is { } through ? new GossipRoutes(through) : null;
     private Link? _link;
     private int _at = Random.Shared.Next(1 << 16);
     private volatile bool _isDisposed;
@@ -46,7 +47,7 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
                 {
                     return await link.AskAsync(kind, arguments, cancellationToken).ConfigureAwait(false);
                 }
-                catch (IOException e) when (mayRepeat)
+                catch (IOException e) when (mayRepeat || e is NotExecutedException)
                 {
                     trouble = e.Message;
                 }
@@ -97,11 +98,12 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
 
     private async Task<Stream> ConnectAsync(string address, CancellationToken cancellationToken)
     {
-        int colon = address.LastIndexOf(':');
-        string host = address[..colon].Trim('[', ']');
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
+            address = _routes?.Open(address, socket) ?? address;
+            int colon = address.LastIndexOf(':');
+            string host = address[..colon].Trim('[', ']');
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             patience.CancelAfter(TimeSpan.FromSeconds(2));
             await socket.ConnectAsync(host, int.Parse(address[(colon + 1)..], System.Globalization.CultureInfo.InvariantCulture),
@@ -118,11 +120,14 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
         catch (Exception e)
         {
             socket.Dispose();
-            if (e is OperationCanceledException && !cancellationToken.IsCancellationRequested)
+            if (e is OperationCanceledException or ObjectDisposedException && !cancellationToken.IsCancellationRequested)
                 throw new IOException($"{address} does not answer", e);
             throw;
         }
     }
+
+    /// <summary>The request had no effect, so it can be sent to another member even if it must not happen twice.</summary>
+    private sealed class NotExecutedException(string message) : IOException(message);
 
     private sealed class Link(Stream stream, string address, TimeSpan patience) : IAsyncDisposable
     {
@@ -134,8 +139,8 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
 
         public async Task GreetAsync(string group, QuorateClientOptions options, CancellationToken cancellationToken)
         {
-            _ = HearAsync();
             await stream.WriteAsync(GossipWire.Word.ToArray(), cancellationToken).ConfigureAwait(false);
+            _ = HearAsync();
             await AskAsync(GossipFrame.Hello, w =>
             {
                 w.Text(group);
@@ -157,6 +162,10 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
                 await stream.DisposeAsync().ConfigureAwait(false);
                 throw new IOException($"{address} does not answer", e);
             }
+            catch (ObjectDisposedException e)
+            {
+                throw new IOException($"{address} closed the connection", e);
+            }
         }
 
         private async Task<byte[]> ExchangeAsync(GossipFrame kind, Action<ByteWriter> arguments, CancellationToken cancellationToken)
@@ -171,7 +180,9 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
             TypedFrames.End(w, start);
             try
             {
-                if (IsOver) throw new IOException($"{address} closed the connection");
+                if (w.Length - sizeof(int) > TypedFrames.MaxBytes)
+                    throw new InvalidOperationException($"the request has {w.Length} bytes, and a gossip value has less than 1 MiB");
+                if (IsOver) throw new NotExecutedException($"{address} closed the connection");
                 await _writing.WaitAsync(cancellationToken).ConfigureAwait(false);
                 try
                 {
@@ -196,15 +207,21 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
             _writing.Dispose();
         }
 
-        private static byte[] Read(byte[] frame)
+        private byte[] Read(byte[] frame)
         {
             var r = new ByteReader(frame);
             var code = (AnswerCode)r.Byte();
             if (code == AnswerCode.Done) return frame[1..];
             string reason = r.Text();
-            if (code == AnswerCode.Busy) throw new IOException(reason); // another one may know more, or this one soon
-            throw code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(reason)
-                : code == AnswerCode.No ? new QuorateException(reason) : new InvalidOperationException(reason);
+            IsOver |= code == AnswerCode.Busy; // the member closes the connection, and another one may be able to answer
+            throw code switch
+            {
+                AnswerCode.Busy => new NotExecutedException(reason),
+                AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
+                AnswerCode.NoRoom => new QuorateUnavailableException(reason),
+                AnswerCode.No => new QuorateException(reason),
+                _ => new InvalidOperationException(reason),
+            };
         }
 
         private async Task HearAsync()
