@@ -30,7 +30,7 @@ internal sealed partial class TypedConnection
         _confirmed = r.Int64();
         r.Sized(); // the name: for people who look at a record of the connection
         if (r.Failed || !r.AtEnd || timeout <= 0) return false;
-        if (!_sessions.Serving) Turn(Verdict.NotServing, 1, ClosingReasons.NotServing);
+        if (!_sessions.Serving) Turn(Verdict.NotServing, 1, _sessions.NotServingReason);
         else if (session == 0 && !_sessions.TakesClients) Turn(Verdict.NotServing, 2, ClosingReasons.NoRoom);
         else if (_access.Authenticate() is { } nobody) Turn(Verdict.NotAllowed, 2, ClosingReasons.NoUser, nobody);
         else if (WhyNotYet is { } why) Turn(Verdict.NotYet, 2, ClosingReasons.NotYet, ": " + why);

@@ -5,6 +5,10 @@ namespace Quorate;
 /// <summary>A member's own view, taken in one turn. Numbers that only a leader knows are null elsewhere.</summary>
 public sealed record MemberStatus
 {
+    // Null when read from the JSON of an older release.
+    private readonly string? _whyNotSafeToStop, _waitingFor;
+    private readonly IReadOnlyList<int>? _withoutVote;
+
     public required int Id { get; init; }
 
     /// <summary>How decisions are made.</summary>
@@ -50,13 +54,13 @@ public sealed record MemberStatus
     public bool? SafeToStop { get; init; }
 
     /// <summary>Gets the reason why <see cref="SafeToStop"/> is false, or an empty string.</summary>
-    public string WhyNotSafeToStop { get; init => field = value ?? ""; } = "";
+    public string WhyNotSafeToStop { get => _whyNotSafeToStop ?? ""; init => _whyNotSafeToStop = value; }
 
     /// <summary>Gets what this member still needs after its start before it is ready, or an empty string once it has caught up.</summary>
-    public string WaitingFor { get; init => field = value ?? ""; } = "";
+    public string WaitingFor { get => _waitingFor ?? ""; init => _waitingFor = value; }
 
     /// <summary>Gets the members that came back without their data and have not regained their vote in the cluster.</summary>
-    public IReadOnlyList<int> WithoutVote { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<int> WithoutVote { get => _withoutVote ?? []; init => _withoutVote = value; }
 
     /// <summary>
     /// forming, standalone, leader, follower, candidate, learner or removed; peer where nobody leads, and aside while it is not in its group.

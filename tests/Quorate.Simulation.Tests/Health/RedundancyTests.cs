@@ -44,6 +44,8 @@ public class RedundancyTests
             "all members name it");
         Assert.All(world.Members, static m => Assert.Equal(-1, HealthAt(m).MayFail));
         Assert.False(HealthAt(holders[2]).IsSafeToStop); // it has the last copy
+        world.Until(() => world.Notes.Exists(static line =>
+            line.Contains("disconnected: partition 1 does not serve at this member", StringComparison.Ordinal)), "the log names it");
     }
 
     [Fact]
