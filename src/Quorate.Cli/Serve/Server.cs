@@ -89,11 +89,9 @@ internal static class Server
     /// <summary>Of the HTTP side. The member reads the same files, and logs what is wrong with new ones.</summary>
     private static Certificates ReadCertificates(QuorateOptions options)
     {
-        if (options.TlsFiles is not { } files)
-            throw new CommandException("http: https:// needs a certificate: name it with --tls-certificate");
         try
         {
-            return new Certificates(files, static (_, _) => { });
+            return new Certificates(SettingFiles.OfHttps(options), static (_, _) => { });
         }
         catch (TlsException no)
         {

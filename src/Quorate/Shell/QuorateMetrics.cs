@@ -67,6 +67,7 @@ public sealed class QuorateMetrics : IDisposable
             f => f.RecordGaps),
         new("quorate.record.opening", "us", "how long the last checkpoint record of the flight recorder kept the main loop", false,
             f => f.RecordOpeningMicros),
+        new("quorate.record.opening.duration", "s", "quorate.record.opening in seconds", false, f => f.RecordOpeningMicros / 1e6),
         new("quorate.replies", "{reply}", "replies and events written to clients", true, f => f.Sent),
     ];
 

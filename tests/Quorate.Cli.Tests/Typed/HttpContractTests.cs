@@ -1,5 +1,6 @@
 using System.Net.Http;
 using System.Text;
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Http.Data;
 
@@ -67,6 +68,36 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
         Assert.Equal(200, (await AskAsync("PUT", path, new string('[', 64) + new string(']', 64))).Code);
         var deep = await AskAsync("PUT", path, new string('[', 65) + new string(']', 65));
         Assert.Contains("nested deeper than 64 levels", deep.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_counter_that_JavaScript_would_round_is_also_a_string()
+    {
+        Assert.Equal("{\"value\":9007199254740991}\n", (await AskAsync("POST", "/api/counters/large?add=9007199254740991")).Body);
+        Assert.Equal("{\"value\":9007199254740992,\"exact\":\"9007199254740992\"}\n", (await AskAsync("POST", "/api/counters/large")).Body);
+    }
+
+    [Theory]
+    [InlineData("", "/")]
+    [InlineData("/quorate", "/quorate")]
+    public async Task The_description_names_the_prefix_as_its_server(string prefix, string url)
+    {
+        using var body = new MemoryStream();
+        await OpenApi.AnswerAsync(new DefaultHttpContext { Request = { Path = prefix + OpenApi.Path }, Response = { Body = body } });
+        using var description = JsonDocument.Parse(body.ToArray());
+        Assert.Equal(url, description.RootElement.GetProperty("servers")[0].GetProperty("url").GetString());
+    }
+
+    [Theory]
+    [InlineData("Status", "/api/status")]
+    [InlineData("Peer", "/api/members")]
+    public async Task Every_described_property_is_in_the_answer(string schema, string path)
+    {
+        using var description = JsonDocument.Parse((await AskAsync("GET", OpenApi.Path)).Body);
+        using var answer = JsonDocument.Parse((await AskAsync("GET", path)).Body);
+        var actual = answer.RootElement.ValueKind == JsonValueKind.Array ? answer.RootElement[0] : answer.RootElement;
+        var described = description.RootElement.GetProperty("components").GetProperty("schemas").GetProperty(schema);
+        Assert.All(described.GetProperty("properties").EnumerateObject(), p => Assert.True(actual.TryGetProperty(p.Name, out _), p.Name));
     }
 
     [Fact]

@@ -36,8 +36,7 @@ internal sealed class DataApi
             },
             new("/api/locks/" + HttpRoute.CatchAll, s_lockMethods, guard.Data(locks.AnswerAsync)) { Named = "/api/locks/NAME" },
             new("/api/groups", HttpRoute.Reads, answers.Of(context => ListGroupsAsync(context, member))), // no data: as the status is
-            new("/api/openapi.json", HttpRoute.Reads,
-                context => Reply.TextAsync(context, 200, StatusPage.Read("openapi.json"), "application/json")),
+            new(OpenApi.Path, HttpRoute.Reads, OpenApi.AnswerAsync),
         ];
     }
 
@@ -50,7 +49,12 @@ internal sealed class DataApi
         var counter = member.GroupOf(context).GetCounter(path.Name);
         long value = await (HttpMethods.IsPost(context.Request.Method) ? counter.AddAsync(AmountIn(context.Request.Query["add"].ToString()))
             : counter.GetAsync()).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json => json.WriteNumber("value", value)).ConfigureAwait(false);
+        await MapApi.SendAsync(context, json =>
+        {
+            json.WriteNumber("value", value);
+            // JavaScript rounds numbers from 2^53 on.
+            if (value is >= 1L << 53 or <= -(1L << 53)) json.WriteString("exact", value.ToString(CultureInfo.InvariantCulture));
+        }).ConfigureAwait(false);
     }
 
     private static async Task ListGroupsAsync(HttpContext context, MemberClient member)
