@@ -75,7 +75,7 @@ internal static class Examples
         "publish" => ["quorate publish news 'the office is open'", "quorate publish jobs '{\"id\":5}' --one"],
         "subscribe" => ["quorate subscribe news", "quorate subscribe news --json"],
         "transfer-leadership" => ["quorate transfer-leadership --to 2"],
-        "recover" => ["quorate recover --data /var/lib/quorate"],
+        "recover" => ["quorate recover --data /var/lib/quorate", "quorate recover --data /var/lib/quorate --group orders"],
         "bench" => ["quorate bench set100 --servers 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 --seconds 10", "quorate bench mix1k --read-pct 95 --json", "quorate bench failover --dev"],
         "client" => ["quorate bench client --dev", "quorate bench client --servers 10.0.0.1:2181 --json"],
         "memory" => ["quorate bench memory", "quorate bench memory --entries 100000 --size 1000"],

@@ -29,11 +29,17 @@ internal static class RecoverCommand
         {
             Description = "the highest fencing token or version in use: all new ones, in every group, are greater", HelpName = "TOKEN",
         };
+        var group = new Option<string?>("--group")
+        {
+            Description = "recover only the partitions of this group that have lost their quorum; the other members keep running",
+            HelpName = "NAME",
+        };
+        var partition = new Option<int[]>("--partition") { Description = "with --group: only this one. May be repeated", HelpName = "N" };
         var yes = new Option<bool>("--yes") { Description = "do not ask" };
         var command = new Command("recover", "Forms a new cluster from the data of one member: to restore a backup, or when a quorum " +
             "is lost for good. Shows first what it found, and keeps the old data.")
         {
-            data, also, empty, storage, damage, above, yes,
+            data, also, empty, storage, damage, above, group, partition, yes,
         };
         command.SetAction(parsed =>
         {
@@ -43,7 +49,10 @@ internal static class RecoverCommand
                 throw new CommandException($"--above {token}: a token is a number from 0 to {NewCluster.LargestToken}");
             var wanted = new Wanted(Path.GetFullPath(parsed.GetValue(data)!), [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
                 parsed.GetValue(storage) is { } named ? Enum.Parse<StorageLevel>(named, ignoreCase: true) : null,
-                parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token);
+                parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token)
+            {
+                Group = parsed.GetValue(group), Partitions = parsed.GetValue(partition)!,
+            };
             try
             {
                 return Run(wanted);
@@ -57,10 +66,17 @@ internal static class RecoverCommand
     }
 
     private sealed record Wanted(
-        string Data, string[] Also, StorageLevel? Level, bool AcceptsDamage, bool BeginsEmpty, bool Yes, long Above);
+        string Data, string[] Also, StorageLevel? Level, bool AcceptsDamage, bool BeginsEmpty, bool Yes, long Above)
+    {
+        public string? Group { get; init; }
+        public int[] Partitions { get; init; } = [];
+    }
 
     private static int Run(Wanted wanted)
     {
+        if (wanted.Group is null && wanted.Partitions.Length > 0) throw new CommandException("--partition needs --group");
+        if (wanted.Group is not null && (wanted.Also.Length > 0 || wanted.BeginsEmpty))
+            throw new CommandException("--also and --begin-empty form a new cluster, and cannot be used with --group");
         using var bell = new AutoResetEvent(false);
         using var disk = new FileDisk(() => bell.Set());
         using var others = new Others();
@@ -70,18 +86,30 @@ internal static class RecoverCommand
         using var survivor = Read(disk, options, notes);
         foreach (string directory in wanted.Also) others.Add(disk, directory, survivor, notes);
         Console.WriteLine(RecoverText.Found(survivor));
-        string groups = GroupsText.Found(survivor.Groups!);
+        string groups = wanted.Group is null ? GroupsText.Found(survivor.Groups!) : "";
         if (groups.Length > 0) Console.WriteLine(groups);
         if (survivor.Damage.Count > 0 && !wanted.AcceptsDamage)
             throw new CommandException($"{survivor.Damage[0]}. Try the directory of another member, if there is one; or go on without " +
                 $"the {survivor.LeftOut.ToString("#,0", CultureInfo.InvariantCulture)} entries from there on: --accept-damage. Nothing " +
                 "was changed");
+        if (wanted.Group is not null) return RecoverPartitions(wanted, survivor, disk, bell);
         if (!wanted.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing) throw new CommandException(missing);
         Console.WriteLine(RecoverText.Price(survivor, wanted.Above));
         if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
         using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, wanted.Above);
         while (!cluster.Pump(BootClock.Now())) bell.WaitOne(10);
         Console.WriteLine(RecoverText.Done(survivor, cluster));
+        return 0;
+    }
+
+    private static int RecoverPartitions(Wanted wanted, Survivor survivor, FileDisk disk, AutoResetEvent bell)
+    {
+        var partitions = PartitionChoice.Of(survivor, wanted.Group!, wanted.Partitions);
+        Console.WriteLine(PartitionChoice.Price);
+        if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
+        using var recovered = new RecoveredPartitions(survivor, partitions, wanted.Above, disk, new SystemSeed(), new Spoken());
+        while (!recovered.Pump(BootClock.Now())) bell.WaitOne(10);
+        Console.WriteLine($"Done. Start member {survivor.Self.Value} as always; the other members keep their data directories.");
         return 0;
     }
 

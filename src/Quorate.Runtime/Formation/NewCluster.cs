@@ -1,6 +1,5 @@
 using Quorate.Kernel.Typed;
 using Quorate.Protocols.Quorums;
-using Quorate.Runtime.Replica;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Formation;
@@ -14,8 +13,6 @@ namespace Quorate.Runtime.Formation;
 /// </summary>
 internal sealed class NewCluster : IDisposable
 {
-    private const int SliceBytes = 1024 * 1024;
-
     /// <summary>Ids of sessions, numbers of sequential nodes and versions of znodes go on so far above.</summary>
     public const int Jump = 1 << 20;
 
@@ -32,12 +29,8 @@ internal sealed class NewCluster : IDisposable
     private readonly Survivor _survivor;
     private readonly IDisk _disk;
     private readonly MemberStore _store;
-    private readonly Queue<(SurvivingReplica Replica, MemberStore Into)> _waiting = [];
-    private readonly ByteWriter _slice = new(), _second = new();
-    private SurvivingReplica? _current; // whose state is being written
-    private MemberStore _into = null!;  // and where
-    private SnapshotWriter _writer = null!;
-    private bool _finished, _closing;
+    private readonly OfflineSnapshots _snapshots = new();
+    private bool _closing;
 
     /// <summary>Begins. Throws <see cref="StorageRefusal"/> or <see cref="DiskException"/>; then the old data are as they were.</summary>
     /// <param name="survivor">Its state is changed: it becomes the new cluster's.</param>
@@ -47,13 +40,11 @@ internal sealed class NewCluster : IDisposable
     /// <param name="above">Every token and version of the new cluster, in every partition of every group, is greater than this.</param>
     public NewCluster(Survivor survivor, IDisk disk, ISeed seed, INotes notes, long above = 0)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(above);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(above, LargestToken);
-        _usedEpoch = (uint)(above >> 32);
+        _usedEpoch = EpochOf(above);
         _survivor = survivor;
         _disk = disk;
         _store = MemberStore.BeginSuccessor(disk, survivor.Storage, seed, notes);
-        Configuration = Next(survivor.Configuration, _store);
+        Configuration = WithOnlyVoter(survivor.Configuration, survivor.Self, _store.Identity.Directory);
         Take(survivor.Root, _store, Configuration);
         // An empty catalogue needs the new epochs too: the first group may have been created after this copy was taken.
         if (survivor.Groups is { } groups) TakeGroups(groups);
@@ -90,9 +81,7 @@ internal sealed class NewCluster : IDisposable
     {
         _store.Pump(now);
         if (_store.Failed is { } failed) throw failed;
-        if (_current is null && _waiting.TryDequeue(out var next)) BeginWrite(next.Replica, next.Into);
-        if (_current is not null) Write(_current);
-        if (_current is not null || _waiting.Count > 0 || !IsSaved(_store) || _store.Mapped is { } mapped && !IsSaved(mapped)) return false;
+        if (!_snapshots.Pump() || !IsSaved(_store) || _store.Mapped is { } mapped && !IsSaved(mapped)) return false;
         if (!_closing) _store.BeginClose();
         _closing = true;
         if (!_store.IsClosed) return false;
@@ -103,43 +92,21 @@ internal sealed class NewCluster : IDisposable
 
     public void Dispose() => _store.Dispose();
 
+    /// <summary>Returns the epoch of a token from 0 to <see cref="LargestToken"/>.</summary>
+    internal static uint EpochOf(long token)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(token);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(token, LargestToken);
+        return (uint)(token >> 32);
+    }
+
     private static bool IsSaved(MemberStore store) => store.Seats.Saved == store.Seats.Version;
-
-    private void BeginWrite(SurvivingReplica replica, MemberStore into)
-    {
-        IReplicaState state = replica.Sessions;
-        (_current, _into, _finished) = (replica, into, false);
-        _writer = into.Snapshots.BeginWrite(replica.Number,
-            new SnapshotIdentity(replica.Sessions.AppliedIndex, replica.Sessions.AppliedTerm, state.Digest));
-        state.BeginSnapshot(_slice, _second);
-        _writer.Append(_slice.Written);
-        _writer.Append(_second.Written);
-    }
-
-    private void Write(SurvivingReplica replica)
-    {
-        IReplicaState state = replica.Sessions;
-        while (!_finished && _writer.Unwritten < Limits.SnapshotUnwrittenBytes)
-        {
-            _finished = state.WriteSnapshotSlice(SliceBytes, _slice);
-            if (_slice.Length > 1) _writer.Append(_slice.Written);
-            if (_finished) _writer.Finish(state.RowCount);
-        }
-        while (_into.Snapshots.TryTakeEvent(out var e))
-        {
-            if (e.Kind != SnapshotEventKind.Stored) throw new DiskException(DiskFailure.Broken, e.Reason);
-            _current = null;
-        }
-    }
 
     /// <summary>Its state is the new cluster's from now on. Returns the term that nobody may vote below.</summary>
     private ulong Take(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration)
     {
         ulong term = replica.BeginAnew(configuration, Drawn, _usedEpoch);
-        var promise = new Outbox();
-        promise.PersistPromise(new Promise(term, 0, 0));
-        into.Journal.Partition(replica.Number).Gather(promise.Verbs[0], default);
-        _waiting.Enqueue((replica, into));
+        _snapshots.Add(replica, into, term);
         return term;
     }
 
@@ -160,7 +127,7 @@ internal sealed class NewCluster : IDisposable
             foreach (var (_, row, copy) in all.Where(p => p.Group.Name == group.Name && p.Copy is not null))
             {
                 var into = group.Storage == GroupRow.Mapped ? _store.OpenMapped() : _store;
-                var formed = Next(Among(row.Present), into);
+                var formed = WithOnlyVoter(Among(row.Present), _survivor.Self, into.Identity.Directory);
                 kept.Add((row.Number, formed, Take(copy!, into, formed)));
                 into.Seats.Set(new Seat(row.Number, SeatState.Begun, group.Name, group.Protocol, group.EpochOf(row), formed)
                 {
@@ -179,13 +146,12 @@ internal sealed class NewCluster : IDisposable
 
     /// <summary>Whoever else belonged to it is listed as one that comes back. Weights and zones stay; a rule that one voter alone cannot
     /// meet gives way to majorities.</summary>
-    private ClusterConfiguration Next(ClusterConfiguration former, MemberStore into)
+    internal static ClusterConfiguration WithOnlyVoter(ClusterConfiguration former, ReplicaId self, ulong directory)
     {
-        var self = _survivor.Self;
         var own = former.Find(self) ?? new ConfiguredMember(self, 0, true, "");
         var members = former.Members.Where(m => m.Id != self).Select(m =>
             m with { Directory = 0, Voter = false, Returning = m.Voter || m.Returning })
-            .Append(own with { Directory = into.Identity.Directory, Voter = true, Returning = false }).ToList();
+            .Append(own with { Directory = directory, Voter = true, Returning = false }).ToList();
         var next = new ClusterConfiguration(members, rule: former.Rule);
         return QuorumSystem.Refusal(next) is null ? next : new ClusterConfiguration(members.Select(m => m with { Weight = 1, Zone = 0 }));
     }

@@ -1,0 +1,47 @@
+using System.Globalization;
+using Quorate.Runtime.Formation;
+
+namespace Quorate.Cli.Recover;
+
+/// <summary>Chooses the partitions that `quorate recover --group` recovers, and explains the choice.</summary>
+internal static class PartitionChoice
+{
+    public const string Price = """
+
+        This member will be the only voter of these partitions. The others copy them from it, and get their votes back.
+          - Writes that only the lost replicas had acknowledged are lost.
+          - Sessions in these partitions end, and no client is let in there before the longest session time-out has passed.
+          - Fencing tokens and versions continue far above the old ones.
+          - Never recover the same partition at another member, and never start a lost member with its old data.
+          - This cannot be undone. Copy the data directory first if you may need it.
+        """;
+
+    /// <summary>Prints a line for each partition, and returns those to recover. Throws <see cref="CommandException"/> if none is.</summary>
+    /// <param name="survivor">The stopped member.</param>
+    /// <param name="name">The group.</param>
+    /// <param name="numbers">The partitions that the operator named; empty: all that have their last copy here.</param>
+    public static IReadOnlyList<SurvivingPartition> Of(Survivor survivor, string name, int[] numbers)
+    {
+        var group = survivor.Groups!.Catalogue.Groups.FirstOrDefault(g => g.Name == name)
+            ?? throw new CommandException($"--group {name}: this member knows no such group. Recover the default group without --group");
+        if (LostQuorum.WhyNot(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
+        var all = survivor.Groups.All.Where(p => p.Group.Name == name).ToList();
+        if (numbers.Except(all.Select(static p => p.Row.Number)).ToList() is [var unknown, ..])
+            throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"--partition {unknown}: {name} has no such partition"));
+        var chosen = new List<SurvivingPartition>();
+        foreach (var partition in all.Where(p => numbers.Length == 0 || numbers.Contains(p.Row.Number)))
+        {
+            string head = string.Create(CultureInfo.InvariantCulture, $"partition {partition.Row.Number} of {name}");
+            string? why = LostQuorum.WhyNot(survivor, partition) ?? (numbers.Length == 0 ? WhyNotLast(survivor, partition) : null);
+            if (why is not null && numbers.Length > 0) throw new CommandException($"{head} is not recovered: {why}. Nothing was changed");
+            if (why is null) chosen.Add(partition);
+            Console.WriteLine(why is not null ? $"{head} stays as it is: {why}"
+                : $"{head} has lost its quorum; last write here: {RecoverText.Time(partition.Copy!.Sessions.Table.LogTimeMillis)}");
+        }
+        return chosen.Count > 0 ? chosen : throw new CommandException($"no partition of {name} can be recovered here. Nothing was changed");
+    }
+
+    private static string? WhyNotLast(Survivor survivor, SurvivingPartition partition) =>
+        string.Join(", ", LostQuorum.OtherCopies(survivor, partition).Select(static id => id.Value)) is { Length: > 0 } others
+            ? $"it has lost its quorum, but other members ({others}) have a copy too: choose ONE of them, and add --partition there" : null;
+}

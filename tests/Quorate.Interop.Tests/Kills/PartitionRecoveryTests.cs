@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text.Json;
+using Quorate.Interop.Tests.Ground;
+
+namespace Quorate.Interop.Tests.Kills;
+
+/// <summary>Recovers one partition from its last copy while the rest of the cluster keeps running.</summary>
+public sealed class PartitionRecoveryTests
+{
+    private static readonly Setting s_setting = new() { TickTime = 100, More = ["--set", "segmentBytes=41943040"] };
+
+    /// <summary>With five members, two of a partition's three disks can be lost at once while the root keeps its quorum.</summary>
+    [InteropFact(Needs.Quorate)]
+    public void The_last_copy_of_a_partition_is_recovered_and_copied_again()
+    {
+        using var all = Ensemble.Start(zookeeper: false, 5, s_setting);
+        Ask(all, "groups", "create", "orders", "--partitions", "1");
+        using var listed = JsonDocument.Parse(Get((QuorateMember)all[0], "/api/groups"));
+        QuorateMember[] holders = [.. listed.RootElement.GetProperty("groups")[0].GetProperty("members").EnumerateArray()
+            .Select(id => (QuorateMember)all[id.GetInt32() - 1])];
+        var last = holders[0];
+
+        // While the third holder is down, the write needs the copy that will be the last one.
+        Assert.Equal(0, holders[2].Stop());
+        long before = Put(all, "bolts");
+        Assert.Equal(0, last.Stop());
+        var (code, said) = Recover(last);
+        Assert.True(code == 2 && said.Contains("a quorum of its voters still has data", StringComparison.Ordinal), said);
+        last.Start();
+        last.WaitUntilServing(60);
+
+        holders[1].Kill();
+        foreach (var lost in holders[1..]) Directory.Delete(lost.Data, recursive: true);
+        foreach (var lost in holders[1..]) lost.Start();
+        all.WaitUntilAllServe(60);
+        // After this write the last holder knows the new directories, which are its evidence of the loss.
+        last.WaitUntilItHas(long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture));
+        Assert.Equal(0, last.Stop());
+        (code, said) = Recover(last);
+        Assert.True(code == 0, said);
+        Ask(all, "map", "put", "root", "k", "1"); // the cluster serves meanwhile
+        last.Start();
+        long after = Put(all, "nuts");
+        Assert.True(after > before, $"version {after} after {before}");
+
+        // Both replaced members get their votes back, so the partition no longer depends on the recovered one.
+        WaitFor(all, () => holders[1..].All(static m => m.Child!.OutText.Split('\n').Any(HasThreeVotersAfterRecovery)));
+        last.Kill();
+        Assert.True(Put(all, "screws") > after);
+        Assert.Equal("17", Ask(all, "map", "get", "stock", "bolts", "--group", "orders"));
+    }
+
+    /// <summary>The log of a recovered partition continues at position 2^30, which is 1073741824.</summary>
+    private static bool HasThreeVotersAfterRecovery(string line) =>
+        line.Contains("group orders", StringComparison.Ordinal) && line.Contains("configuration at 10737", StringComparison.Ordinal)
+        && !line.Contains("learner", StringComparison.Ordinal);
+
+    private static (int Code, string Said) Recover(QuorateMember member)
+    {
+        var (code, said, error) =
+            Child.Run(Mode.Scratch, [Mode.Quorate, "recover", "--data", member.Data, "--group", "orders", "--yes"], 60);
+        return (code, said + error);
+    }
+
+    private static long Put(Ensemble all, string key) =>
+        long.Parse(Ask(all, "map", "put", "stock", key, "17", "--group", "orders"), CultureInfo.InvariantCulture);
+
+    /// <summary>Repeats the command while no client is let in yet.</summary>
+    private static string Ask(Ensemble all, params string[] words)
+    {
+        (int Code, string Said, string Error) result = (0, "", "");
+        WaitFor(all, () => (result = Child.Run(Mode.Scratch, [Mode.Quorate, .. words, "--servers", all.Servers], 60)).Code == 0);
+        return result.Said.Trim();
+    }
+
+    private static string Get(QuorateMember member, string path)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{member.HttpPort}{path}");
+        using var answer = http.Send(request);
+        using var reader = new StreamReader(answer.Content.ReadAsStream());
+        return reader.ReadToEnd();
+    }
+
+    private static void WaitFor(Ensemble all, Func<bool> condition)
+    {
+        for (var end = DateTime.UtcNow.AddSeconds(60); !condition(); Thread.Sleep(50))
+            if (DateTime.UtcNow > end) Assert.Fail(all.Words());
+    }
+}
