@@ -8,6 +8,9 @@ namespace Quorate.Runtime;
 /// <summary>What a member has whose root keeps sessions: all but those of register groups and of rings.</summary>
 internal sealed partial class Member
 {
+    private RulesWatch? _rules;
+    private Health.HealthMonitor? _health;
+
     private SessionMember Root => (SessionMember)_kind;
 
     public SessionHost Sessions => Root.Partition.Sessions;
@@ -21,10 +24,10 @@ internal sealed partial class Member
     public PeerLoads Loads => Root.Loads;
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
-    public RulesWatch Rules => field ??= new RulesWatch(this);
+    public RulesWatch Rules => _rules ??= new RulesWatch(this);
 
     /// <summary>Gets the readiness of this member and its view of the cluster's redundancy.</summary>
-    public Health.HealthMonitor Health => field ??= new Health.HealthMonitor(this);
+    public Health.HealthMonitor Health => _health ??= new Health.HealthMonitor(this);
 
     /// <summary>Whose disk is full.</summary>
     public RoomWatch Room => Root.Room;
