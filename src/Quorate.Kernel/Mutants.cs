@@ -155,6 +155,10 @@ enum Mutant
     // Rows that typed clients follow (design/primitives.md §6)
     FollowGoesOnFromPart, FollowShowsOlderPage, FollowListsFirst,
 
+    // Fences across partitions (primitives.md §4)
+    FenceJudgedByOtherLog, FenceTokenTrusted, FenceFloorUnsynced, FenceFloorOutdated, FenceUnreachableIsLost, FenceSpellingKept,
+    FenceSpellingsUnmerged,
+
     // Who is there (src/Quorate.Protocols/Gossip/README.md, by its rules)
     SwimStartForgotten, SwimRefutesAtSame, SwimRefutesByOne, SwimOldWordRevives, SwimAnswersForOthers, SwimUnsentForgiven,
     SwimOneAccuserIsEnough, SwimAwaitsTheMissing, SwimAccusedUntold, SwimFeelsWell, SwimForgetsTheDead, SwimHearsayKills,

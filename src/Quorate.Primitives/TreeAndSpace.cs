@@ -1,5 +1,6 @@
 using Quorate.Kernel.Typed;
 using Quorate.Primitives.Space;
+using Quorate.Primitives.Space.Lines;
 using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives;
@@ -9,7 +10,7 @@ namespace Quorate.Primitives;
 /// how it begins. As long as the space is empty everything is the tree's own, byte for byte: digest, snapshots and transactions.
 /// </summary>
 internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
-    : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine, IPreparingMachine
+    : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine, IPreparingMachine, IFencingMachine
 {
     private bool _treeEnded;
 
@@ -95,6 +96,9 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     public void CollectDue(int max, List<byte[]> requests) => Space.CollectDue(max, requests);
 
     public void CollectPrepared(long newest, List<TransactionId> into) => Space.CollectPrepared(newest, into);
+
+    public FenceFloor FloorOf(PrimitiveKind kind, ReadOnlySpan<byte> name, long applied) =>
+        LineFloor.Of(Space.RowsOf(kind, name), applied + 1);
 
     public bool IsPrepared(in TransactionId id) => Space.IsPrepared(id);
 }

@@ -58,6 +58,9 @@ internal enum FrameKind : byte
 
     /// <summary>Messages between clients. Nobody is sent one who has not said that he knows them (MemberFeatures.Messages).</summary>
     Messages = 20,
+
+    /// <summary>Questions and answers about the floor of a lock, for fences in other partitions. Older releases ignore it.</summary>
+    Fences = 24,
 }
 
 internal enum FrameVerdict

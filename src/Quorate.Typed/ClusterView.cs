@@ -1,4 +1,6 @@
+using Quorate.Kernel.Typed;
 using Quorate.Runtime;
+using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Messages;
 
@@ -41,6 +43,10 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
     }
 
     public RulesWatch Rules => member.Rules;
+
+    public FenceLookups? Fences => member.Fences;
+
+    public bool HasLock(ReadOnlySpan<byte> fenceName) => FenceName.GroupOf(fenceName).IsEmpty;
 
     public string? WhyNoGroups => member.Groups?.Planner.WhoIsOutdated();
 

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Messages;
 
@@ -17,6 +18,12 @@ internal interface ICluster
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
     RulesWatch Rules { get; }
+
+    /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
+    FenceLookups? Fences { get; }
+
+    /// <summary>Determines whether this member knows that the lock of a fence is in the partition of this face.</summary>
+    bool HasLock(ReadOnlySpan<byte> fenceName);
 
     /// <summary>Which member would know nothing of a partition group; null: they all do, or are away.</summary>
     string? WhyNoGroups => null;

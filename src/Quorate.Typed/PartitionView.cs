@@ -1,5 +1,6 @@
 using Quorate.Runtime;
 using Quorate.Runtime.Faces;
+using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Membership;
 
 namespace Quorate.Typed;
@@ -10,6 +11,10 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
     public string? WhyNotYet => null;
 
     public RulesWatch Rules => member.Rules;
+
+    public FenceLookups? Fences => member.Fences;
+
+    public bool HasLock(ReadOnlySpan<byte> fenceName) => member.Fences?.IsLocal(fenceName, sessions) == true;
 
     public string ClientAddresses(bool secure)
     {

@@ -71,9 +71,15 @@ internal sealed partial class TypedConnection
         }
         var r = new ByteReader(result);
         long number = r.Int64();
+        if (number == FenceConfirmation.Number)
+        {
+            UnconfirmedFences.OnApplied(zxid, r.Bytes(r.Remaining));
+            return;
+        }
         var answer = Readable(number, r.Bytes(r.Remaining));
         _access.AuditOutcome((AnswerCode)answer[0], zxid);
         if ((AnswerCode)answer[0] == AnswerCode.Locked) WaitForLock(answer[1..], number, default, _sessions.Now.Micros);
+        else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) UnconfirmedFences.Add(ClientFrame.Command, number, answer[1..]);
         else if ((AnswerCode)answer[0] == AnswerCode.Busy)
         {
             RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy, "the leader judged it over a state that did not come to be");

@@ -90,6 +90,13 @@ internal sealed partial class TypedConnection
         Out.Int64(_sessions.LastZxid);
         int code = Out.Length;
         _face.Space.Ask(r.Bytes(r.Remaining), Out);
+        if (Out.Array[code] == (byte)AnswerCode.Unconfirmed)
+        {
+            byte[] unconfirmed = Out.Written[(code + 1)..].ToArray();
+            Out.Length = start;
+            UnconfirmedFences.Add(ClientFrame.Ask, id, unconfirmed);
+            return true;
+        }
         if (Out.Array[code] == (byte)AnswerCode.Locked)
         {
             WaitForLock(Out.Written[(code + 1)..], 0, frame, since != 0 ? since : _sessions.Now.Micros);

@@ -27,6 +27,8 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
         Shares = shares;
         Cluster = cluster;
         space.Watcher = this;
+        space.Fences.IsLocal = cluster.HasLock;
+        space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
     }
 
     public int ConnectionCount => _clients.Count;

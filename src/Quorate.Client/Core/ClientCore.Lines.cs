@@ -109,6 +109,7 @@ internal sealed partial class ClientCore
                 break;
             case AnswerCode.No: End(place, PlaceEnd.Taken, ""); break;
             case AnswerCode.NoRoom: End(place, PlaceEnd.NoRoom, r.Text()); break;
+            case AnswerCode.Locked: End(place, PlaceEnd.Unavailable, r.Text()); break;
             case AnswerCode.Fenced: End(place, PlaceEnd.Fenced, ""); break;
             case AnswerCode.NotAllowed: End(place, PlaceEnd.NotAllowed, r.Text()); break;
             default: End(place, PlaceEnd.Invalid, r.Text()); break;

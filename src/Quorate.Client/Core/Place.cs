@@ -41,6 +41,9 @@ internal enum PlaceEnd : byte
 
     /// <summary>The client's user lacks the right.</summary>
     NotAllowed,
+
+    /// <summary>The request depends on another partition, which did not respond.</summary>
+    Unavailable,
 }
 
 /// <summary>

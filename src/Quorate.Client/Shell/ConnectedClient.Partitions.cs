@@ -14,7 +14,8 @@ namespace Quorate.Client.Shell;
 /// </summary>
 internal sealed partial class ConnectedClient
 {
-    private readonly ConcurrentDictionary<string, ConnectedGroup> _groups = [];
+    /// <summary>Group names are case-insensitive, and transactions and grants identify a group by this object.</summary>
+    private readonly ConcurrentDictionary<string, ConnectedGroup> _groups = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>To groups of protocol `gossip`.</summary>
     private readonly ConcurrentDictionary<string, GossipLine> _lines = [];

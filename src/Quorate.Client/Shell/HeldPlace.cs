@@ -27,8 +27,8 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
 
     public string Text { get; } = name;
 
-    /// <summary>Where the name lives.</summary>
-    public string Group => client.Group.Name;
+    /// <summary>Gets the name of the lock's group as the cluster spells it, so that all holders have the same fence name.</summary>
+    public string Group { get; private set; } = client.GroupName;
 
     /// <summary>Makes what the caller gets.</summary>
     public required Func<HeldPlace, Grant> Hand { get; init; }
@@ -123,6 +123,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     protected internal override void OnGranted()
     {
         _lease = _at!.Lease;
+        Group = client.GroupName;
         var grant = Hand(this);
         Telemetry.Held(1);
         bool isTaken = _granted!.TrySetResult(grant);
@@ -144,6 +145,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
             PlaceEnd.Fenced => new QuorateLostException(
                 $"nothing was taken from the {Kind} \"{Text}\": its fence's grant is not held any more"),
             PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
+            PlaceEnd.Unavailable => new QuorateUnavailableException($"the {Kind} \"{Text}\": {reason}"),
             PlaceEnd.NoRoom => new QuorateUnavailableException("the members' disks are full: make room there. " + reason),
             _ => new InvalidOperationException($"the members refuse the {Kind} \"{Text}\": {reason}"),
         });

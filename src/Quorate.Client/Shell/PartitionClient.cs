@@ -12,6 +12,7 @@ internal sealed class PartitionClient
     private readonly ConnectedClient _client;
     private readonly int _slot;
     private volatile ClientThread? _thread;
+    private volatile string? _listedName;
 
     /// <summary>Calls that go by way of the root. Later ones follow them, or they would overtake.</summary>
     private int _onTheWay;
@@ -27,6 +28,9 @@ internal sealed class PartitionClient
     }
 
     public ConnectedGroup Group { get; }
+
+    /// <summary>Gets the group's name as the cluster spells it, or as the caller spelled it before the first call.</summary>
+    public string GroupName => _listedName ?? Group.Name;
 
     /// <summary>Null before a call was there.</summary>
     public ClientThread? At => _thread;
@@ -142,6 +146,7 @@ internal sealed class PartitionClient
 
         protected internal override void OnFound(GroupRow group)
         {
+            to._listedName = group.Name;
             var thread = to._client.Open(to.NumberIn(group));
             if (thread is not null) to._thread = thread;
             bool isThere = thread?.TryPost(work) ?? false;

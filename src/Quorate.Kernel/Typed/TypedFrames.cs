@@ -205,4 +205,10 @@ internal enum AnswerCode : byte
     /// command is sent again; or with Text reason, when it lasts too long.
     /// </summary>
     Locked = 8,
+
+    /// <summary>
+    /// Never sent to a client. The request had no effect because its fence must be confirmed first (primitives.md §4). Bool whether the
+    /// request is a Mark and the <see cref="FenceMark"/> follow.
+    /// </summary>
+    Unconfirmed = 32,
 }

@@ -1,121 +1,150 @@
-using System.Buffers.Binary;
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space.Fencing;
+using Quorate.Primitives.Space.Lines;
 using Quorate.Primitives.Space.Transactions;
 
 namespace Quorate.Primitives.Space;
 
 /// <summary>
-/// The largest token that was marked for each line (primitives.md §4): whoever comes with a smaller one held it before. Marks are rows of
-/// the space's own, so they stand in the same log as what they guard.
-/// The newest ones stay. Of those that were dropped the largest token stands for every line that has no mark.
+/// Decides whether a fenced request may proceed in this partition (primitives.md §4). A request proceeds only if its token equals the
+/// confirmed mark of its lock. The invariants are:
 /// <code>
-/// (the empty key): Int64 largest token dropped; Int32 marks
-/// 1, kind, name: Int64 token
-/// 2, version of that row: its key
+/// RightfulHolderPasses    A confirmed mark is never above a floor that the lock's own partition reported.
+/// StaleHolderRefused      A confirmed mark is never below a token that passed here before, even if its mark was evicted since.
+/// OneLogPerComparison     A token is compared only with tokens and floors of the same lock.
 /// </code>
 /// </summary>
-internal sealed class Fences(Rows own, Locks locks)
+internal sealed class Fences
 {
-    /// <summary>Marks that are kept: some ten megabytes.</summary>
-    public const int Most = 100_000;
+    private readonly Rows _own;
+    private readonly FenceMarks _marks;
+    private readonly InitialFences _initial;
+    private readonly OldSpellings _spellings;
+    private readonly ByteWriter _key = new(128);
 
-    private const byte Mark = 1, Age = 2;
-    private const int AgeBytes = 1 + 8, HeadBytes = 8 + 4;
-    private readonly ByteWriter _mark = new(128);
-
-    /// <summary>Why no grant can have such a mark; else null.</summary>
-    public static string? Refusal(in FenceMark mark)
+    /// <param name="own">A view that ignores row locks.</param>
+    /// <param name="locks">The row locks of prepared transactions.</param>
+    public Fences(Rows own, Locks locks)
     {
-        if (mark.Kind is not (PrimitiveKind.Lock or PrimitiveKind.ReaderWriterLock or PrimitiveKind.Election))
-            return "only what one alone can hold is a fence";
-        return mark.Token > 0 && SpaceKeys.IsName(mark.Name) ? null : "a fence has the name of its line and the token of a grant";
+        _own = own;
+        _marks = new FenceMarks(own, locks);
+        _initial = new InitialFences(_marks);
+        _spellings = new OldSpellings(_marks);
     }
 
-    /// <summary>A later holder was here.</summary>
-    public bool Refuses(in FenceMark mark, Rows asker)
+    /// <summary>
+    /// Gets or sets the test of whether the lock with this <see cref="FenceName"/> is in this partition. The default is the root's test,
+    /// which gives the same result at every member. In a group only the leader runs it, and it may return false when it cannot tell.
+    /// </summary>
+    public Func<ReadOnlySpan<byte>, bool> IsLocal { get; set; } = static name => FenceName.GroupOf(name).IsEmpty;
+
+    /// <summary>
+    /// Gets or sets the source of the level that all members have announced. Reads follow it even before a command has raised this
+    /// partition's level; they are not replicated, and the confirmation that they cause raises the level.
+    /// </summary>
+    public Func<RulesLevel> AnnouncedLevel { get; set; } = static () => RulesLevel.Initial;
+
+    /// <summary>Determines whether a later holder has used its fence in this partition.</summary>
+    /// <exception cref="UnconfirmedFenceException">The token must be confirmed first.</exception>
+    public bool Refuses(in FenceMark fence, Rows asker)
     {
-        own.BeginOwn(asker, SpaceKeys.Fences);
-        long largest = own.TryGet(KeyOf(mark), out var marked) ? TokenOf(marked) : Head().Dropped;
-        return mark.Token < largest;
+        if (asker.Level < RulesLevel.V1 && !(asker.Reads && AnnouncedLevel() >= RulesLevel.V1)) return _initial.Refuses(fence, asker);
+        ThrowIfMalformed(fence);
+        return Judge(fence, asker) is { } code ? code == AnswerCode.Fenced : throw Unconfirmed(fence, asker, isMark: false);
     }
 
-    /// <summary>From now on smaller tokens of that line are refused.</summary>
-    public void Raise(in FenceMark mark, Rows asker)
+    /// <summary>Runs <see cref="DataOperation.Mark"/>.</summary>
+    /// <exception cref="UnconfirmedFenceException">The lock is in another partition, which must confirm the token.</exception>
+    public AnswerCode Mark(in FenceMark fence, Rows asker)
     {
-        // A token is the version of its grant. One from the future would refuse every rightful holder until then.
-        if (mark.Token >= asker.Version) throw new FunctionException("nobody was granted anything by this token yet");
-        own.BeginOwn(asker, SpaceKeys.Fences);
-        Span<byte> age = stackalloc byte[AgeBytes];
-        if (own.TryGet(KeyOf(mark), out var marked))
-        {
-            if (TokenOf(marked) >= mark.Token) return;
+        if (asker.Level < RulesLevel.V1) return _initial.Mark(fence, asker);
+        ThrowIfMalformed(fence);
+        bool isLocal = IsLocal(fence.Name);
+        Mutants.Swap(Mutant.FenceJudgedByOtherLog, ref isLocal, true);
+        return Judge(fence, asker) ?? (isLocal ? RaiseLocal(fence, asker) : throw Unconfirmed(fence, asker, isMark: true));
+    }
+
+    /// <summary>Runs a member's request to create or raise a mark.</summary>
+    public AnswerCode Confirm(in FenceConfirmation request, Rows asker)
+    {
+        var fence = request.Fence;
+        ThrowIfMalformed(fence);
+
+        // Without a trusted leader the sender may be lying. Such a cluster has no groups, so all of its locks are local.
+        if (!asker.IsLed && !(request.Floor == default && IsLocal(fence.Name)))
+            throw new FunctionException($"cannot use {FenceName.Describe(fence)} as a fence: this cluster has no partition groups");
+        return Judge(fence, asker)
+            ?? (request.Floor == default ? RaiseLocal(fence, asker) : Raise(fence, request.Floor, request.AskedAt, asker));
+    }
+
+    /// <summary>Makes later holders wait with their marks until the transaction is finished.</summary>
+    public void Lock(in FenceMark fence, Rows asker, in TransactionId id) =>
+        _marks.Lock(asker, asker.Level < RulesLevel.V1 ? _initial.KeyOf(fence) : KeyOf(fence), id);
+
+    /// <summary>Releases the mark under both keys, because the transaction may have been prepared under the initial rules.</summary>
+    public void Unlock(in FenceMark fence, Rows asker, in TransactionId id)
+    {
+        _marks.Unlock(asker, _initial.KeyOf(fence), id);
+        if (!KeyOf(fence).SequenceEqual(_initial.KeyOf(fence))) _marks.Unlock(asker, KeyOf(fence), id);
+    }
+
+    private static void ThrowIfMalformed(in FenceMark fence)
+    {
+        if (fence.Kind is not (PrimitiveKind.Lock or PrimitiveKind.ReaderWriterLock or PrimitiveKind.Election))
+            throw new FunctionException($"a {fence.Kind} has no fence. Use the fence of a lock, a write lock or an election");
+        if (fence.Token <= 0 || !SpaceKeys.IsName(fence.Name) || !FenceName.IsWellFormed(fence.Name))
+            throw new FunctionException("the fence is malformed. Use the name and the token of a grant");
+    }
+
+    /// <returns>Done or Fenced, or <see langword="null"/> if the lock has no confirmed mark or the token is above it.</returns>
+    private AnswerCode? Judge(in FenceMark fence, Rows asker) =>
+        _marks.Find(asker, KeyOf(fence)) is not { IsConfirmed: true } mark || fence.Token > mark.Token ? null
+        : fence.Token == mark.Token ? AnswerCode.Done : AnswerCode.Fenced;
+
+    private UnconfirmedFenceException Unconfirmed(in FenceMark fence, Rows asker, bool isMark)
+    {
+        _marks.ThrowIfLocked(asker, KeyOf(fence)); // the mark could not be raised before that transaction is finished
+        return new UnconfirmedFenceException(fence, isMark);
+    }
+
+    private AnswerCode RaiseLocal(in FenceMark fence, Rows asker)
+    {
+        _own.BeginOwn(asker, default);
+        _own.Turn(fence.Kind, FenceName.LockOf(fence.Name));
+        return Raise(fence, LineFloor.Of(_own, asker.Version), asker.Version, asker);
+    }
+
+    private AnswerCode Raise(in FenceMark fence, FenceFloor floor, long askedAt, Rows asker)
+    {
+        if (!floor.Admits(fence.Token)) throw new FunctionException(FenceName.NeverIssued(fence));
+        long token = fence.Token;
+        bool isMarked = _marks.Find(asker, KeyOf(fence)) is { IsConfirmed: true };
 #if MUTANTS
-            if (Mutants.On(Mutant.FenceNotRaised)) return;
+        if (isMarked && Mutants.On(Mutant.FenceNotRaised)) return AnswerCode.Done;
 #endif
-            WriteAge(age, marked.Version);
-            own.Delete(age);
-        }
-        else CountOneMore();
-        Span<byte> value = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(value, mark.Token);
-        own.Put(KeyOf(mark), value);
-        WriteAge(age, own.Version);
-        own.Put(age, _mark.Written);
-    }
-
-    /// <summary>Whoever comes later waits with his mark until this transaction is over, which was judged under the present one.</summary>
-    public void Lock(in FenceMark mark, Rows asker, in TransactionId id)
-    {
-        own.BeginOwn(asker, SpaceKeys.Fences);
-        locks.Take(asker, own.FullKey(KeyOf(mark)), alone: false, id);
-    }
-
-    public void Unlock(in FenceMark mark, Rows asker, in TransactionId id)
-    {
-        own.BeginOwn(asker, SpaceKeys.Fences);
-        locks.Release(asker, own.FullKey(KeyOf(mark)), id);
-    }
-
-    /// <summary>Drops the oldest when there are too many.</summary>
-    private void CountOneMore()
-    {
-        var (dropped, count) = Head();
-        Span<byte> age = stackalloc byte[AgeBytes], head = stackalloc byte[HeadBytes];
-        WriteAge(age, 0);
-        if (count < Most) count++;
-        else if (own.TryGetFrom(age, out var oldest) && own.TryGet(oldest.Value, out var marked))
+        if (!isMarked)
         {
-            dropped = Math.Max(dropped, TokenOf(marked));
-            Mutants.Swap(Mutant.FenceDroppedUnheard, ref dropped, 0);
-            own.Delete(oldest.Value);
-            own.Delete(oldest.Key);
+            // 1. The lock's partition reports a floor. 2. A later holder marks its token here. 3. That mark is evicted.
+            // 4. This request arrives: its floor is too old to stand for the evicted mark.
+            var evicted = _marks.Evicted(asker);
+            Mutants.Swap(Mutant.FenceFloorOutdated, ref askedAt, long.MaxValue);
+            if (evicted.NewestVersion > askedAt) return AnswerCode.Busy;
+
+            // The floor covers every token that an evicted mark can have had, and it caps old marks of made-up tokens.
+            long earlier = Math.Max(_spellings.Take(fence, asker), evicted.HighestToken != 0 ? long.MaxValue : 0);
+            token = Math.Max(token, Math.Min(earlier, floor.Token));
         }
-        BinaryPrimitives.WriteInt64LittleEndian(head, dropped);
-        BinaryPrimitives.WriteInt32LittleEndian(head[sizeof(long)..], count);
-        own.Put(default, head);
+        _marks.Put(asker, KeyOf(fence), new StoredMark(token, IsConfirmed: true));
+        return token == fence.Token ? AnswerCode.Done : AnswerCode.Fenced;
     }
 
-    private (long Dropped, int Count) Head()
+    private ReadOnlySpan<byte> KeyOf(in FenceMark fence)
     {
-        if (!own.TryGet(default, out var head)) return default;
-        var r = new ByteReader(head.Value);
-        return (r.Int64(), r.Int32());
-    }
-
-    private static long TokenOf(in Row marked) => BinaryPrimitives.ReadInt64LittleEndian(marked.Value);
-
-    private ReadOnlySpan<byte> KeyOf(in FenceMark mark)
-    {
-        _mark.Clear();
-        _mark.Byte(Mark);
-        _mark.Byte((byte)mark.Kind);
-        _mark.Bytes(mark.Name);
-        return _mark.Written;
-    }
-
-    private static void WriteAge(Span<byte> into, long version)
-    {
-        into[0] = Age;
-        BinaryPrimitives.WriteInt64BigEndian(into[1..], version);
+        FenceMarks.BeginKey(_key, fence.Kind);
+#if MUTANTS
+        if (Mutants.On(Mutant.FenceSpellingKept)) return _initial.KeyOf(fence);
+#endif
+        FenceName.WriteCanonical(_key, fence.Name);
+        return _key.Written;
     }
 }

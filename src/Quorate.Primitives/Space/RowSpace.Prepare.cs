@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space.Fencing;
 using Quorate.Primitives.Space.Transactions;
 
 namespace Quorate.Primitives.Space;
@@ -8,7 +9,7 @@ namespace Quorate.Primitives.Space;
 /// checks.
 /// <code>
 /// transaction: Byte mark; Int64 version; Int64 number (0: nobody's); Int64 confirmed; Sized answer; Sized scope; then changes
-/// One whose version is <see cref="Waits"/> changes nothing, and its number stays free: the answer is Locked.
+/// One whose version is <see cref="Waits"/> changes nothing, and its number stays free: the answer is Locked or Unconfirmed.
 /// change: Byte what; Sized key, behind the scope unless it says WholeKey; Sized value with Value; Int64 owner, Bool tells its end with
 /// Owner or New; Int64 when it ends and Int64 its time to live with End
 /// </code>
@@ -41,6 +42,12 @@ internal sealed partial class RowSpace
             End(context, 0, 0, PrepareDue(context, request), transaction);
             return;
         }
+        if (FenceConfirmation.TryRead(request, out var confirmation))
+        {
+            Confirm(context, confirmation);
+            End(context, FenceConfirmation.Number, 0, default, transaction);
+            return;
+        }
         bool isRequest = SpaceRequest.TryRead(request, out var command);
         long number = command.Number;
         if (!isRequest) Refuse(NoRequest);
@@ -68,8 +75,7 @@ internal sealed partial class RowSpace
             return;
         }
         _view.BeginCommand(context, command.Kind, command.Name, command.Number, BeginOfLife(context));
-        if (command.Level > Level && command.Level > _view.Level) // the first test spares a lookup in the usual case
-            _pending.SetValue(SpaceKeys.WasUsed, [(byte)command.Level], context.Zxid);
+        RaiseLevel(command.Level, context.Zxid);
         var arguments = new ByteReader(command.Arguments);
         _answer.Byte(0);
         try
@@ -85,12 +91,45 @@ internal sealed partial class RowSpace
         }
         catch (LockedException)
         {
-            _pending.Rollback();
-            _waits = true;
-            _answer.Clear();
-            _answer.Byte((byte)AnswerCode.Locked);
-            _answer.Bytes(_locks.Met.Written);
+            Postpone([(byte)AnswerCode.Locked, .. _locks.Met.Written]);
         }
+        catch (UnconfirmedFenceException unconfirmed)
+        {
+            Postpone(unconfirmed.Answer);
+        }
+    }
+
+    /// <summary>Creates or raises a fence's mark at the request of a member (primitives.md §4).</summary>
+    private void Confirm(in PrepareContext context, in FenceConfirmation confirmation)
+    {
+        RaiseLevel(RulesLevel.V1, context.Zxid);
+        try
+        {
+            _answer.Byte((byte)Fences.Confirm(confirmation, _view));
+        }
+        catch (FunctionException e)
+        {
+            Refuse(e.Message);
+        }
+        catch (LockedException)
+        {
+            Postpone([(byte)AnswerCode.Busy]);
+        }
+    }
+
+    private void RaiseLevel(RulesLevel level, long version)
+    {
+        // The first test spares a lookup in the usual case.
+        if (level > Level && level > _view.Level) _pending.SetValue(SpaceKeys.WasUsed, [(byte)level], version);
+    }
+
+    /// <summary>Takes back what the request changed and leaves its number free, so that the client can send it again.</summary>
+    private void Postpone(ReadOnlySpan<byte> answer)
+    {
+        _pending.Rollback();
+        _waits = true;
+        _answer.Clear();
+        _answer.Bytes(answer);
     }
 
     private bool _waits; // for a row that the present request needs

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space.Fencing;
 using Quorate.Primitives.Space.Transactions;
 using Quorate.Primitives.Tree;
 
@@ -27,11 +28,14 @@ internal sealed partial class RowSpace
         _primitives = primitives ?? PrimitiveKinds.All();
         _pending = new PendingRows(_rows);
         _locks = new Locks(new Rows(_rows, _pending, limits), _rows, _pending);
-        _view = new Rows(_rows, _pending, limits, _locks, new Fences(new Rows(_rows, _pending, limits, _locks), _locks))
+        Fences = new Fences(new Rows(_rows, _pending, limits), _locks);
+        _view = new Rows(_rows, _pending, limits, _locks, Fences)
         {
             Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks),
         };
     }
+
+    public Fences Fences { get; }
 
     /// <summary>
     /// Hears of each changed row, in the order of the log and within one version in the order of keys; a session's end included.
@@ -75,6 +79,12 @@ internal sealed partial class RowSpace
         catch (FunctionException e)
         {
             refusal = e.Message;
+        }
+        catch (UnconfirmedFenceException unconfirmed)
+        {
+            answer.Length = start;
+            answer.Bytes(unconfirmed.Answer);
+            return;
         }
         catch (LockedException)
         {

@@ -127,15 +127,11 @@ internal sealed class Rows
     /// Whether a command or a read under this grant comes too late, since a later holder was here (primitives.md §4). One without a mark
     /// never does.
     /// </summary>
-    public bool IsFenced(in FenceMark mark)
-    {
-        if (mark.Kind == default) return false;
-        if (Fences.Refusal(mark) is { } refusal) throw new FunctionException(refusal);
-        return _fences!.Refuses(mark, this);
-    }
+    public bool IsFenced(in FenceMark mark) => mark.Kind != default && _fences!.Refuses(mark, this);
 
-    /// <summary>From now on whoever comes with a smaller token of that line is fenced.</summary>
-    public void Raise(in FenceMark mark) => _fences!.Raise(mark, this);
+    /// <summary>Marks the token, so that lower tokens of the same lock are refused from now on.</summary>
+    /// <returns><see langword="false"/> if a later holder has used its fence in this partition.</returns>
+    public bool TryMark(in FenceMark mark) => _fences!.Mark(mark, this) == AnswerCode.Done;
 
     /// <summary>
     /// More is to be done than fits into one transaction: the primitive's <see cref="IPrimitive.Ended"/> is called for this key soon, as

@@ -11,6 +11,9 @@ internal sealed record SpaceLimits
     /// <summary>Gets the number of rows that one client request may read, where a change counts as ten.</summary>
     public int RowBudget { get; init; } = 100_000;
 
+    /// <summary>Gets the number of fence marks that a partition keeps (primitives.md §4). The default takes about ten megabytes.</summary>
+    public int FenceMarks { get; init; } = 100_000;
+
     /// <summary>Gets how long the root keeps a transaction's outcome after the last partition has finished it, in milliseconds.</summary>
     public long OutcomeMillis { get; init; } = 10 * 60 * 1000;
 

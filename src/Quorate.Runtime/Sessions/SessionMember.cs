@@ -1,5 +1,6 @@
 using Quorate.Protocols.Gossip;
 using Quorate.Protocols.Pbft;
+using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Formation;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
@@ -29,6 +30,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
 
     public Partition Partition => _partition!;
     public GroupHost? Groups => _groups;
+    public FenceLookups? Fences { get; private set; }
     public Farewell Farewell => _farewell!;
     public PeerLoads Loads => _loads!;
     public RoomWatch Room => _room!;
@@ -129,6 +131,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         if (Options.Group is not null || faces.CatalogueOf(Sessions.Machine) is not { } catalogue) return;
         var doors = new PartitionDoors(member.Network, member.Seed, member.Notes, faces);
         _groups = new GroupHost(member, catalogue, member.Copies, member.Linked, doors);
+        Fences = new FenceLookups(member, Partition, _groups);
         _groups.Start(now);
     }
 
@@ -150,6 +153,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         DialConfigured();
         NoteDifference();
         _groups?.Pump(now);
+        Fences?.Pump(now);
         _member!.Health.Pump(now);
         if (_peers is { HasBegun: false }) BeginWatching(now);
         _peers?.Pump(now);
@@ -163,7 +167,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         get
         {
             long wake = Partition.Face.NextWake;
-            if (_groups is not null) wake = Math.Min(wake, _groups.NextWake);
+            if (_groups is not null) wake = Math.Min(wake, Math.Min(_groups.NextWake, Fences!.NextWake));
             if (_peers is not null) wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
             if (Host is null) return wake;
             return Math.Min(Math.Min(wake, _room!.NextWake), Math.Min(Partition.NextWake(0), _farewell!.NextWake));
@@ -199,6 +203,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         FrameKind.Reports => _groups is null || _groups.Primaries.OnFrame(now, body),
         FrameKind.Losses => _groups is null || _groups.Losses.OnFrame(now, from.Id, body),
         FrameKind.Convergent => _groups?.Gossip is not { } gossip || gossip.OnFrame(from.Id, body),
+        FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
         FrameKind.Load => _loads!.OnFrame(from, body, Partition.Standing.Commit),
         FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
         FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),

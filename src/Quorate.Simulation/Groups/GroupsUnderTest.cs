@@ -16,7 +16,10 @@ namespace Quorate.Simulation.Groups;
 /// </summary>
 internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember> members, ulong seed)
 {
-    private const string Checked = "checked", Beside = "beside", Fleeting = "fleeting";
+    /// <summary>The name of the group that the typed clients use.</summary>
+    public const string Checked = "checked";
+
+    private const string Beside = "beside", Fleeting = "fleeting";
     private const long FormMicros = 60_000_000, LeaveMicros = 120_000_000, StandMicros = 9_000_000;
     private static readonly string[] s_protocols = ["raft", "primary-backup", "zab", "multi-paxos"];
 

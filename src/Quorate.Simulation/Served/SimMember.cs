@@ -46,6 +46,9 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         Network = world.Fabric.AddMachine(() => WakeAfter(3));
     }
 
+    /// <summary>Gets the limits of the rows of all its partitions.</summary>
+    public SpaceLimits SpaceLimits { get; init; } = SpaceLimits.Default;
+
     public SimNetwork Network { get; }
     public override bool Alive => _member is not null;
     public Member Member => _member!;
@@ -74,7 +77,8 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
     public override void Note(int level, string text) => _world.Noted(this, level, text);
 
     public IStateMachine CreateMachine() =>
-        new TreeAndSpace(new TreeOptions { MembersMayLie = _world.Keys is not null }, views: CataloguedViews.Instance);
+        new TreeAndSpace(new TreeOptions { MembersMayLie = _world.Keys is not null }, views: CataloguedViews.Instance,
+            limits: SpaceLimits);
 
     ulong IFaceFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.RulesV1
         | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
@@ -83,7 +87,7 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
 
     void IFaceFactory.OnBroken(int partition, Exception broken) => _broken.Add((partition, broken));
 
-    IStateMachine IFaceFactory.CreatePartitionMachine() => new TreeAndSpace();
+    IStateMachine IFaceFactory.CreatePartitionMachine() => new TreeAndSpace(limits: SpaceLimits);
 
     IGossipGroups? IFaceFactory.GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
 

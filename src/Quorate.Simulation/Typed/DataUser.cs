@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Client.Core;
 using Quorate.Kernel.Typed;
 using Quorate.Simulation.Checkers;
@@ -34,8 +35,13 @@ internal sealed class DataUser : ITypedUser
     public override string ToString() => Done ? "done" : _waits ? "waits for data" : "thinks of data";
 
     /// <summary>Under which grant this is asked.</summary>
-    public static FenceMark MarkFor(AskedData asked) => asked.Token == 0 ? default
-        : new() { Kind = PrimitiveKind.Lock, Name = WantedLock.BytesOf(DataRows.LockOf(asked.Row)), Token = asked.Token };
+    public static FenceMark MarkFor(IMemberWorld world, AskedData asked)
+    {
+        if (asked.Token == 0) return default;
+        byte[] name = WantedLock.BytesOf(DataRows.LockOf(asked.Row));
+        if (world.Partition != 0) name = [.. Encoding.UTF8.GetBytes(Groups.GroupsUnderTest.Checked), FenceName.Separator, .. name];
+        return new() { Kind = PrimitiveKind.Lock, Name = name, Token = asked.Token };
+    }
 
     public void Act(Instant now)
     {

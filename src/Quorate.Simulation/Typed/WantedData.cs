@@ -16,7 +16,7 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
 
     internal override void Write(ByteWriter into)
     {
-        DataUser.MarkFor(asked[0]).Write(into);
+        DataUser.MarkFor(world, asked[0]).Write(into);
         into.Int32(asked.Length);
         foreach (var one in asked)
         {
@@ -118,7 +118,7 @@ internal sealed class WantedMark(ServedWorld world, DataUser user, AskedData und
     internal override void Write(ByteWriter into)
     {
         world.Data.Marking(_line, under.Token);
-        DataUser.MarkFor(under).Write(into);
+        DataUser.MarkFor(world, under).Write(into);
     }
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
@@ -126,7 +126,8 @@ internal sealed class WantedMark(ServedWorld world, DataUser user, AskedData und
         if (_isOver) return;
         if (code == AnswerCode.Done) world.Data.Marked(_line, under.Token);
         else if (code == AnswerCode.Fenced) world.Data.ToldFenced(_line, under.Token);
-        else if (code != AnswerCode.NoRoom) throw new BreachException("AnswersFit", $"a mark of {under} is answered {code}: {rest.Text()}");
+        else if (code != AnswerCode.NoRoom && (code != AnswerCode.Locked || world.Partition == 0)) // Locked: the catalog is not known yet
+            throw new BreachException("AnswersFit", $"a mark of {under} is answered {code}: {rest.Text()}");
         Over(code == AnswerCode.Done);
     }
 
@@ -159,7 +160,7 @@ internal sealed class WantedLook : Question
 
     protected internal override void Write(ByteWriter into)
     {
-        DataUser.MarkFor(_asked).Write(into);
+        DataUser.MarkFor(_world, _asked).Write(into);
         into.Sized(DataRows.KeyOf(_asked.Row));
     }
 

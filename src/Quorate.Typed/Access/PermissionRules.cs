@@ -5,9 +5,6 @@ namespace Quorate.Typed;
 /// <summary>Applies a user's permissions to a request: to its name, to the lock of its fence, and to each part of a transaction.</summary>
 internal static class PermissionRules
 {
-    /// <summary>Follows the group in the name of a fence whose lock is in a group. No UTF-8 text contains it.</summary>
-    private const byte GroupSeparator = 0xFF;
-
     /// <returns>The missing permission, such as <c>write map "prices"</c>, or <see langword="null"/> if the request is allowed.</returns>
     public static string? Missing(UserRights rights, in ClientRequest request)
     {
@@ -51,7 +48,7 @@ internal static class PermissionRules
     /// <summary>A fence shuts out earlier holders of its lock, so only a user that may hold the lock may use it.</summary>
     private static string? MissingForFence(UserRights rights, in FenceMark fence)
     {
-        var name = fence.Name[(fence.Name.IndexOf(GroupSeparator) + 1)..];
+        var name = FenceName.LockOf(fence.Name);
         return fence.Kind == default || rights.Allows(Right.Hold, name) ? null
             : Describe("hold", fence.Kind, name) + ", which its fence names";
     }

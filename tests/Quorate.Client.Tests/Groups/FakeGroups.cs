@@ -155,7 +155,7 @@ internal sealed class FakeGroups : IAsyncDisposable
     {
         Interlocked.Increment(ref _questions);
         if (IsSilent) return;
-        GroupRow[] found = [.. _groups.Where(g => group.Length == 0 || g.Name == group)];
+        GroupRow[] found = [.. _groups.Where(g => group.Length == 0 || g.Name.Equals(group, StringComparison.OrdinalIgnoreCase))];
         await SendAsync(client, turn, Frame(MemberFrame.Reply, w =>
         {
             w.Int64(id);

@@ -33,7 +33,7 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         await using var build = await group.GetLock("build").AcquireAsync();
         Assert.Null(await client.GetGroup("shop").GetLock("build").TryAcquireAsync(TimeSpan.Zero));
         Assert.Equal("lock@shop/build", build.Fence.Name);
-        Assert.Equal(1, await group.GetCounter("sold").FencedBy(build).IncrementAsync());
+        Assert.Equal(1, await group.GetCounter("sold").IncrementAsync());
         Assert.NotNull(await group.GetLock("build").GetHolderAsync());
         var map = group.GetMap<string, int>("followed");
         await using (await map.RegisterAsync("here", 1))
@@ -48,6 +48,19 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         }
         await group.GetLog<string>("events").GetPosition("billing").AddAsync(5);
         Assert.Equal(5, await group.GetCounter("events/billing").GetAsync());
+    }
+
+    [Fact]
+    public async Task All_spellings_of_a_group_are_one_group_with_one_fence_name()
+    {
+        await using var cluster = new FakeGroups(member.Address);
+        cluster.Put("Shop", 7);
+        await using var client = cluster.Connect();
+        Assert.Same(client.GetGroup("SHOP"), client.GetGroup("shop"));
+        await using var grant = await client.GetGroup("SHOP").GetLock("spelled").AcquireAsync();
+        Assert.Equal("lock@Shop/spelled", grant.Fence.Name);
+        var view = client.GetCounter("spelled").FencedBy(grant).FencedBy(new Fence("lock@shop/spelled", 1));
+        Assert.Throws<InvalidOperationException>(() => view.FencedBy(new Fence("lock@shop/Spelled", 1)));
     }
 
     [Fact]

@@ -87,9 +87,9 @@ public sealed class DataModelTests
             void Write(ByteWriter w) => PlainChange.Write(changes, w, mark);
             _partition.Send(session, PrimitiveKind.Map, Name, (byte)DataOperation.Change, Write, answer =>
             {
-                byte[] expected = _data.IsFenced(mark) ? [(byte)AnswerCode.Fenced] : _data.Change(changes, session, answer.Zxid, now);
+                byte[] expected = _data.Refusal(mark) is { } code ? [(byte)code] : _data.Change(changes, session, answer.Zxid, now);
                 _seen[answer.Code] = _seen.GetValueOrDefault(answer.Code) + 1;
-                Assert.Equal(expected, answer.Code == AnswerCode.Invalid ? answer.Bytes[8..9] : answer.Bytes[8..]);
+                Assert.Equal(expected, answer.Code is AnswerCode.Invalid or AnswerCode.Unconfirmed ? answer.Bytes[8..9] : answer.Bytes[8..]);
             });
         }
 
@@ -184,8 +184,9 @@ public sealed class DataModelTests
             Assert.Equal(expected, read.Select(r => r.Key));
             Assert.All(read, r => Assert.Equal((_data.Rows[r.Key].Version, _data.Rows[r.Key].Value), (r.Version, r.Value), Same));
             var mark = AnyMark();
+            _partition.Leader.Space.Fences.AnnouncedLevel = static () => RulesLevel.V1;
             var present = _data.Rows.ContainsKey(first) ? AnswerCode.Done : AnswerCode.No;
-            Assert.Equal(_data.IsFenced(mark) ? AnswerCode.Fenced : present, Get(first, mark));
+            Assert.Equal(_data.Refusal(mark) ?? present, Get(first, mark));
             var counted = new ByteReader(DataTests.Ask(_partition, PrimitiveKind.Map, Name, DataOperation.Count, w =>
             {
                 w.Sized(first);

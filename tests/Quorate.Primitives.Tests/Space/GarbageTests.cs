@@ -107,7 +107,7 @@ public sealed class GarbageTests
         {
             answer.Clear();
             partition.Leader.Space.Ask(Spoil(Request(ref prng, isData: i % 2 == 0).Written[20..], ref prng, 0), answer);
-            Assert.InRange(answer.Written[0], (byte)AnswerCode.Done, (byte)AnswerCode.Invalid);
+            Assert.True((AnswerCode)answer.Written[0] is <= AnswerCode.Invalid or AnswerCode.Unconfirmed, $"{answer.Written[0]}");
         }
     }
 

@@ -37,7 +37,9 @@ public class MutantTests
         [Mutant.LifeEndedByOneThatLies] = () =>
             new LifeTests().Nobody_ends_a_life_by_saying_that_it_is_late_or_keeps_it_by_saying_nothing(3_600_000),
         [Mutant.FenceNotRaised] = () => new FenceTests().Who_held_it_before_is_refused_from_the_mark_on(),
-        [Mutant.FenceDroppedUnheard] = () => new FenceTests().The_newest_marks_stay_and_the_highest_dropped_one_stands_for_the_others(),
+        [Mutant.FenceDroppedUnheard] = () => new FenceTests().After_an_eviction_only_the_current_holder_passes(),
+        [Mutant.FenceFloorOutdated] = () => new FenceTests().A_floor_from_before_an_evicted_mark_is_not_used(),
+        [Mutant.FenceSpellingsUnmerged] = () => new FenceTests().Old_spellings_are_merged_by_their_maximum(),
         [Mutant.BarrierCountsWhoLeft] = () => new BarrierModelTests().As_many_as_take_part_go_on_together(false),
         [Mutant.DataCheckPassed] = () => new TransactionModelTests().All_of_a_transaction_happens_or_nothing(false),
         [Mutant.TransactionKeepsPart] = () => new TransactionModelTests().All_of_a_transaction_happens_or_nothing(false),

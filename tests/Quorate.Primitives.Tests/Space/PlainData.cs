@@ -54,6 +54,10 @@ internal sealed class PlainData
 
     public bool IsFenced(PlainMark? mark) => mark is not null && mark.Token < Marks.GetValueOrDefault(mark.Name);
 
+    /// <summary>Gets the answer to a request whose token is not the marked one.</summary>
+    public AnswerCode? Refusal(PlainMark? mark) => mark is null || mark.Token == Marks.GetValueOrDefault(mark.Name) ? null
+        : IsFenced(mark) ? AnswerCode.Fenced : AnswerCode.Unconfirmed;
+
     /// <summary>The answer, with its code; just the code when it is refused.</summary>
     public byte[] Change(IReadOnlyList<PlainChange> changes, long session, long zxid, long nowMillis)
     {

@@ -29,7 +29,7 @@ internal sealed class FenceLine
 
     public FenceMark Mark => new() { Kind = _kind, Name = _name, Token = _fence.Token };
 
-    public bool IsOf(Fence fence) => fence.Name == _fence.Name;
+    public bool IsOf(Fence fence) => FenceNames.AreOfOneLock(fence, _fence);
 
     public bool Is(Fence fence) => IsOf(fence) && fence.Token == _fence.Token && fence.Place == _fence.Place;
 

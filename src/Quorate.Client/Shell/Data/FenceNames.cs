@@ -9,9 +9,6 @@ namespace Quorate.Client.Shell;
 /// </summary>
 internal static class FenceNames
 {
-    /// <summary>Between a group and a line, where members mark it: no text as UTF-8 has such a byte.</summary>
-    private const byte Behind = 0xFF;
-
     private static readonly (PrimitiveKind Kind, string Word)[] s_words =
         [(PrimitiveKind.Lock, "lock"), (PrimitiveKind.ReaderWriterLock, "writer"), (PrimitiveKind.Election, "election")];
 
@@ -20,6 +17,19 @@ internal static class FenceNames
         string word = Array.Find(s_words, w => w.Kind == place.Kind).Word;
         string at = place.Group == GroupRow.DefaultName ? "" : "@" + place.Group;
         return new($"{word}{at}/{place.Text}", place.Token) { Place = place };
+    }
+
+    /// <summary>Determines whether two fences are of the same lock, however their group is spelled.</summary>
+    public static bool AreOfOneLock(Fence first, Fence second) =>
+        first.Name == second.Name || CanonicalOf(first).SequenceEqual(CanonicalOf(second));
+
+    private static ReadOnlySpan<byte> CanonicalOf(Fence fence)
+    {
+        var (kind, _, name) = Read(fence);
+        var w = new ByteWriter();
+        w.Byte((byte)kind);
+        FenceName.WriteCanonical(w, name);
+        return w.Written;
     }
 
     /// <summary>The line, and by which name members mark its tokens.</summary>
@@ -33,7 +43,7 @@ internal static class FenceNames
         if (word is null || line.Length == 0 || head is not ([_] or [_, { Length: > 0 }]))
             throw new ArgumentException($"\"{name}\" names no fence: take the Name of a grant's Fence, as \"lock/orders\"", nameof(fence));
         byte[] mark = Encoding.UTF8.GetBytes(line);
-        if (head is [_, var group]) mark = [.. Encoding.UTF8.GetBytes(group), Behind, .. mark];
+        if (head is [_, var group]) mark = [.. Encoding.UTF8.GetBytes(group), FenceName.Separator, .. mark];
         if (mark.Length <= SpaceRequest.MaxNameBytes) return (kind, line, mark);
         throw new ArgumentException($"the {kind} and its group have names of {mark.Length} bytes: too long for a fence", nameof(fence));
     }

@@ -16,9 +16,9 @@ public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>
-    /// The same, refusing everything with <see cref="QuorateLostException"/> as soon as the grant is not held any more, or a later holder
-    /// of that lock or election has used its own fence, if only for a read. A fence that is made from a name and a token knows no grant:
-    /// only the later holder ends it. One view has one fence.
+    /// Gets a view whose operations throw <see cref="QuorateLostException"/> once the grant is no longer held, or once a later holder of
+    /// that lock or election has used its own fence in the partition of this data, even for a read. The lock may be in any group. A fence
+    /// that is constructed from a name and a token has no grant, so only the members check it. A view can be fenced by one lock only.
     /// </summary>
     public virtual TSelf FencedBy(Fence fence) => throw new NotSupportedException();
 

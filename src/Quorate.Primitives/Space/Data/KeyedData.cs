@@ -18,11 +18,13 @@ internal sealed partial class KeyedData : IPrimitive
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
+        if ((DataOperation)operation == DataOperation.Mark && mark.Kind != default)
+            return rows.TryMark(mark) ? AnswerCode.Done : Fenced(ref arguments);
         if (rows.IsFenced(mark)) return Fenced(ref arguments);
         return (DataOperation)operation switch
         {
             DataOperation.Change => Change(ref arguments, rows, answer),
-            DataOperation.Mark => Mark(mark, rows, answer),
+            DataOperation.Mark => Refuse(answer, "there is no grant to mark"),
             _ => Refuse(answer, "data has no such command"),
         };
     }
@@ -30,13 +32,6 @@ internal sealed partial class KeyedData : IPrimitive
     public void Ended(in Row row, Rows rows)
     {
         // No row of data is put so that its end is told.
-    }
-
-    private static AnswerCode Mark(in FenceMark mark, Rows rows, ByteWriter answer)
-    {
-        if (mark.Kind == default) return Refuse(answer, "there is no grant to mark");
-        rows.Raise(mark);
-        return AnswerCode.Done;
     }
 
     /// <summary>Whatever was asked for is not looked at.</summary>

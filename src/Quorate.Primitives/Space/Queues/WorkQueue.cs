@@ -25,6 +25,8 @@ internal sealed partial class WorkQueue : IPrimitive
         // Whoever gives up or gives back is never too late for that.
         if ((QueueOperation)operation == QueueOperation.Leave) return Leave(arguments.Int64(), arguments.Bool(), rows);
         var mark = FenceMark.Read(ref arguments);
+        if ((QueueOperation)operation == QueueOperation.Mark && mark.Kind != default)
+            return rows.TryMark(mark) ? AnswerCode.Done : Fenced(ref arguments);
         if (rows.IsFenced(mark)) return Fenced(ref arguments);
         switch ((QueueOperation)operation)
         {
@@ -35,9 +37,6 @@ internal sealed partial class WorkQueue : IPrimitive
             case QueueOperation.Retry: return Retry(ref arguments, rows, answer);
             case QueueOperation.Extend: return Extend(arguments.Int64(), arguments.Int64(), rows);
             case QueueOperation.Clear: return Clear((QueuePart)arguments.Byte(), rows, answer);
-            case QueueOperation.Mark when mark.Kind != default:
-                rows.Raise(mark);
-                return AnswerCode.Done;
             default: return Refuse(answer, "a work queue has no such command");
         }
     }

@@ -1,6 +1,7 @@
 // CONNECTION mixed NAME: uses all primitives at once; CONNECTION fenced NAME: a lock, and data under its fence; CONNECTION sum NAME: says
 // what came of it.
 // CONNECTION pay FIRST: moves money, as payers of these numbers; CONNECTION paid 0: says what came of it.
+// CONNECTION fences 0: uses fences across partitions; CONNECTION fence-by-name 0: writes under the token in QUORATE_FENCE.
 // CONNECTION peers NAME: watches who is there, and says each change.
 // CONNECTION messages NUMBER: says its number and what it counts to everybody, again and again, and prints what it hears.
 // CONNECTION LOCK*COUNT 0: takes so many locks, says so, keeps them, and says which of them it loses.
@@ -28,6 +29,12 @@ try
         var heard = await quorate.Messages.SubscribeAsync<string>("news", stop.Token);
         _ = Task.Run(() => SpeakAsync(args[2]));
         await foreach (var message in heard) Console.WriteLine($"heard {message.Value}");
+    }
+    if (args[1] is "fences" or "fence-by-name")
+    {
+        var checks = new FenceChecks(quorate, stop.Token);
+        await (args[1] == "fences" ? checks.RunAsync() : checks.WriteByNameAsync());
+        return;
     }
     if (args[1] is "pay" or "paid")
     {

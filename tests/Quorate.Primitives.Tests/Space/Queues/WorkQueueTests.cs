@@ -116,7 +116,7 @@ public sealed class WorkQueueTests
             if (prng.Below(10) == 0) _partition.Settle();
             byte read = (byte)(128 + prng.Below(4));
             byte[] answer = _partition.Ask(PrimitiveKind.WorkQueue, "mails", read, w => w.Bytes(arguments));
-            Assert.InRange((AnswerCode)answer[0], AnswerCode.Done, AnswerCode.Invalid);
+            Assert.True((AnswerCode)answer[0] is <= AnswerCode.Invalid or AnswerCode.Unconfirmed, $"{answer[0]}");
         }
         Assert.True(refused > 1000 && done > 100, $"{refused} refused, {done} done");
     }

@@ -1,0 +1,21 @@
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Primitives.Space.Fencing;
+
+/// <summary>Reports that a request cannot be judged until its token is confirmed and marked. The request has no effect.</summary>
+internal sealed class UnconfirmedFenceException : Exception
+{
+    private readonly ByteWriter _answer = new(64);
+
+    /// <param name="fence">The fence of the request.</param>
+    /// <param name="isMark">Whether the request does nothing but mark the fence.</param>
+    public UnconfirmedFenceException(in FenceMark fence, bool isMark)
+    {
+        _answer.Byte((byte)AnswerCode.Unconfirmed);
+        _answer.Bool(isMark);
+        fence.Write(_answer);
+    }
+
+    /// <summary>Gets the answer for the client's member, as <see cref="AnswerCode.Unconfirmed"/> describes it.</summary>
+    public ReadOnlySpan<byte> Answer => _answer.Written;
+}

@@ -1,0 +1,173 @@
+using System.Text;
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Faces;
+using Quorate.Runtime.Fencing;
+
+namespace Quorate.Typed.Fencing;
+
+/// <summary>The part of a client's connection that <see cref="FenceWaits"/> needs.</summary>
+internal interface IFencedClient
+{
+    /// <summary>Gets a value indicating whether the session is attached and is not being closed.</summary>
+    bool IsOpen { get; }
+
+    /// <summary>Gets the negotiated session timeout.</summary>
+    int TimeoutMillis { get; }
+
+    /// <summary>Submits a request of the member in the client's session.</summary>
+    void Submit(ReadOnlySpan<byte> request);
+
+    void Answer(long number, long version, AnswerCode code);
+
+    void Refuse(ClientFrame frame, long id, AnswerCode code, string reason);
+}
+
+/// <summary>
+/// Holds the requests of one connection whose fences are not confirmed yet (primitives.md §4). For each fence it obtains the floor from
+/// the lock's partition, writes the mark, and then answers a Mark or tells the client to send its request again.
+/// </summary>
+internal sealed class FenceWaits(IFencedClient client, ISessions sessions, ICluster cluster)
+{
+    /// <summary>The number of requests of one connection that may wait. More are refused as busy.</summary>
+    internal const int MaxWaiting = 1024;
+
+    /// <summary>The longest wait for the lock's partition. It is also limited to half of the session timeout.</summary>
+    internal const long MaxWaitMicros = 5_000_000;
+
+    private readonly Dictionary<string, Confirmation> _open = [];
+    private readonly Queue<Confirmation> _submitted = new();
+    private int _waiting;
+
+    private readonly record struct Request(ClientFrame Frame, long Id, bool IsMark);
+
+    /// <summary>Takes over a request that was answered with <see cref="AnswerCode.Unconfirmed"/>.</summary>
+    /// <param name="frame">A command or a read.</param>
+    /// <param name="id">Its number or ID.</param>
+    /// <param name="answer">The bytes after the code.</param>
+    public void Add(ClientFrame frame, long id, ReadOnlySpan<byte> answer)
+    {
+        if (_waiting >= MaxWaiting)
+        {
+            client.Refuse(frame, id, AnswerCode.Busy, "too many requests of this client wait for their fences to be confirmed");
+            return;
+        }
+        _waiting++;
+        var r = new ByteReader(answer);
+        var request = new Request(frame, id, r.Bool());
+        string key = Encoding.Latin1.GetString(answer[1..]);
+        if (_open.TryGetValue(key, out var known)) known.Requests.Add(request);
+        else Begin(key, FenceMark.Read(ref r), request);
+    }
+
+    /// <summary>Receives the answer to the oldest <see cref="FenceConfirmation"/> that this connection submitted.</summary>
+    public void OnApplied(long version, ReadOnlySpan<byte> answer)
+    {
+        var confirmation = _submitted.Dequeue();
+        var code = (AnswerCode)answer[0];
+        if (code == AnswerCode.Invalid)
+        {
+            RefuseAll(confirmation, code, new ByteReader(answer[1..]).Text());
+            return;
+        }
+
+        // A Mark is idempotent, so it needs no record under its own number. All other requests are judged when they are sent again.
+        foreach (var (frame, id, isMark) in Close(confirmation))
+        {
+            if (isMark && code is AnswerCode.Done or AnswerCode.Fenced) client.Answer(id, version, code);
+            else client.Refuse(frame, id, AnswerCode.Busy, "the fence had to be confirmed first. Send the request again");
+        }
+    }
+
+    private void Begin(string key, in FenceMark fence, Request request)
+    {
+        // The client gives up on a request after one session timeout. It must hear before then that nothing happened.
+        long wait = Math.Min(MaxWaitMicros, client.TimeoutMillis * Instant.MicrosPerMilli / 2);
+        var confirmation = new Confirmation(this, key, fence) { Deadline = sessions.Now.Micros + wait, AskedAt = sessions.LastZxid };
+        confirmation.Requests.Add(request);
+        _open.Add(key, confirmation);
+        if (cluster.HasLock(fence.Name)) Submit(confirmation);
+        else if (cluster.Fences is { } lookups) lookups.Begin(confirmation);
+        else OnVerdict(confirmation, FenceVerdict.NoGroup);
+    }
+
+    private void OnVerdict(Confirmation confirmation, FenceVerdict verdict)
+    {
+        var fence = confirmation.Fence;
+        switch (verdict)
+        {
+            case FenceVerdict.Admitted:
+                Submit(confirmation);
+                break;
+            case FenceVerdict.NeverIssued:
+                RefuseAll(confirmation, AnswerCode.Invalid, FenceName.NeverIssued(fence));
+                break;
+            case FenceVerdict.NoGroup:
+                RefuseAll(confirmation, AnswerCode.Invalid,
+                    $"cannot use {FenceName.Describe(fence)} as a fence: the group does not exist. Use the fence of a current grant");
+                break;
+            default:
+                // Clients of all releases report Locked with a reason as "unavailable".
+                var code = AnswerCode.Locked;
+                Mutants.Swap(Mutant.FenceUnreachableIsLost, ref code, AnswerCode.Fenced);
+                RefuseAll(confirmation, code, $"cannot confirm fencing token {fence.Token}: the partition of " +
+                    $"{FenceName.Describe(fence)} did not respond. Nothing was done. Try again when that partition has a quorum");
+                break;
+        }
+    }
+
+    private void Submit(Confirmation confirmation)
+    {
+        if (!sessions.HasRoom) RefuseAll(confirmation, AnswerCode.NoRoom, "the fence cannot be recorded because the disks are full");
+        else if (!sessions.WindowOpen || !client.IsOpen) RefuseAll(confirmation, AnswerCode.Busy, "the member cannot accept a write now");
+        else
+        {
+            var w = new ByteWriter(128);
+            new FenceConfirmation { Fence = confirmation.Fence, Floor = confirmation.Floor ?? default, AskedAt = confirmation.AskedAt }
+                .Write(w);
+            _submitted.Enqueue(confirmation);
+            client.Submit(w.Written);
+        }
+    }
+
+    private void RefuseAll(Confirmation confirmation, AnswerCode code, string reason)
+    {
+        foreach (var request in Close(confirmation)) client.Refuse(request.Frame, request.Id, code, reason);
+    }
+
+    private List<Request> Close(Confirmation confirmation)
+    {
+        _open.Remove(confirmation.Key);
+        _waiting -= confirmation.Requests.Count;
+        return confirmation.Requests;
+    }
+
+    private bool IsOpen => client.IsOpen;
+
+    /// <summary>Continues outside the partition's turn, so a failure must be passed to the partition's bulkhead here.</summary>
+    private void Resume(Confirmation confirmation, FenceVerdict verdict)
+    {
+        try
+        {
+            if (client.IsOpen) OnVerdict(confirmation, verdict);
+        }
+        catch (Exception broken) when (sessions.EndsWith(broken))
+        {
+            return; // the bulkhead has recorded the failure and disconnects the partition's clients
+        }
+    }
+
+    private sealed class Confirmation : FenceLookup
+    {
+        private readonly FenceWaits _owner;
+
+        public Confirmation(FenceWaits owner, string key, in FenceMark fence)
+            : base(fence.Kind, fence.Name.ToArray(), fence.Token) => (_owner, Key) = (owner, key);
+
+        public string Key { get; }
+        public required long AskedAt { get; init; }
+        public List<Request> Requests { get; } = [];
+        public override bool IsWanted => _owner.IsOpen;
+
+        public override void Complete(FenceVerdict verdict) => _owner.Resume(this, verdict);
+    }
+}

@@ -1,0 +1,53 @@
+using System.Text.Json;
+using Quorate.Interop.Tests.Ground;
+
+namespace Quorate.Interop.Tests.Typed;
+
+/// <summary>Fences across partitions and groups on real processes (docs/client.md). The program is Worker/FenceChecks.cs.</summary>
+public sealed class FenceTests
+{
+    private static readonly string s_worker = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
+
+    [Fact]
+    public async Task A_lock_fences_data_in_every_partition_also_when_a_member_is_killed()
+    {
+        using var members = Ensemble.Start(zookeeper: false, 3);
+        Run([Mode.Quorate, "groups", "create", "Orders", "--partitions", "4", "--servers", members.Servers]);
+        await CheckTokensOfOtherInterfacesAsync(members);
+
+        using var worker = Workers.Start(Path.Combine(Mode.Scratch, "fences"), "worker", members.Servers, "fences", 0);
+        WaitForRounds(worker, 3, members);
+        members.Leader().Kill();
+        WaitForRounds(worker, Workers.Lines(worker, "round").Count() + 3, members);
+    }
+
+    /// <summary>The token of "quorate lock" fences data, until a holder with a lease over HTTP has used its own.</summary>
+    private static async Task CheckTokensOfOtherInterfacesAsync(Ensemble members)
+    {
+        string[] write = ["dotnet", s_worker, members.Servers, "fence-by-name", "0"];
+        string[] said = Run([Mode.Quorate, "lock", "leased", "--group", "orders", "--servers", members.Servers, "--",
+            "/bin/sh", "-c", "echo $QUORATE_FENCE; exec \"$@\"", "sh", .. write]).Split('\n');
+        Assert.Equal("written", said[1]);
+
+        using var http = new HttpClient();
+        var address = new Uri($"http://127.0.0.1:{((QuorateMember)members[0]).HttpPort}/api/locks/leased?group=Orders&lease=10m&wait=30s");
+        using var response = await http.PostAsync(address, null);
+        using var lease = JsonDocument.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync());
+        Assert.Equal("written", Run(write, ("QUORATE_FENCE", lease.RootElement.GetProperty("fence").GetString()!)));
+        Assert.Equal("refused", Run(write, ("QUORATE_FENCE", said[0])));
+    }
+
+    private static void WaitForRounds(Child worker, int rounds, Ensemble members)
+    {
+        Workers.WaitFor(() => worker.HasExited || Workers.Lines(worker, "round").Count() >= rounds, $"the worker has done {rounds} rounds");
+        Assert.False(worker.HasExited, $"{worker.OutText}\n{worker.ErrText}\n{members.Words()}");
+    }
+
+    private static string Run(string[] command, params (string, string)[] environment)
+    {
+        string directory = Path.Combine(Mode.Scratch, "fences" + Guid.NewGuid().ToString("n"));
+        var (code, output, error) = Child.Run(directory, command, 90, environment);
+        Assert.True(code == 0, $"{string.Join(' ', command)}: exit code {code}\n{output}{error}");
+        return output.Trim();
+    }
+}

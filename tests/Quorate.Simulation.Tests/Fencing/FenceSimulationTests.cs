@@ -1,0 +1,32 @@
+using Quorate.Simulation.Fencing;
+
+namespace Quorate.Simulation.Tests.Fencing;
+
+/// <summary>Fences across partitions under faults, with few remembered marks (primitives.md §4).</summary>
+[Trait("Tier", "Slow")]
+public class FenceSimulationTests
+{
+    [Theory]
+    [InlineData("raft", 1), InlineData("zab", 101), InlineData("multi-paxos", 201), InlineData("primary-backup", 301)]
+    [InlineData("totem", 401)]
+    public void Rightful_holders_pass_and_stale_holders_are_refused(string protocol, ulong firstSeed)
+    {
+        int passed = 0, refused = 0, neverIssued = 0;
+        for (ulong seed = firstSeed; seed < firstSeed + (Amounts.Full ? 30u : 2u); seed++)
+        {
+            var simulation = new FenceSimulation(protocol, seed);
+            try
+            {
+                simulation.Run();
+            }
+            catch (BreachException breach)
+            {
+                Assert.Fail($"seed {seed}: {breach}");
+            }
+            passed += simulation.Checker.RightfulPassed;
+            refused += simulation.Checker.StaleRefused;
+            neverIssued += simulation.Checker.NeverIssued;
+        }
+        Assert.True(passed > 100 && refused > 10 && neverIssued > 5, $"{passed} passed, {refused} refused, {neverIssued} never issued");
+    }
+}
