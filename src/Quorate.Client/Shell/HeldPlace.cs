@@ -146,7 +146,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
                 $"nothing was taken from the {Kind} \"{Text}\": its fence's grant is not held any more"),
             PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
             PlaceEnd.Unavailable => new QuorateUnavailableException($"the {Kind} \"{Text}\": {reason}"),
-            PlaceEnd.NoRoom => new QuorateUnavailableException("the members' disks are full: make room there. " + reason),
+            PlaceEnd.NoRoom => RoomErrors.Of(reason),
             _ => new InvalidOperationException($"the members refuse the {Kind} \"{Text}\": {reason}"),
         });
     }

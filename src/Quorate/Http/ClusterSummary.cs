@@ -62,6 +62,7 @@ internal static class ClusterSummary
         if (full.Length == 1) yield return $"the disk of {Named(full)} is full{refused}";
         else if (full.Length > 1) yield return $"the disks of {Named(full)} are full{refused}";
         else if (s.WritesRefused) yield return "disks are full" + refused;
+        foreach (string warning in s.MemoryWarnings) yield return warning;
         foreach (var m in s.Members)
             if (m is { Linked: true, Lags: true, Behind: { } behind }) yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
         if (s.Damaged > 0) yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being brought back";

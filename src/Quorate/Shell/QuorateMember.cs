@@ -255,6 +255,7 @@ public sealed partial class QuorateMember : IServed
             Version = QuorateVersion.Text, Time = MemberViews.TimeOf(_clock.Now.WallMillis), Members = MemberViews.Of(member, Http),
             Groups = GroupViews.Of(member, health), WaitingFor = member.Health.Readiness.WaitingFor,
             ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop, WhyNotSafeToStop = health.WhyNeeded,
+            MemoryWarnings = [.. member.Memory.Warnings()],
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
     }
