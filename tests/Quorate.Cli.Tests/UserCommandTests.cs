@@ -1,0 +1,31 @@
+using Quorate.Shell;
+
+namespace Quorate.Cli.Tests;
+
+[Trait("Tier", "Slow")]
+public class UserCommandTests
+{
+    [Fact]
+    public void Users_are_added_and_removed_through_a_symbolic_link()
+    {
+        using var directory = new TemporaryDirectory();
+        string target = Path.Join(directory.Path, "target"), link = Path.Join(directory.Path, "users");
+        File.WriteAllText(target, "# stays\nold certificate read=* # goes with its user\n");
+        File.CreateSymbolicLink(link, target);
+
+        using (var add = Command.Start("user", "add", "ann", "--file", link, "--manage", "shop", "--read", "orders/*"))
+        {
+            add.Type("\uFEFFsecret ");
+            Assert.Equal(0, add.WaitForEnd(60));
+            Assert.Contains("white space", add.Error, StringComparison.Ordinal);
+            Assert.Contains("read=orders/* matches only", add.Error, StringComparison.Ordinal);
+        }
+        Assert.Equal(0, Command.Run("user", "remove", "old", "--file", link).Code);
+        Assert.Contains("there is no such user", Command.Run("user", "remove", "old", "--file", link).Error, StringComparison.Ordinal);
+        Assert.Contains("reserved", Command.Run("user", "add", "(http)", "--certificate", "--file", link).Error, StringComparison.Ordinal);
+
+        var ann = Assert.Single(UsersFile.Read(target)).Value;
+        Assert.True(UserLine.Matches(ann.Secret, "secret "));
+        Assert.Equal(["# stays", $"ann {ann.Secret} read=orders/* manage=shop"], File.ReadAllLines(link));
+    }
+}
