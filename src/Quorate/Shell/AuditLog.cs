@@ -13,6 +13,8 @@ namespace Quorate.Shell;
 /// </summary>
 internal sealed class AuditLog : IAudit
 {
+    public const string Operator = "operator";
+
     private const int Waiting = 65_536, BatchBytes = 256 * 1024;
     private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
@@ -37,6 +39,9 @@ internal sealed class AuditLog : IAudit
         _writing = Task.Run(WriteAsync);
     }
 
+    /// <summary>The address of the HTTP client on whose behalf the current task runs; null for a call from the application.</summary>
+    public static AsyncLocal<string?> Caller { get; } = new();
+
     public void Changed(in AuditedChange change) => _changes.Writer.TryWrite((DateTimeOffset.UtcNow, change));
 
     /// <summary>A change that an operator, or the application around a member, asked of it.</summary>
@@ -55,7 +60,7 @@ internal sealed class AuditLog : IAudit
         }
         finally
         {
-            audit?.Changed(new AuditedChange("operator", "", what, name, outcome));
+            audit?.Changed(new AuditedChange(Operator, Caller.Value ?? "", what, name, outcome));
         }
     }
 

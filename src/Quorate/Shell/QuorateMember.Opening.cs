@@ -35,6 +35,9 @@ public sealed partial class QuorateMember : IRunnable
     /// <summary>The memory budgets, with defaults from the heap limit of this process, which follows a container's limit.</summary>
     internal Runtime.Memory.MemoryLimits Memory => Options.MemoryLimitsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
+    /// <summary>The audit log; null if there is none, or the member has not started.</summary>
+    internal AuditLog? Audit => _audit;
+
     /// <summary>What stands between the member and its sockets: links that tests cut.</summary>
     internal Func<INetwork, Action<Action>, INetwork>? Through { get; init; }
 

@@ -18,7 +18,7 @@ internal static class MemberHttp
     public static IReadOnlyList<HttpRoute> RoutesOf(IServed member)
     {
         var options = OptionsOf(member);
-        var guard = new ChangeGuard(options.HttpChanges == "anyone", new OperatorKey(options.Data));
+        var guard = ChangeGuard.Of(member, options);
         IReadOnlyList<HttpRoute> routes = member switch
         {
             RegisterGroup g => new RegisterApi(g, guard).Routes,
