@@ -124,7 +124,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
 
     private void StartFacts(PeerFact own)
     {
-        _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels });
+        _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin });
         _facts.Copies = _copies = new CopyWatch(_kind.State as SessionHost, _store!, Seed, _facts, Notes, own.Life)
         {
             KnownByDirectory = _options.Storage.Prepared,

@@ -62,6 +62,9 @@ internal sealed class MemberOptions
 
     public Memory.MemoryLimits Memory { get; init; } = Runtime.Memory.MemoryLimits.Unlimited;
 
+    /// <summary>The hash of the password with which its HTTP side logs in at other members; empty without users (access.md §4).</summary>
+    public string HttpLogin { get; init; } = "";
+
     /// <summary>What its operator says of it: its zone, its rack, and whatever groups may ask for.</summary>
     public IReadOnlyList<Kernel.Typed.Label> Labels { get; init; } = [];
 

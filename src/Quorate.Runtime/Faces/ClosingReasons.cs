@@ -19,7 +19,7 @@ internal static class ClosingReasons
     public const string WrongUser = "there is no such user, or his password is wrong";
     public const string NoUser = "this member serves its users only: give the client a user and his password";
     public const string Revoked = "its user was removed, has a new password, or lost a permission: it must log in again";
-    public const string LoginsBusy = "too many logins wait for their passwords to be verified: try again";
+    public const string LoginsBusy = "its password cannot be verified now, usually because too many logins are waiting: try again";
     public const string AuthFailed = "its authentication failed";
     public const string UnknownOperation = "it asked for an operation that does not exist";
     public const string Unread = "it does not read its answers";

@@ -19,6 +19,9 @@ internal readonly record struct PeerFact(ulong Life, string Client, ulong Featur
     /// <summary>Where clients connect with TLS, as it was bound; empty when nowhere.</summary>
     public string Secure { get; init; } = "";
 
+    /// <summary>Its <see cref="MemberOptions.HttpLogin"/>.</summary>
+    public string HttpLogin { get; init; } = "";
+
     /// <summary>Partitions of groups that it holds and does not serve, and why.</summary>
     public (int Partition, string Why)[] Closed { get; init; } = [];
 
@@ -94,6 +97,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
         /// <summary>A <see cref="MemberReport"/>.</summary>
         Report = 11,
+        HttpLogin = 22,
     }
 
     /// <summary>Of the life that begins now.</summary>
@@ -193,6 +197,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         if (Copies is { } copies) Write(w, copies.Own, copies.WordOf(peer));
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0) Write(w, Tag.Secure, _own.Secure);
+        if (_own.HttpLogin.Length > 0) Write(w, Tag.HttpLogin, _own.HttpLogin);
         if (_own.Labels.Count > 0) Write(w, Tag.Labels, Labels.Text(_own.Labels));
         foreach (var (partition, why) in _own.Closed) Write(w, Tag.Closed, partition, why);
         foreach (var (partition, group) in _own.Unlisted) Write(w, Tag.Unlisted, partition, group);
@@ -224,6 +229,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             else if (tag == Tag.OfYou) fact = fact with { OfYou = new DirectoryWord(number.UInt64(), number.UInt64(), number.Bool()) };
             else if (tag == Tag.Client && value.Length <= MaxTextBytes) fact = fact with { Client = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Secure && value.Length <= MaxTextBytes) fact = fact with { Secure = Encoding.UTF8.GetString(value) };
+            else if (tag == Tag.HttpLogin && value.Length <= MaxTextBytes) fact = fact with { HttpLogin = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Labels && value.Length <= MaxLabelsBytes)
                 fact = fact with { Labels = Labels.Parse(Encoding.UTF8.GetString(value), isChoice: false, out _) ?? [] };
             else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes) closed.Add((number.Int32(), Shown(value)));

@@ -52,7 +52,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public bool MustPause(int undecodedBytes) => IsLoggingIn && undecodedBytes > MaxLoginBytes;
 
     /// <summary>Identifies a client that gave no password: by its certificate, or otherwise as <see cref="IUsers.Anyone"/>.</summary>
-    /// <returns>Details for <see cref="ClosingReasons.NoUser"/>, possibly empty, or <see langword="null"/> if the client may go on.</returns>
+    /// <returns>Details for <see cref="ClosingReasons.NoUser"/>, or <see langword="null"/> if the client may go on.</returns>
     public string? Authenticate()
     {
         if (gate.Users is not { } users || _user is not null) return null;

@@ -63,7 +63,7 @@ internal readonly ref struct ClientRequest
         return new(RequestPath.Command, part.Kind, part.Name, part.Operation, part.Arguments);
     }
 
-    /// <summary>Collects the actions of a <see cref="DataOperation.Change"/>. Changes that cannot be decoded count as every action.</summary>
+    /// <summary>Collects the actions of a <see cref="DataOperation.Change"/>. Undecodable changes count as every action.</summary>
     public DataActions Actions()
     {
         if (Operation?.Has(OperationTraits.HasChanges) != true) return default;
@@ -75,7 +75,8 @@ internal readonly ref struct ClientRequest
     }
 
     /// <summary>Decodes a name for a message or the audit log. An invalid name can be as long as a frame, so it is cut.</summary>
-    public static string Shown(ReadOnlySpan<byte> name) => Encoding.UTF8.GetString(name[..Math.Min(name.Length, SpaceRequest.MaxNameBytes)]);
+    public static string Shown(ReadOnlySpan<byte> name) =>
+        Encoding.UTF8.GetString(name[..Math.Min(name.Length, SpaceRequest.MaxNameBytes)]);
 
     /// <summary>Gets the audit log's <c>name</c>. A transaction is listed under the names of all its parts.</summary>
     public string AuditedName()

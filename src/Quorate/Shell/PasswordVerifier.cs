@@ -91,7 +91,7 @@ internal sealed class PasswordVerifier(Action<Action> post, Func<string, string,
         return isRight ? LoginResult.Accepted : LoginResult.Rejected;
     }
 
-    /// <summary>It includes the user's secret, so a result is forgotten when the password changes or the user is added or removed.</summary>
+    /// <summary>It includes the user's secret, so a result is forgotten when the user is added, changed or removed.</summary>
     private string FingerprintOf(PasswordCheck check)
     {
         var fields = new ByteWriter();

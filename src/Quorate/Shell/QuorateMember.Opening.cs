@@ -76,6 +76,7 @@ public sealed partial class QuorateMember : IRunnable
         OpenFaces(face);
         var member = new Member(Settings(face), _recording?.Record(disk) ?? disk, Through?.Invoke(network, _runner.Post) ?? network,
             _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _faces!);
+        if (_users is not null) _users.Http.Member = member;
         if (_recording is { } recording)
         {
             recording.Record(network);
@@ -166,6 +167,7 @@ public sealed partial class QuorateMember : IRunnable
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
             Group = _place?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = face.Memory,
             Groups = Options.WantedGroups(), Labels = Options.OwnLabels(), Release = QuorateVersion.Text,
+            HttpLogin = _users?.Http.Hash ?? "",
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _place?.Group.Rules ?? new() })!,
             Quorums = QuorumChoice.Parse(Options.Quorums, [.. members.Select(static m => m.Id)], out _)!,
             Storage = new StorageOptions

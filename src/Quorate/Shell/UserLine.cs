@@ -20,7 +20,8 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     /// <summary>A secret that costs as much to verify as a real one, and belongs to no user.</summary>
     public static string Decoy { get; } = Format(new byte[SaltBytes], new byte[HashBytes]);
 
-    public User ToUser() => new(Name, Secret switch { ByCertificate => Proof.Certificate, Nobody => Proof.None, _ => Proof.Password }, Secret,
+    public User ToUser() => new(Name,
+        Secret switch { ByCertificate => Proof.Certificate, Nobody => Proof.None, _ => Proof.Password }, Secret,
         new UserRights(Given.Select(static g => (g.Prefix == "*" ? [] : Encoding.UTF8.GetBytes(g.Prefix), g.Right))));
 
     /// <summary>Describes what is valid in this line but probably does not do what its author meant.</summary>
@@ -48,7 +49,8 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
 
     /// <summary>Checks a password against a secret. It is slow on purpose.</summary>
     public static bool Matches(string secret, string password) =>
-        Parse(secret) is var (rounds, salt, hash) && CryptographicOperations.FixedTimeEquals(Hash(password, salt, rounds, hash.Length), hash);
+        Parse(secret) is var (rounds, salt, hash)
+        && CryptographicOperations.FixedTimeEquals(Hash(password, salt, rounds, hash.Length), hash);
 
     /// <returns>The user that a line is about, or <see langword="null"/> if the line is empty or a comment.</returns>
     public static string? NameIn(string line) => WordsOf(line).FirstOrDefault();

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using Quorate.Typed;
 
 namespace Quorate.Shell;
@@ -36,20 +34,17 @@ internal sealed class UsersFile : IUsers
 
     public event Action? Changed;
 
+    public HttpLogin Http { get; } = new();
+
     /// <summary>The password of <see cref="Member"/> for this run of the process.</summary>
-    public string Password { get; } = Convert.ToHexString(RandomNumberGenerator.GetBytes(32));
+    public string Password => Http.Password;
 
     public User? Find(string name) => name == Member ? s_member : _users.GetValueOrDefault(name);
 
     public void Verify(PasswordCheck check)
     {
-        if (check.Name != Member)
-        {
-            _verifier.Verify(check);
-            return;
-        }
-        bool isRight = CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(check.Password), Encoding.UTF8.GetBytes(Password));
-        _post(() => check.Completed(isRight ? LoginResult.Accepted : LoginResult.Rejected));
+        if (check.Name == Member) _post(() => check.Completed(Http.Verify(check.Password)));
+        else _verifier.Verify(check);
     }
 
     /// <summary>

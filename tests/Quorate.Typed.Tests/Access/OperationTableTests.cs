@@ -57,7 +57,8 @@ public class OperationTableTests
     {
         foreach (var row in OperationTable.All.Where(row => row.Path == RequestPath.Command && row.Writes))
         {
-            var names = s_kinds.Where(pair => pair.Value.Contains(row.Kind)).Select(pair => $"{row.Kind} {Enum.GetName(pair.Key, row.Code)}");
+            var names = s_kinds.Where(pair => pair.Value.Contains(row.Kind))
+                .Select(pair => $"{row.Kind} {Enum.GetName(pair.Key, row.Code)}");
             Assert.Contains(row.Name, names.Select(name => name.ToLowerInvariant()));
         }
     }

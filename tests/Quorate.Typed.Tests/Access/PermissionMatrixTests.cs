@@ -18,7 +18,8 @@ public class PermissionMatrixTests
         ["manager"] = ([("a/", Right.Manage)], [Permission.Manage]),
         ["neighbor"] = ([(Elsewhere, Right.Read | Right.Write | Right.Hold | Right.Manage)], [Permission.SomeWrite]),
         ["writer-of-all"] = ([("", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeWrite, Permission.Manage]),
-        ["owner"] = ([("", Right.Read | Right.Write | Right.Hold)], [.. Enum.GetValues<Permission>().Where(p => p != Permission.MemberOnly)]),
+        ["owner"] = ([("", Right.Read | Right.Write | Right.Hold)],
+            [.. Enum.GetValues<Permission>().Where(p => p != Permission.MemberOnly)]),
     };
 
     public static TheoryData<string, string> Users
@@ -83,7 +84,8 @@ public class PermissionMatrixTests
         var (admin, reader) = (stage.Typed(GateStage.Admin), stage.Typed("reader"));
         foreach (var row in OperationTable.All.Where(row => row.Path == RequestPath.Command && row.Writes))
         {
-            Assert.Equal((row.Name, row.Has(OperationTraits.InTransaction)), (row.Name, Transact(admin, row, null).Code == AnswerCode.Done));
+            Assert.Equal((row.Name, row.Has(OperationTraits.InTransaction)),
+                (row.Name, Transact(admin, row, null).Code == AnswerCode.Done));
             Assert.Equal(AnswerCode.NotAllowed, Transact(reader, row, null).Code);
         }
     }
@@ -112,8 +114,8 @@ public class PermissionMatrixTests
             var arguments = new ByteWriter();
             WriteArguments(arguments, part, fence);
             w.Int32(1);
-            new TransactionPart { Kind = part.Kind, Name = Encoding.UTF8.GetBytes(Name), Operation = part.Code, Arguments = arguments.Written }
-                .Write(w);
+            byte[] name = Encoding.UTF8.GetBytes(Name);
+            new TransactionPart { Kind = part.Kind, Name = name, Operation = part.Code, Arguments = arguments.Written }.Write(w);
         });
 
     private static Outcome Send(GateClient client, Operation row, byte[]? fence)
@@ -127,7 +129,7 @@ public class PermissionMatrixTests
         };
     }
 
-    /// <summary>Writes what the gate looks at. A primitive that misses the rest answers Invalid, which shows that the gate let it pass.</summary>
+    /// <summary>Writes what the gate looks at. If the gate lets it pass, the primitive may then answer Invalid.</summary>
     private static void WriteArguments(ByteWriter w, Operation row, byte[]? fence)
     {
         if (row.Has(OperationTraits.Fenced))

@@ -43,6 +43,7 @@ internal sealed class DataAnswers(int most)
     {
         BadHttpRequestException bad => bad.StatusCode,
         ObjectDisposedException or QuorateUnavailableException => 503,
+        QuorateNotAllowedException => 503, // a member of an older release does not accept this member's login
         NoGroupException => 404,
         QuorateOutcomeUnknownException => 504,
         QuorateException => 502,
