@@ -9,18 +9,15 @@ public sealed class BackupTests
     // The longest session time-out is 20 ticks, so a recovered cluster admits clients soon.
     private static readonly Setting s_setting = new() { TickTime = 100, More = ["--set", "segmentBytes=25165824"] };
 
-    private static readonly (string Name, string[] Options)[] s_groups =
-    [
-        ("raft", ["--partitions", "2"]), ("paxos", ["--partitions", "1", "--protocol", "multi-paxos"]),
-        ("backed", ["--partitions", "1", "--protocol", "primary-backup"]), ("cache", ["--partitions", "1", "--storage", "memory"]),
-    ];
+    private const string Groups = "groups=raft=2,paxos=1:multi-paxos,backed=1:primary-backup,cache=1:storage=memory";
+    private static readonly string[] s_groups = ["default", "raft", "paxos", "backed", "cache"];
 
     [InteropFact(Needs.Quorate)]
     public void A_second_recovery_of_one_copy_issues_tokens_above_the_given_one_in_every_group()
     {
-        using var all = Ensemble.Start(zookeeper: false, 1, s_setting);
+        using var all = Ensemble.Start(zookeeper: false, 1, s_setting with { More = [.. s_setting.More, "--set", Groups] });
         var member = (QuorateMember)all[0];
-        foreach (var (group, options) in s_groups) Ask(all, ["groups", "create", group, .. options]);
+        _ = Tokens(all); // waits until the groups serve
         Ask(all, "groups", "create", "presence", "--protocol", "gossip");
         Ask(all, "map", "put", "stock", "bolts", "17", "--group", "raft");
         string backup = BackUp(member);
@@ -57,7 +54,7 @@ public sealed class BackupTests
 
     /// <summary>Takes locks in the default group and in every other one.</summary>
     private static long[] Tokens(Ensemble all) =>
-        [Token(all, "default", "night"), Token(all, "raft", "token"), .. s_groups.Select(g => Token(all, g.Name, "night"))];
+        [.. s_groups.Select(group => Token(all, group, "night")), Token(all, "raft", "token")];
 
     private static long Token(Ensemble all, string group, string name)
     {
