@@ -40,7 +40,7 @@ internal static class PermissionRules
         return missing ?? MissingForFence(rights, request.Fence);
     }
 
-    /// <summary>An addition answers with the sum, which reveals the stored number. An id generator exists to hand that number out.</summary>
+    /// <summary>An addition answers with the sum, which reveals the stored number. An id generator exists to hand it out.</summary>
     private static string? MissingForSum(UserRights rights, in ClientRequest request) =>
         rights.WritesUnreadNames && request.Kind != PrimitiveKind.IdGenerator && request.Actions().Contains(DataAction.Add)
             ? Unless(rights, Right.Read, "read", request) : null;
