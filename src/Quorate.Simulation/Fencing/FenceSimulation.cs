@@ -46,6 +46,9 @@ internal sealed class FenceSimulation
             repair();
             RunFor(FaultMicros / 2);
         }
+
+        // With so few marks, a steady stream of other tokens can evict a holder's mark each time before its request is sent again.
+        foreach (var user in _users) user.SendsOtherTokens = false;
         var before = _users.ConvertAll(static user => user.Passed);
         _cluster.RunUntil(() =>
         {

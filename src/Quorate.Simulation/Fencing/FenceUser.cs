@@ -15,6 +15,9 @@ internal sealed class FenceUser(FenceCluster cluster, FenceChecker checker, IRea
     /// <summary>Gets the number of requests that passed under this user's own grants.</summary>
     public int Passed { get; private set; }
 
+    /// <summary>Gets or sets a value indicating whether the user also sends tokens of other grants.</summary>
+    public bool SendsOtherTokens { get; set; } = true;
+
     /// <summary>Takes the next step. At most two requests are open at a time.</summary>
     public void Act()
     {
@@ -36,7 +39,8 @@ internal sealed class FenceUser(FenceCluster cluster, FenceChecker checker, IRea
         {
             if (_open == 0) _grant.Release();
         }
-        else if (issued.Count > 0 && _prng.Chance(0.3)) SendOther(issued[^(1 + (int)_prng.Below(Math.Min(issued.Count, 12)))]);
+        else if (SendsOtherTokens && issued.Count > 0 && _prng.Chance(0.3))
+            SendOther(issued[^(1 + (int)_prng.Below(Math.Min(issued.Count, 12)))]);
     }
 
     /// <summary>Uses an earlier grant's token, or a token slightly or far above it.</summary>

@@ -16,9 +16,10 @@ public sealed class FenceTests
         await CheckTokensOfOtherInterfacesAsync(members);
 
         using var worker = Workers.Start(Path.Combine(Mode.Scratch, "fences"), "worker", members.Servers, "fences", 0);
-        WaitForRounds(worker, 3, members);
+        for (int steps = 1; steps <= 10; steps++) WaitForLines(worker, "used", steps, members); // it uses 100,000 fences first
+        WaitForLines(worker, "round", 3, members);
         members.Leader().Kill();
-        WaitForRounds(worker, Workers.Lines(worker, "round").Count() + 3, members);
+        WaitForLines(worker, "round", Workers.Lines(worker, "round").Count() + 3, members);
     }
 
     /// <summary>The token of "quorate lock" fences data, until a holder with a lease over HTTP has used its own.</summary>
@@ -37,9 +38,9 @@ public sealed class FenceTests
         Assert.Equal("refused", Run(write, ("QUORATE_FENCE", said[0])));
     }
 
-    private static void WaitForRounds(Child worker, int rounds, Ensemble members)
+    private static void WaitForLines(Child worker, string word, int count, Ensemble members)
     {
-        Workers.WaitFor(() => worker.HasExited || Workers.Lines(worker, "round").Count() >= rounds, $"the worker has done {rounds} rounds");
+        Workers.WaitFor(() => worker.HasExited || Workers.Lines(worker, word).Count() >= count, $"the worker has printed {count} x {word}");
         Assert.False(worker.HasExited, $"{worker.OutText}\n{worker.ErrText}\n{members.Words()}");
     }
 

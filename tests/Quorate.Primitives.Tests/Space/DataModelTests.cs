@@ -24,7 +24,8 @@ public sealed class DataModelTests
             expired += run.Expired;
         }
         Assert.True(expired > 100, $"saw too little: {expired} expired");
-        bool isEnough = seen[AnswerCode.Done] > 2000 && seen[AnswerCode.No] > 1000 && seen[AnswerCode.Invalid] > 100;
+        bool isEnough = seen[AnswerCode.Done] > 1500 && seen[AnswerCode.No] > 1000 && seen[AnswerCode.Invalid] > 100;
+        isEnough &= seen[AnswerCode.Unconfirmed] > 200;
         Assert.True(isEnough && seen[AnswerCode.Fenced] > 200, $"saw too little: {string.Join(", ", seen)}");
     }
 

@@ -8,7 +8,7 @@ public class FenceSimulationTests
 {
     [Theory]
     [InlineData("raft", 1), InlineData("zab", 101), InlineData("multi-paxos", 201), InlineData("primary-backup", 301)]
-    [InlineData("totem", 401)]
+    [InlineData("totem", 401), InlineData("pbft", 501)]
     public void Rightful_holders_pass_and_stale_holders_are_refused(string protocol, ulong firstSeed)
     {
         int passed = 0, refused = 0, neverIssued = 0;

@@ -83,6 +83,7 @@ internal sealed class FenceChecks(QuorateClient quorate, CancellationToken stop)
         // After the first eviction these old tokens are refused, but each still leaves a mark.
         await Parallel.ForAsync(0, 100_000, new ParallelOptions { MaxDegreeOfParallelism = 500, CancellationToken = stop }, async (i, _) =>
         {
+            if (i % 10_000 == 0) Console.WriteLine($"used {i}");
             try
             {
                 await counter.WithReads(ReadConsistency.Session).FencedBy(new Fence($"lock/other {i}", 1)).GetAsync(stop);
