@@ -142,6 +142,7 @@ internal sealed class GroupPlanner(
         }
         string waits = losses.TroubleOf(group); // of a partition that lies in memory it says more than the others
         if (waits.Length == 0) waits = primaries.TroubleOf(now, group);
+        if (waits.Length == 0) waits = Standstill.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
         if (waits.Length == 0) waits = Standstill.Of(group, id => !IsHere(id), IsClosed);
         return string.Join("; ", new[] { waits, moves.TroubleOf(group), ClosedOf(group) }.Where(static why => why.Length > 0));
         bool IsClosed(ReplicaId id, int partition) => member.Groups!.WhyClosed(id, partition) is not null;

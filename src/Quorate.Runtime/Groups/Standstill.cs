@@ -46,6 +46,7 @@ internal static class Standstill
         var emptied = lost.SelectMany(static p => p.Replicas).Where(static r => r.Condition == ReplicaCondition.WithoutVote)
             .Select(static r => r.Id).Distinct().OrderBy(static id => id.Value);
         return $"{Phrases.Partitions([.. lost.Select(static p => p.Number)])} cannot elect a leader, because the data of "
-            + $"{Phrases.Members(emptied)} is lost: empty no other data directory, and see \"Lost machines\" in docs/operations.md";
+            + $"{Phrases.Members(emptied)} is lost: do not empty another data directory. If a member still has a copy, stop it and run "
+            + $"`quorate recover --data DIR --group {group.Name}` there";
     }
 }
