@@ -79,6 +79,17 @@ public class ClusterSummaryTests
         Is("ok", "all 3 members are up to date", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = false }));
     }
 
+    [Fact]
+    public void A_missing_vote_an_unfinished_start_and_troubled_groups_are_warnings()
+    {
+        var fine = Status(View(1), View(2), View(3));
+        Is("warning", "member 2 has not regained its vote", fine with { WithoutVote = [2] });
+        Is("warning", "this member is not ready: it is waiting for its vote", fine with { WaitingFor = "its vote" });
+        var group = new GroupStatus { Name = "g", Protocol = "raft", State = "serving", Partitions = 1, Trouble = "t" };
+        Is("warning", "group g: t; group g: t; group g: t and 2 more", fine with { Groups = [.. Enumerable.Repeat(group, 5)] });
+        Is("warning", "group g is being created", fine with { Groups = [group with { State = "making", Trouble = "" }] });
+    }
+
     /// <summary>A member of the first release says neither how many must be there nor how many may fail.</summary>
     [Fact]
     public void What_is_not_known_is_left_out() =>

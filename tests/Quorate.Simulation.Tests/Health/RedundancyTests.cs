@@ -20,6 +20,14 @@ public class RedundancyTests
             Assert.Equal((mayFail, mayFail > 0 || !Holds(m)), (HealthAt(m).MayFail, HealthAt(m).IsSafeToStop)));
     }
 
+    [Theory, InlineData(1, "partition 1 has a single copy"), InlineData(2, "partition 1 has fewer than 3 replicas")]
+    public void Too_few_copies_are_trouble_unless_they_were_asked_for(int replicas, string trouble)
+    {
+        var world = Formed(3, "raft", GroupRow.Disk, replicas);
+        var byDefault = world.Group! with { Replicas = 0 };
+        Assert.All(world.Members, m => Assert.Equal(("", trouble), (TroubleAt(m), GroupHealth.Of(m.Member, byDefault).Trouble)));
+    }
+
     [Fact]
     public void With_one_holder_down_all_members_warn_and_the_other_holders_must_stay()
     {
@@ -32,7 +40,7 @@ public class RedundancyTests
     }
 
     [Fact]
-    public void A_partition_whose_voters_lost_their_disks_is_named_at_all_members()
+    public void A_partition_whose_voters_lost_their_disks_is_named_at_all_members_and_in_the_catalogue()
     {
         var world = Formed(5, "raft", GroupRow.Disk);
         var holders = world.Members.Where(Holds).ToArray();
@@ -42,6 +50,7 @@ public class RedundancyTests
         string lost = $"partition 1 cannot elect a leader, because the data of members {holders[0].Number}, {holders[1].Number} is lost";
         world.Until(() => world.Members.All(m => MaintenanceWorld.IsReady(m) && TroubleAt(m).Contains(lost, StringComparison.Ordinal)),
             "all members name it");
+        world.Until(() => world.Group!.Trouble.Contains(lost, StringComparison.Ordinal), "the catalogue names it");
         Assert.All(world.Members, static m => Assert.Equal(-1, HealthAt(m).MayFail));
         Assert.False(HealthAt(holders[2]).IsSafeToStop); // it has the last copy
         world.Until(() => world.Notes.Exists(static line =>

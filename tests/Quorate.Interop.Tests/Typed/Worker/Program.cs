@@ -2,6 +2,7 @@
 // what came of it.
 // CONNECTION pay FIRST: moves money, as payers of these numbers; CONNECTION paid 0: says what came of it.
 // CONNECTION fences 0: uses fences across partitions; CONNECTION fence-by-name 0: writes under the token in QUORATE_FENCE.
+// CONNECTION fill GROUP MEGABYTES: writes that much; CONNECTION count GROUP MEGABYTES: says how many of those entries are missing.
 // CONNECTION peers NAME: watches who is there, and says each change.
 // CONNECTION messages NUMBER: says its number and what it counts to everybody, again and again, and prints what it hears.
 // CONNECTION LOCK*COUNT 0: takes so many locks, says so, keeps them, and says which of them it loses.
@@ -34,6 +35,12 @@ try
     {
         var checks = new FenceChecks(quorate, stop.Token);
         await (args[1] == "fences" ? checks.RunAsync() : checks.WriteByNameAsync());
+        return;
+    }
+    if (args[1] is "fill" or "count")
+    {
+        var bulk = new Bulk(quorate, args[2], int.Parse(args[3]));
+        await (args[1] == "fill" ? bulk.FillAsync() : bulk.CountAsync());
         return;
     }
     if (args[1] is "pay" or "paid")
