@@ -58,7 +58,9 @@ internal sealed partial class MemberStore
     /// Gets or sets a value indicating whether a partition here follows the rules of release 0.2.0. Older releases would misread its
     /// log, so the next turn makes them refuse this directory.
     /// </summary>
-    public bool UsesRulesV1 { get => field || Identity.KnowsRulesV1; set; }
+    public bool UsesRulesV1 { get => _usesRulesV1 || Identity.KnowsRulesV1; set => _usesRulesV1 = value; }
+
+    private bool _usesRulesV1;
 
     private void SaveSeats()
     {
