@@ -59,8 +59,10 @@ public sealed record MemberStatus
     /// <summary>Gets what this member still needs after its start before it is ready, or an empty string once it has caught up.</summary>
     public string WaitingFor { get => _waitingFor ?? ""; init => _waitingFor = value; }
 
+    private readonly IReadOnlyList<string>? _memoryWarnings; // null in the status of an earlier release
+
     /// <summary>Gets one sentence for each reachable member whose memory budget is nearly or completely used up.</summary>
-    public IReadOnlyList<string> MemoryWarnings { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> MemoryWarnings { get => _memoryWarnings ?? []; init => _memoryWarnings = value; }
 
     /// <summary>Gets the members that came back without their data and have not regained their vote in the cluster.</summary>
     public IReadOnlyList<int> WithoutVote { get => _withoutVote ?? []; init => _withoutVote = value; }

@@ -53,7 +53,8 @@ internal sealed partial class RowSpace
         }
         int rows = into.Length;
         bool isLevel = _ahead.MoveTo(into);
-        while (isLevel && _cursor < _frozenLimit && into.Length - rows < bytes) // what stands before them does not count: each slice gets on
+        // The header does not count towards the size, so that each slice makes progress.
+        while (isLevel && _cursor < _frozenLimit && into.Length - rows < bytes)
         {
             // Whole words of rows that need nothing are passed at once.
             ulong open = ~_settled[_cursor >> 6] >> (_cursor & 63);

@@ -44,7 +44,7 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>One more than the highest number that a row ever had.</summary>
     public int Limit => _rows.Limit;
 
-    public MemoryUse Memory => new((long)Count * RowMemory + _bytes.Live, (long)Limit * RowMemory + _bytes.Reserved, _coordination);
+    public MemoryUse Memory => new((long)Count * RowMemory + _bytes.Live, (long)Limit * RowMemory + _bytes.Held, _coordination);
 
     /// <summary>Runs one step of compaction. It is not for a table whose owner sets pieces aside.</summary>
     public bool Compact()

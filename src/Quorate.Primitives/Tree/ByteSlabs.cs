@@ -32,6 +32,9 @@ internal sealed partial class ByteSlabs
     /// <summary>Bytes of the pieces in use, each rounded up to its class.</summary>
     public long Live => _pieceBytes + _ownBytes;
 
+    /// <summary>Bytes that count against the memory budget. The newest slab's free part does not: no delete could release it.</summary>
+    public long Held => _current < 0 ? _ownBytes : Reserved - _slabs[_current].Length + _states[_current].Live;
+
     private struct SlabState
     {
         public int Live;

@@ -15,7 +15,7 @@ internal sealed partial class DataTree : IMeasuredState
         {
             long lists = AccessListCopies * (long)_access.Bytes;
             return new MemoryUse((long)_nodes * RowMemory + (long)_sideCount * SideMemory + _slabs.Live + lists,
-                (long)_rows.Limit * RowMemory + (long)_sides.Limit * SideMemory + _slabs.Reserved + lists, _ephemerals * EphemeralMemory);
+                (long)_rows.Limit * RowMemory + (long)_sides.Limit * SideMemory + _slabs.Held + lists, _ephemerals * EphemeralMemory);
         }
     }
 

@@ -25,5 +25,6 @@ internal sealed class MemoryGauge(MemoryLimits limits)
     }
 
     /// <summary>A level ends 1/64 below the threshold at which it begins, so that it does not change with every write.</summary>
-    private bool Reaches(long bytes, long threshold, MemoryLevel level) => bytes >= (Level >= level ? threshold - threshold / 64 : threshold);
+    private bool Reaches(long bytes, long threshold, MemoryLevel level) =>
+        bytes >= (Level >= level ? threshold - threshold / 64 : threshold);
 }

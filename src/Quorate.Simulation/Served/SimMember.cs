@@ -7,6 +7,7 @@ using Quorate.Runtime;
 using Quorate.Runtime.Faces;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
+using Quorate.Runtime.Memory;
 using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
 using Quorate.Simulation.Faults;
@@ -48,6 +49,9 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
 
     /// <summary>Gets the limits of the rows of all its partitions.</summary>
     public SpaceLimits SpaceLimits { get; init; } = SpaceLimits.Default;
+
+    /// <summary>Gets or sets the memory budgets of its next start.</summary>
+    public MemoryLimits Memory { get; set; } = MemoryLimits.Unlimited;
 
     public SimNetwork Network { get; }
     public override bool Alive => _member is not null;
@@ -105,7 +109,7 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         var both = (TreeAndSpace)machine;
         var face = new ZooKeeperFace(both.Tree, sessions,
             new FaceOptions { TickTimeMillis = 500, MinSessionTimeoutMillis = 1_400, MaxSessionTimeoutMillis = _world.LongestTimeoutMillis(this),
-            MaxRequestBytes = 16 * 1024, HandshakeMillis = 3_000, ClientAddress = ClientAddress }, this);
+            MaxRequestBytes = 16 * 1024, HandshakeMillis = 3_000, ClientAddress = ClientAddress, Memory = Memory }, this);
         var typed = new TypedFace(both.Space, sessions, face.Shares, new ClusterView(member, this));
         both.Space.Watcher = new RowWitness(typed, _world, 0);
         _shares = face.Shares;
@@ -254,6 +258,7 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         ClientAddress = ClientAddress,
         ClusterName = "world",
         CheckInvariants = true,
+        Memory = Memory,
         Storage = Storage,
         Agreement = Agreement,
         Release = _world.WatchesPeers ? "sim" : "",

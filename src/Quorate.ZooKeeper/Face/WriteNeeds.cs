@@ -12,17 +12,12 @@ internal static class WriteNeeds
     private const int Ephemeral = 1, EphemeralSequential = 3;
 
     /// <summary>Checks disk space and memory for a write, before it gets a number.</summary>
-    public static bool Fits(int op, JuteReader body, ISessions sessions)
-    {
-        if (sessions.HasRoom && sessions.HasMemory) return true;
-        var need = Of(op, body);
-        return need == RoomNeed.None || (sessions.HasRoom && sessions.RefuseForMemory(need) is null);
-    }
+    public static bool Fits(int op, JuteReader body, ISessions sessions) =>
+        op == OpCode.Delete || (sessions.HasRoom && (sessions.HasMemory || sessions.RefuseForMemory(Of(op, body)) is null));
 
     /// <summary>Classifies a write. A body that cannot be decoded is rejected later, whatever this returns.</summary>
     private static RoomNeed Of(int op, JuteReader body) => op switch
     {
-        OpCode.Delete => RoomNeed.None,
         OpCode.Multi when OnlyDeletes(ref body) => RoomNeed.None,
         OpCode.Create or OpCode.Create2 when body.Remaining <= MostLockBytes && IsEphemeral(ref body) => RoomNeed.Reserve,
         _ => RoomNeed.Data,

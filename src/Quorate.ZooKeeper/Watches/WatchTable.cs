@@ -89,7 +89,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
 
     /// <summary>Decides whether an owner may watch this path. A path that it watches already needs no memory.</summary>
     public bool Admits(int owner, ReadOnlySpan<byte> path) =>
-        memory is null || memory.HasSpace(CostOf(1, path.Length)) || ModesOf(owner, path) != WatchModes.None || Admits(owner, 1, path.Length);
+        memory is null || memory.HasSpace(CostOf(1, path.Length)) || ModesOf(owner, path) != WatchModes.None
+        || Admits(owner, 1, path.Length);
 
     /// <summary>Decides whether an owner may watch so many more paths of this total length.</summary>
     public bool Admits(int owner, int paths, int length)

@@ -2,15 +2,16 @@ using Quorate.Kernel.Typed;
 
 namespace Quorate.Typed.Tests.Fuzz;
 
-/// <summary>Whatever a client sends, the member does not fail, works and allocates within bounds, and keeps nothing after it leaves.</summary>
+/// <summary>Whatever a client sends, the member does not fail, stays within bounds, and keeps no watch after it leaves.</summary>
 [Trait("Tier", "Slow")]
 public class ClientFuzzTests
 {
     /// <summary>Arguments that operations take, as <see cref="Fields.Write"/> reads them. A leading 0 is an absent fence.</summary>
     private static readonly string[] s_layouts =
     [
-        "", "l", "ll", "t", "lb", "iibbt", "11bbt", "01bblttlb", "01bblttlb", "btl1bblttlb", "btl", "0", "0t", "0tt", "0ttbbi", "0blt", "0ll",
-        "0lll", "0b", "0l", "0i", "0it", "0blil", "0lt", "ttiitb", "tb", "lli", "tl", "tll", "litttb", "lbbi", "lit", "lbt", "1btbt", "lli1i",
+        "", "l", "ll", "t", "lb", "iibbt", "11bbt", "01bblttlb", "01bblttlb", "btl1bblttlb", "btl", "0", "0t", "0tt", "0ttbbi", "0blt",
+        "0ll", "1btbt", "lli1i",
+        "0lll", "0b", "0l", "0i", "0it", "0blil", "0lt", "ttiitb", "tb", "lli", "tl", "tll", "litttb", "lbbi", "lit", "lbt",
     ];
 
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]

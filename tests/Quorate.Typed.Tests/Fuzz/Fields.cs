@@ -43,7 +43,7 @@ internal sealed class Fields(ulong seed)
     /// <summary>Returns a layout of up to six arbitrary fields.</summary>
     public string AnyLayout() => string.Concat(Enumerable.Range(0, Below(7)).Select(_ => "bbillt"[Below(6)]));
 
-    /// <summary>Returns a valid frame with one to three changes: a byte or a number replaced, the end cut off, or a part repeated.</summary>
+    /// <summary>Returns a frame with one to three changes: a byte or a number replaced, the end cut off, or a part repeated.</summary>
     public byte[] Damage(byte[] frame)
     {
         byte[] damaged = [.. frame];

@@ -16,7 +16,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Typed.Tests.Fuzz;
 
-/// <summary>Members with everything that a client or a peer can reach: all primitives, groups, gossip, messages and the list of peers.</summary>
+/// <summary>Members with all that a client or a peer can reach: primitives, groups, gossip, messages and the list of peers.</summary>
 internal sealed class FuzzStage
 {
     public const string GossipGroup = "rumors";
@@ -36,8 +36,9 @@ internal sealed class FuzzStage
     public Street Street { get; } = new();
     public List<FuzzedMember> Members { get; }
 
-    public void AwaitGroups() => Street.Until(() => Members.TrueForAll(static m => m.Member.Groups is { All: [{ Sessions.Serving: true }] }
-        && ((GossipGroups)m.Member.Groups.Gossip!).Find(GossipGroup) is not null), 60_000);
+    public void AwaitGroups() =>
+        Street.Until(() => Members.TrueForAll(static m => m.Member.Groups is { All: [{ Sessions.Serving: true }] }
+            && ((GossipGroups)m.Member.Groups.Gossip!).Find(GossipGroup) is not null), 60_000);
 
     /// <summary>Runs one input, and fails if it costs the members too much memory or processor time.</summary>
     public static void Bounded(string input, Action run)
@@ -113,7 +114,7 @@ internal sealed class FuzzClient : IConnectionOwner
     public void OnClosed(Connection connection, string reason) => IsClosed = true;
 }
 
-/// <summary>One member of a <see cref="FuzzStage"/>. It keeps the frames that its peers send, and lets no partition fail silently.</summary>
+/// <summary>One member of a <see cref="FuzzStage"/>. It keeps the frames of its peers, and lets no partition fail silently.</summary>
 internal sealed class FuzzedMember : INetwork, INotes, ISeed, IFaceFactory
 {
     private const int EntryBytes = 256 * 1024;

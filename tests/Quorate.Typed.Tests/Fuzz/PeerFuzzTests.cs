@@ -37,7 +37,8 @@ public class PeerFuzzTests
         stage.AwaitGroups();
         MakeTraffic(stage);
         var samples = Samples(stage, static kind => kind is >= FrameKind.Facts and not FrameKind.Partition);
-        Assert.Superset(new HashSet<FrameKind> { FrameKind.Facts, FrameKind.Load, FrameKind.Peers, FrameKind.Convergent, FrameKind.Messages },
+        Assert.Superset(
+            new HashSet<FrameKind> { FrameKind.Facts, FrameKind.Load, FrameKind.Peers, FrameKind.Convergent, FrameKind.Messages },
             samples.Select(static group => group[0].Kind).ToHashSet());
         var (sender, target) = (stage.Members[1].Member, stage.Members[0].Member);
         var from = new Sender(sender.Options.Self, sender.Store.Identity.Directory);

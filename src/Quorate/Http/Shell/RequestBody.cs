@@ -13,7 +13,7 @@ internal static class RequestBody
     /// </summary>
     public const int DroppedBytes = 64 * 1024 * 1024;
 
-    /// <summary>Raises the server's limit for this request, so that a body of more than <paramref name="most"/> bytes can be read.</summary>
+    /// <summary>Raises the server's limit, so that a body of more than <paramref name="most"/> bytes can be read.</summary>
     public static void AllowDropping(HttpContext context, int most)
     {
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
