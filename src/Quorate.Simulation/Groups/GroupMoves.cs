@@ -1,12 +1,13 @@
 using Quorate.Kernel.Typed;
 using Quorate.Runtime.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// Operators who drain members, take that back, and balance, while everything else goes wrong; and what must be so at any moment of a move.
-/// Whether anything acknowledged is lost is checked by the clients of the partition that moves.
+/// Operators who drain members, take that back, balance, and change the number of replicas, while everything else goes wrong; and what must
+/// be so at any moment of a move. Whether anything acknowledged is lost is checked by the clients of the partition that moves.
 /// </summary>
 internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> members, ulong seed)
 {
@@ -22,6 +23,8 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
     private const long CallOffMicros = 2_500_000;
 
     private Prng _chance = new(seed ^ 0x303E_5EED);
+    private readonly SortedDictionary<int, int> _fewest = []; // for each partition: the fewest replicas that it was meant to have
+    private GroupFounder? _founder; // changes replica counts, in every other world
     private long _wishAt;
     private bool _isEnding;
 
@@ -30,13 +33,16 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
     /// <summary>From now on, until the world ends.</summary>
     public void Begin()
     {
+        if (AreMany && seed % 2 == 1)
+            _founder = new GroupFounder(world.Fabric, world.ClientAddresses, new SimClock(0, 0, world.WallMillis));
         if (AreMany) world.Schedule.After(LookMicros, Look);
     }
 
     /// <summary>Nothing moves, and nothing is to.</summary>
     public bool AreOver => !AreMany || (Catalogue is { } catalogue && catalogue.Groups.All(g => g.Drained.Count == 0
         && (!g.Balances || catalogue.Groups.Any(WaitsAfterLoss))
-        && (WaitsAfterLoss(g) || g.Partitions.All(p => !p.IsMoving || WaitsForWhoIsDown(p)))));
+        && (WaitsAfterLoss(g) || g.Partitions.All(p => p.IsMoving ? WaitsForWhoIsDown(p) : p.Present.Members.Length <= Replicas
+            || g.State != GroupState.Listed))));
 
     /// <summary>One member may stay down for ever, and nobody else may be left who could come in its place.</summary>
     private bool WaitsForWhoIsDown(GroupPartition partition) =>
@@ -71,14 +77,24 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         if (!world.Loaded)
         {
             if (!_isEnding && drained.Count > 0) Drain(drained[0], false);
+            if (!_isEnding && catalogue.Groups.FirstOrDefault(IsEnlarged) is { } enlarged) _founder!.SetReplicas(enlarged.Name, 0);
         }
+        else if (_founder is not null && _chance.Chance(0.3)) Resize(catalogue.Groups[(int)_chance.Below(catalogue.Groups.Count)]);
         else if (_chance.Chance(0.3)) Say(static g => g.Balance());
         else if (drained.Count < members.Count - Replicas) Drain(1 + (int)_chance.Below(members.Count), true);
         else Drain(drained[(int)_chance.Below(drained.Count)], false);
     }
 
+    private static bool IsEnlarged(GroupRow group) => group is { State: GroupState.Listed, Replicas: > Replicas };
+
+    private void Resize(GroupRow group) => _founder!.SetReplicas(group.Name, IsEnlarged(group) ? 0 : Replicas + 1);
+
     /// <summary>No wish is taken back any more.</summary>
-    public void End() => _isEnding = true;
+    public void End()
+    {
+        _isEnding = true;
+        _founder?.Leave();
+    }
 
     private void Say(Action<GroupHost> word)
     {
@@ -94,11 +110,12 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         foreach (var (group, p) in catalogue.Groups.SelectMany(static g => g.Partitions.Select(p => (g, p))))
         {
             bool isLogged = group.Protocol != GroupRow.PrimaryBackup; // else its configuration is the catalogue's row
+            _fewest[p.Number] = Math.Min(_fewest.GetValueOrDefault(p.Number, p.Formed.Members.Length), p.Wanted.Members.Length);
             foreach (var member in members)
             {
                 if (member is not { Alive: true, Member.Groups: { } groups } || groups.Find(p.Number) is not { } partition) continue;
                 var sessions = partition.Sessions;
-                if (sessions.Configuration.Members.Length < p.Formed.Members.Length)
+                if (sessions.Configuration.Members.Length < _fewest[p.Number])
                     throw new BreachException("NewVotesBeforeOldLeaves", $"partition {p.Number} has {sessions.Configuration}");
                 if (isLogged && sessions.ConfigurationIndex < p.PresentAt && p.PresentAt <= sessions.AppliedIndex)
                     throw new BreachException("OnlyCommittedMovesEnd", $"partition {p.Number} has no configuration at {p.PresentAt}");
