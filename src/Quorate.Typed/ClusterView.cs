@@ -52,6 +52,9 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
 
     public string? WhyNotForced(string group) => member.Groups?.DeadEnds.WhyNotForced(group);
 
+    public string? WhyNotPossible(GroupOperation operation, ReadOnlySpan<byte> arguments) =>
+        member.Groups?.Admission.WhyNot(operation, new ByteReader(arguments));
+
     public string? WhyNoLabels => member.Groups?.Planner.WhyNoLabels();
 
     public PeerWatch? Peers => member.Peers;

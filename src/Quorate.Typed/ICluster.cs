@@ -1,3 +1,4 @@
+using Quorate.Kernel.Typed;
 using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Messages;
@@ -30,6 +31,9 @@ internal interface ICluster
 
     /// <summary>Why a group need not be deleted by force, and what to do; null: it must be.</summary>
     string? WhyNotForced(string group) => null;
+
+    /// <summary>Explains why the present members cannot carry out a command on groups, or returns <see langword="null"/>.</summary>
+    string? WhyNotPossible(GroupOperation operation, ReadOnlySpan<byte> arguments) => null;
 
     /// <summary>Which member might not be able to read a group that names labels, and what to do; null: all can.</summary>
     string? WhyNoLabels => null;

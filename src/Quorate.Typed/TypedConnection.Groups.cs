@@ -9,8 +9,9 @@ internal sealed partial class TypedConnection
     {
         if (command.Kind != PrimitiveKind.Groups) return null;
         if (command.Operation == (byte)GroupOperation.Delete) return WhyNotForced(new ByteReader(command.Arguments));
-        if (command.Operation != (byte)GroupOperation.Create) return null;
-        return _face.Cluster.WhyNoGroups ?? (GroupRow.NamesLabels(command.Arguments) ? _face.Cluster.WhyNoLabels : null);
+        string? outdated = command.Operation != (byte)GroupOperation.Create ? null
+            : _face.Cluster.WhyNoGroups ?? (GroupRow.NamesLabels(command.Arguments) ? _face.Cluster.WhyNoLabels : null);
+        return outdated ?? _face.Cluster.WhyNotPossible((GroupOperation)command.Operation, command.Arguments);
     }
 
     private string? WhyNotForced(ByteReader arguments)

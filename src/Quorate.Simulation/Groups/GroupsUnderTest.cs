@@ -140,7 +140,8 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
                 if (!member.Alive) continue;
                 foreach (var partition in member.Member.Groups!.All)
                 {
-                    if (partition.Sessions.Directory != member.Directory) continue; // it may be long before a lost one begins anew
+                    ulong store = partition.Sessions.Directory - member.Member.Groups.FindSeat(partition.Number)!.Incarnation;
+                    if (store != member.Directory) continue; // it may be long before a lost one begins anew
                     if (!partition.Sessions.Serving) return false;
                     if (!applied.TryAdd(partition.Number, partition.Sessions.AppliedIndex)
                         && applied[partition.Number] != partition.Sessions.AppliedIndex) return false;

@@ -157,6 +157,26 @@ public class ResizeTests
         AwaitReplicas(world, 3);
     }
 
+    [Fact]
+    public void Requests_that_cannot_succeed_are_refused_at_once()
+    {
+        var world = Formed(3, 2);
+        long version = world.Members[0].Member.Groups!.Catalogue.Version;
+        AssertRefused("do not fit", f => f.Create("bank", "raft", Placement.MostReplicas - 1));
+        AssertRefused("4 replicas need 4 members", f => f.Create("bank", "raft", 1, replicas: 4));
+        AssertRefused("there is no other member", f => f.SetReplicas(Shop, 4));
+        Assert.Equal(version, world.Members[0].Member.Groups!.Catalogue.Version);
+        world.Founder.Create("bank", "raft", Placement.MostReplicas - 2);
+        world.Until(() => world.Group!.Name == "bank", "the largest group that fits is accepted");
+
+        void AssertRefused(string reason, Action<GroupFounder> ask)
+        {
+            ask(world.Founder);
+            world.Until(() => world.Founder.Open == 0, "it is answered");
+            Assert.Contains(reason, world.Founder.Refusal, StringComparison.Ordinal);
+        }
+    }
+
     private static NeighbourWorld Formed(int members, int partitions, string protocol = "raft", int replicas = 0,
         string storage = GroupRow.Disk)
     {

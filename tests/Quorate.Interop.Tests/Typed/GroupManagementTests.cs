@@ -1,0 +1,48 @@
+using Quorate.Interop.Tests.Ground;
+
+namespace Quorate.Interop.Tests.Typed;
+
+/// <summary>The commands that manage groups, on three real members (docs/groups.md).</summary>
+public sealed class GroupManagementTests
+{
+    [InteropFact(Needs.Quorate)]
+    public void Refusals_change_nothing_and_replicas_go_and_come_back()
+    {
+        using var all = Ensemble.Start(zookeeper: false, 3);
+        string[] servers = ["--servers", all.Servers], http = ["--http", $"127.0.0.1:{((QuorateMember)all[0]).HttpPort}"];
+        try
+        {
+            Run(0, "serves", ["groups", "create", "orders", "--partitions", "1", .. servers]);
+            Run(0, "", ["map", "put", "stock", "bolts", "17", "--group", "orders", .. servers]);
+            Run(1, "nothing was changed", ["members", "remove", "3", .. http]);
+            Run(1, "do not fit", ["groups", "create", "large", "--partitions", "64", .. servers]);
+            Run(1, "there is no other member", ["groups", "set", "orders", "--replicas", "4", .. servers]);
+            Run(0, "done", ["members", "keep", "3", .. http]);
+            Run(1, "not in the configuration", ["members", "keep", "9", .. http]);
+
+            Run(0, "has 1 replica", ["groups", "set", "orders", "--replicas", "1", .. servers]);
+            Run(0, "has 3 replicas", ["groups", "set", "orders", "--replicas", "3", .. servers]);
+            Run(0, "follows", ["groups", "set", "orders", "--replicas", "default", .. servers]);
+
+            all[2].Kill();
+            Run(0, "serves", ["groups", "create", "next", "--partitions", "1", "--timeout", "50", .. servers]);
+            Run(0, "done", ["members", "remove", "3", "--timeout", "50", .. http]);
+            Run(0, "17", ["map", "get", "stock", "bolts", "--group", "orders", .. servers]);
+
+            Run(0, "is deleted", ["groups", "delete", "next", "--yes", .. servers]); // its name stays taken for 40 s
+            Run(1, "timed out after 0.5 s", ["groups", "create", "next", "--timeout", "0.5", .. servers]);
+        }
+        catch (Exception e)
+        {
+            throw new InvalidOperationException($"{e.Message}\n{all.Words()}", e);
+        }
+    }
+
+    private static void Run(int expectedCode, string expectedText, string[] words)
+    {
+        string directory = Path.Combine(Mode.Scratch, "ask" + Guid.NewGuid().ToString("n"));
+        var (code, output, error) = Child.Run(directory, [Mode.Quorate, .. words], 60);
+        Assert.True(code == expectedCode && (output + error).Contains(expectedText, StringComparison.Ordinal),
+            $"{string.Join(' ', words)}: exit code {code}, {output}{error}");
+    }
+}
