@@ -267,6 +267,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     {
         int row = _rows.Find(key);
         bool adds = added.Dot != default;
+        if (!adds && (row == 0 || KeepsAll(_rows.Value(row), keeps))) return; // copying and hashing a large entry is slow
         _value.Clear();
         for (var r = new ByteReader(row == 0 ? default : _rows.Value(row)); !r.AtEnd;)
         {
@@ -282,7 +283,6 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         }
         if (adds) added.Write(_value);
         if (IsCounter(key)) DropReplacedShares();
-        if (row == 0 && _value.Length == 0) return;
         ulong before = row == 0 ? 0 : PrintOf(row);
         int leaf = row == 0 ? LeafOf(key) : RowSpace.BucketOf(_rows[row].Hash);
         if (_value.Length == 0) _rows.Remove(row);
@@ -313,6 +313,13 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
             kept += r.Position - start;
         }
         _value.Length = kept;
+    }
+
+    private static bool KeepsAll(ReadOnlySpan<byte> siblings, Predicate<Dot> keeps)
+    {
+        for (var r = new ByteReader(siblings); !r.AtEnd;)
+            if (!keeps(Sibling.Read(ref r).Dot)) return false;
+        return true;
     }
 
     private static long NewestOf(ReadOnlySpan<byte> siblings)

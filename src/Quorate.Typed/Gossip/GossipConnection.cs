@@ -25,6 +25,9 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     private bool _isWelcome, _isGone;
     private int _watches, _buffered;
 
+    /// <summary>Bytes of the entries that this turn has changed. A small request can rewrite a large entry.</summary>
+    private int _rewritten;
+
     public string Address { get; } = ClientAddress.Whole(ClientAddress.HostOf(own.RemoteAddress));
 
     public bool IsFresh => !_isWelcome && !_isGone;
@@ -50,10 +53,10 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        int used = 0;
+        int used = _rewritten = 0;
         for (int left = MostInTurn; !_isGone && !_access.IsLoggingIn; left--)
         {
-            if (left == 0 || connection.Unsent > MostUnsent)
+            if (left == 0 || _rewritten > Limits.TurnBytes || connection.Unsent > MostUnsent)
             {
                 connection.Again();
                 break;
@@ -89,6 +92,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         if (request.Operation is null) return false;
         var refusal = _access.Authorize(request) ?? WhyNot(kind, request, ref r) ?? RoomRules.Check(request, member.Sessions);
         if (refusal is null && kind == GossipFrame.Watch) return Watch(id, ref r);
+        if (refusal is null && kind is GossipFrame.Write or GossipFrame.Remove) _rewritten += Core!.State.Find(_key.Written).Length;
         var answer = connection.Output;
         int start = Begin(answer, kind, id), code = answer.Length;
         if (refusal is { } refused)
@@ -248,7 +252,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         Scope = _key.Length;
         _key.Bytes(r.Sized());
         if (_key.Length > ConvergentState.MaxKeyBytes || r.Remaining > MostBytes)
-            return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value {MostBytes}");
+            return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value less than 1 MiB");
         if (Groups?.WhyUnavailable(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
         if (Core is null) return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MostWatches)

@@ -95,6 +95,21 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         }
     }
 
+    /// <summary>Runs other work on an open group's replica. Returns false if the work failed, which closes the group.</summary>
+    public bool TryRun(ConvergentCore core, Action work)
+    {
+        try
+        {
+            work();
+            return true;
+        }
+        catch (Exception failure) when (GossipGroup.Contains(failure))
+        {
+            Array.Find(_all, group => group.Core == core)!.Close(failure);
+            return false;
+        }
+    }
+
     public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);

@@ -27,7 +27,7 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
 
     public void Begin(GossipWatch watch)
     {
-        if (watch.TryAnswer(Groups!.Now)) return;
+        if (watch.TryAnswer(Groups!, Groups!.Now)) return;
         _watches.Add(watch);
         NextWake = Math.Min(NextWake, watch.Until);
     }
@@ -44,7 +44,7 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
         for (int i = 0; i < _watches.Count; i++)
         {
             var watch = _watches[i];
-            if (watch.TryAnswer(now)) continue;
+            if (watch.TryAnswer(groups, now)) continue;
             _watches[waiting++] = watch;
             next = Math.Min(next, watch.Until);
         }

@@ -24,7 +24,7 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
     public long Until { get; private set; } = until;
 
     /// <summary>False: it goes on waiting.</summary>
-    public bool TryAnswer(Instant now)
+    public bool TryAnswer(GossipGroups groups, Instant now)
     {
         if (client.Core is not { } core)
         {
@@ -45,7 +45,9 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
         }
         while (_position < changed.End && !changed[_position].StartsWith(scope)) _position++;
         if (!isLost && _position == changed.End && now.Micros < Until) return false;
-        client.Answer(id, w => Write(core, isLost, w));
+        var answer = new ByteWriter(256);
+        if (groups.TryRun(core, () => Write(core, isLost, answer))) client.Answer(id, w => w.Bytes(answer.Written));
+        else client.Refuse(id);
         return true;
     }
 

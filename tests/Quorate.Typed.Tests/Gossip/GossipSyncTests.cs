@@ -162,6 +162,14 @@ public sealed class GossipSyncTests
     }
 
     [Fact]
+    public void A_watch_that_fails_closes_its_group()
+    {
+        var groups = new GossipCluster(1)[1].Groups;
+        Assert.False(groups.TryRun(groups.Find("b")!, static () => throw new InvalidOperationException("broken")));
+        Assert.Equal((null, "InvalidOperationException: broken"), (groups.WhyClosed("a"), groups.WhyClosed("b")));
+    }
+
+    [Fact]
     public void A_request_that_fails_closes_its_group_and_sends_the_client_elsewhere()
     {
         var cluster = new GossipCluster(1);

@@ -218,7 +218,7 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
             {
                 AnswerCode.Busy => new NotExecutedException(reason),
                 AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
-                AnswerCode.NoRoom => new QuorateUnavailableException(reason),
+                AnswerCode.NoRoom => RoomErrors.Of(reason),
                 AnswerCode.No => new QuorateException(reason),
                 _ => new InvalidOperationException(reason),
             };
