@@ -116,6 +116,7 @@ enum Mutant
     AbsentIsRemoved, ContextOvertakesData, DotsOfOldRun, RemovalUnseen,
     GapCountsAsSeen, SeenChangeTakenAgain, WriteReplacesUnseen, RemovalTakesUnseen, SiblingsWithoutEnd, StampByClockAlone,
     SiblingsAsTheyCame, PrintOfKeyAlone, TreeForgetsRemovals, CounterTakesAll, DotsCountedByEntry, CutOffIsAbsent, LateWatcherMisses,
+    CounterKeepsReplacedShare, PullSpansRestart, GossipStopsWithoutHandOver,
 
     // Partitions of groups (design/partitions.md §2, §4)
     MissingGroupEnds, LostNumbersGivenAgain, SeatSaidUnwritten, OverReadAgain, FirstListForgotten, FormatRaisedByHolders,

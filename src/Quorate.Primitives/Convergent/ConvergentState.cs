@@ -302,6 +302,9 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// </summary>
     private void DropReplacedShares()
     {
+#if MUTANTS
+        if (Mutants.On(Mutant.CounterKeepsReplacedShare)) return;
+#endif
         int kept = 0;
         for (var r = new ByteReader(_value.Written); !r.AtEnd;)
         {

@@ -38,6 +38,7 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
 
         // A peer that restarted during the round no longer has what the context of step 1 covers.
         bool isOtherReplica = _source is { } source && source.Replica != replica;
+        Mutants.Swap(Mutant.PullSpansRestart, ref isOtherReplica, false);
         bool isValid = _foundAbsent || isOtherReplica || kind switch
         {
             GossipMessage.Summary => ReadSummary(replica, ref r),

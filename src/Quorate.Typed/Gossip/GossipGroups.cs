@@ -145,6 +145,9 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     public void Retire()
     {
         _isRetiring = true;
+#if MUTANTS
+        if (Mutants.On(Mutant.GossipStopsWithoutHandOver)) return;
+#endif
         foreach (var group in _all) group.Core?.Retire();
     }
 
