@@ -3,7 +3,6 @@ using Quorate.Runtime.Membership;
 using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
 using Quorate.Storage;
-using Quorate.Transport;
 
 namespace Quorate.Runtime.Groups;
 
