@@ -138,7 +138,7 @@ internal sealed class MemoryWatch(Member member)
         if (member.Groups is not { } groups) return false;
         for (int i = 0; i < groups.All.Count; i++)
             if (groups.All[i].Within(0, static (partition, _) => Compact(partition.Sessions), false)) return true;
-        return groups.Gossip is IMeasuredState gossip && gossip.Compact();
+        return false; // gossip groups are not compacted
     }
 
     private static bool Compact(SessionHost sessions) => sessions.Machine is IMeasuredState state && state.Compact();
