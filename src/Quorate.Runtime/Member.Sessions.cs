@@ -20,6 +20,9 @@ internal sealed partial class Member
     /// <summary>The partitions of groups that this member holds; null where groups cannot be.</summary>
     public Groups.GroupHost? Groups => Root.Groups;
 
+    /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
+    public Fencing.FenceLookups? Fences => Root.Fences;
+
     /// <summary>How much the other members have to do, and their room on disk.</summary>
     public PeerLoads Loads => Root.Loads;
 

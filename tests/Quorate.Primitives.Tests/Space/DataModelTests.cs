@@ -90,7 +90,8 @@ public sealed class DataModelTests
             {
                 byte[] expected = _data.Refusal(mark) is { } code ? [(byte)code] : _data.Change(changes, session, answer.Zxid, now);
                 _seen[answer.Code] = _seen.GetValueOrDefault(answer.Code) + 1;
-                Assert.Equal(expected, answer.Code is AnswerCode.Invalid or AnswerCode.Unconfirmed ? answer.Bytes[8..9] : answer.Bytes[8..]);
+                bool hasDetails = answer.Code is AnswerCode.Invalid or AnswerCode.Unconfirmed;
+                Assert.Equal(expected, hasDetails ? answer.Bytes[8..9] : answer.Bytes[8..]);
             });
         }
 

@@ -39,6 +39,8 @@ public class MutantTests
         [Mutant.FenceNotRaised] = () => new FenceTests().Who_held_it_before_is_refused_from_the_mark_on(),
         [Mutant.FenceDroppedUnheard] = () => new FenceTests().After_an_eviction_only_the_current_holder_passes(),
         [Mutant.FenceFloorOutdated] = () => new FenceTests().A_floor_from_before_an_evicted_mark_is_not_used(),
+        [Mutant.FenceSpellingKept] = () =>
+            new FenceTests().A_token_of_another_partition_is_never_compared_with_this_partitions_version(),
         [Mutant.FenceSpellingsUnmerged] = () => new FenceTests().Old_spellings_are_merged_by_their_maximum(),
         [Mutant.BarrierCountsWhoLeft] = () => new BarrierModelTests().As_many_as_take_part_go_on_together(false),
         [Mutant.DataCheckPassed] = () => new TransactionModelTests().All_of_a_transaction_happens_or_nothing(false),

@@ -11,7 +11,6 @@ public class MutantTests
     [InlineData(Mutant.FenceJudgedByOtherLog, "RightfulHolderPasses")]
     [InlineData(Mutant.FenceTokenTrusted, "RightfulHolderPasses")]
     [InlineData(Mutant.FenceFloorUnsynced, "RightfulHolderPasses")]
-    [InlineData(Mutant.FenceSpellingKept, "StaleHolderRefused")]
     [InlineData(Mutant.FenceDroppedUnheard, "StaleHolderRefused")]
     public void The_simulation_finds_a_planted_bug(Mutant mutant, string promise) => With(mutant, () =>
     {
