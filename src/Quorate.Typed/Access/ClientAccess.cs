@@ -110,7 +110,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <summary>Releases everything that the gate keeps for the connection.</summary>
     public void Leave()
     {
-        _check?.Abandon();
+        if (_check is not null) gate.Users!.Cancel(_check);
         _check = null;
         _audited?.Leave();
         gate.Forget(this);

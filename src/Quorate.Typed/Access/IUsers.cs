@@ -29,6 +29,9 @@ internal interface IUsers
 
     /// <summary>Verifies a password off the event loop, and calls <see cref="PasswordCheck.Completed"/> in a later turn.</summary>
     void Verify(PasswordCheck check);
+
+    /// <summary>Drops a check whose client has left, unless it has already started.</summary>
+    void Cancel(PasswordCheck check);
 }
 
 internal enum LoginResult : byte
@@ -49,15 +52,8 @@ internal enum LoginResult : byte
 /// <param name="completed">Receives the result.</param>
 internal sealed class PasswordCheck(string name, User? user, string password, Action<LoginResult> completed)
 {
-    private volatile bool _isAbandoned;
-
     public string Name => name;
     public User? User => user;
     public string Password => password;
     public Action<LoginResult> Completed => completed;
-
-    /// <summary>Whether the client has disconnected, so that the password need not be hashed. May be read on any thread.</summary>
-    public bool IsAbandoned => _isAbandoned;
-
-    public void Abandon() => _isAbandoned = true;
 }

@@ -33,11 +33,15 @@ internal sealed class PasswordVerifier(Action<Action> post, Func<string, string,
         if (result is { } known) post(() => check.Completed(known));
     }
 
+    public void Cancel(PasswordCheck check)
+    {
+        lock (_gate) _waiting.Remove(check);
+    }
+
     private bool TryEnqueue(PasswordCheck check)
     {
         lock (_gate)
         {
-            _waiting.RemoveAll(static waiting => waiting.IsAbandoned);
             if (_waiting.Count == MaxWaiting) return false;
             _waiting.Add(check);
             if (!_isRunning) _ = Task.Run(Run);
@@ -49,7 +53,6 @@ internal sealed class PasswordVerifier(Action<Action> post, Func<string, string,
     {
         while (Dequeue() is { } check)
         {
-            if (check.IsAbandoned) continue;
             var result = Recall(check) ?? Hash(check);
             post(() => check.Completed(result));
         }

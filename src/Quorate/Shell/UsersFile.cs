@@ -47,6 +47,8 @@ internal sealed class UsersFile : IUsers
         else _verifier.Verify(check);
     }
 
+    public void Cancel(PasswordCheck check) => _verifier.Cancel(check);
+
     /// <summary>
     /// Checks the file for a change; called once per second, off the event loop. A change counts when two looks in a row agree on it, so
     /// that a file which an editor has only half written does not disconnect the users that are missing from it.

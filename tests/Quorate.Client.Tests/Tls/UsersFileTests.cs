@@ -126,7 +126,7 @@ public sealed class UsersFileTests : IDisposable, INotes
         Verify("right", ann);
         Assert.Equal([("one too many", LoginResult.Busy), ("right", LoginResult.Accepted)], [Next(), Next()]);
 
-        waiting.ForEach(check => check.Abandon());
+        waiting.ForEach(verifier.Cancel);
         Verify("right", ann with { Secret = "replaced" });
         finish.Release(2);
         Assert.Equal([("of a stranger", LoginResult.Rejected), ("right", LoginResult.Rejected)], [Next(), Next()]);

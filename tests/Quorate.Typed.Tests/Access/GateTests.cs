@@ -141,9 +141,8 @@ public class GateTests
         var client = stage.Dial();
         client.SendLogin(GateStage.Admin, "old");
         stage.Stage.Street.Until(() => stage.Users.Checks.Count == 1);
-        Assert.False(stage.Users.Checks.Peek().IsAbandoned);
         client.Close();
-        stage.Stage.Street.Until(() => stage.Users.Checks.Peek().IsAbandoned, 10);
+        stage.Stage.Street.Until(() => stage.Users.Checks.Count == 0, 10);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ internal sealed class TestUsers : IUsers
 
     public event Action? Changed;
 
-    public Queue<PasswordCheck> Checks { get; } = new();
+    public List<PasswordCheck> Checks { get; } = [];
 
     public TestUsers With(string name, Proof proof, params (string Prefix, Right Right)[] given) =>
         With(new User(name, proof, Password, new UserRights(given.Select(g => (Encoding.UTF8.GetBytes(g.Prefix), g.Right)))));
@@ -31,11 +31,15 @@ internal sealed class TestUsers : IUsers
 
     public User? Find(string name) => _users.GetValueOrDefault(name);
 
-    public void Verify(PasswordCheck check) => Checks.Enqueue(check);
+    public void Verify(PasswordCheck check) => Checks.Add(check);
+
+    public void Cancel(PasswordCheck check) => Checks.Remove(check);
 
     public void CompleteChecks()
     {
-        while (Checks.TryDequeue(out var check))
+        var checks = Checks.ToArray();
+        Checks.Clear();
+        foreach (var check in checks)
             check.Completed(check.User?.Secret == check.Password ? LoginResult.Accepted : LoginResult.Rejected);
     }
 }
