@@ -64,6 +64,7 @@ internal static class HttpLines
     {
         using var member = await ServedCommand.StartAsync(command);
         await member.RunAsync("groups", "create", "orders", "--partitions", "2");
+        await AwaitFirstMeasurementAsync(member.Client);
         var lines = new List<string>();
         foreach (var wish in s_ofData.Concat(s_ofEveryMember))
             lines.AddRange((await AnswerAsync(member.Client, wish)).Select(line => $"groups: {line}"));
@@ -73,10 +74,19 @@ internal static class HttpLines
     private static async Task<IReadOnlyList<string>> OfAsync(string command, string protocol, Wish[] wishes, params string[] flags)
     {
         using var member = await ServedCommand.StartAsync(command, ["--protocol", protocol, .. flags]);
+        if (protocol == "raft") await AwaitFirstMeasurementAsync(member.Client);
         var lines = new List<string>();
         foreach (var wish in s_ofEveryMember.Concat(wishes))
             lines.AddRange((await AnswerAsync(member.Client, wish)).Select(line => $"{protocol}: {line}"));
         return lines;
+    }
+
+    /// <summary>Waits until the status has the member's load, whose fields are null for about a second after the start.</summary>
+    private static async Task AwaitFirstMeasurementAsync(HttpClient client)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        while (!FieldsIn(await client.GetStringAsync("/api/status", limit.Token)).Contains(".members[].freeBytes is a number"))
+            await Task.Delay(50, limit.Token);
     }
 
     private static async Task<IEnumerable<string>> AnswerAsync(HttpClient client, Wish wish)
