@@ -135,11 +135,13 @@ public sealed partial class SecuritySettingsTests : IDisposable
 
     [Fact]
     [SupportedOSPlatform("linux")]
-    public void A_member_closes_existing_data_to_other_users()
+    public void A_member_closes_existing_data_and_its_audit_log_to_other_users()
     {
         string root = Directory.CreateDirectory(Path.Join(Data, "disk")).FullName;
         File.SetUnixFileMode(root, (UnixFileMode)Convert.ToInt32("755", 8));
-        using var member = Serve("--set", "segmentBytes=25165824");
+        string audit = Path.Join(_directory.Path, "audit.json");
+        using var member = Serve("--set", "segmentBytes=25165824", "--audit-log", audit);
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(audit));
         Assert.Equal("750", Convert.ToString((int)File.GetUnixFileMode(root), 8));
     }
 

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Threading.Channels;
 using Quorate.Runtime.Faces;
+using Quorate.Storage.Doors;
 
 namespace Quorate.Shell;
 
@@ -118,8 +119,12 @@ internal sealed class AuditLog : IAudit
     {
         try
         {
-            using var file =
-                new FileStream(_path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+            var options = new FileStreamOptions
+            {
+                Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0,
+            };
+            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = PrivateFiles.FileMode;
+            using var file = new FileStream(_path, options);
             file.Write(lines);
             return null;
         }
