@@ -44,11 +44,14 @@ internal sealed class ConvergentCore(long replica, ulong seed)
         State.Count > 0 && !_peers.Exists(p => !p.IsStopping && (p.Has(State.Version) || p.HasConfirmedSince(NowMicros - 5 * MeanPause)));
 
     /// <summary>
-    /// Gets a value indicating whether a replica that was told to <see cref="Retire"/> may go (README.md, rule 14): a peer that stays has
-    /// its data, or no peer is left that could still fetch it.
+    /// Gets a value indicating whether every peer that can do so has pulled what this replica had at <see cref="Retire"/> (README.md,
+    /// rule 14). One peer is not enough: if the context is cut short, only a peer that holds a removed dot learns of its removal.
     /// </summary>
-    public bool IsHandedOver => _handOverVersion == 0 || _peers.Exists(p => p.Has(_handOverVersion) && !p.IsStopping)
-        || _peers.TrueForAll(p => p.Has(_handOverVersion) || p.IsAbsent || p.Sync.IsSilent);
+    public bool IsHandedOver =>
+        _handOverVersion == 0 || _peers.TrueForAll(p => p.Has(_handOverVersion) || p.IsAbsent || p.Sync.IsSilent);
+
+    /// <summary>Gets a value indicating whether the hand-over is unfinished, and no peer that stays has this replica's data.</summary>
+    public bool MayLoseData => !IsHandedOver && !_peers.Exists(p => p.Has(_handOverVersion) && !p.IsStopping);
 
     /// <summary>Larger clusters pause longer, so that a replica starts about two rounds per second.</summary>
     private long MeanPause => CompareMicros * Math.Max(2, _peers.Count) / 2;

@@ -14,6 +14,7 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     private const int MaxEntryBytes = 6 * 1024 * 1024;
 
     private readonly Queue<ulong> _differing = [];
+    private List<Dot> _toRemove = [];
     private ByteWriter? _leaves;
     private GossipMessage _expected;
     private long _version;
@@ -43,7 +44,7 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
         }
         while (_differing.TryPeek(out ulong hash) && !Fits(hash)) _differing.Dequeue();
         _expected = GossipMessage.Items;
-        if (_differing.Count > 0) return Items(_differing, [], wantsAnswer: true);
+        if (_differing.Count > 0) return Items(_differing, _toRemove, wantsAnswer: true);
         if (_wasCut) return Start();
         _isStarted = false;
         _differing.TrimExcess();
@@ -152,13 +153,17 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
             if (key.IsEmpty && !State.TryFind(hash, out key, out _)) continue; // both removed it meanwhile
             byte[] own = key.ToArray();
             State.Merge(own, theirs, seen);
-            if (wantsAnswer) removedHere.AddRange(Sibling.DotsOf(theirs).Except(Sibling.DotsOf(State.Find(own))));
+            removedHere.AddRange(Sibling.DotsOf(theirs).Except(Sibling.DotsOf(State.Find(own))));
         }
         if (r.Ok && wantsAnswer) Send(Items(hashes, removedHere, wantsAnswer: false));
         if (r.Failed || !isAnswer || hashes.Count == 0 || hashes[0] != _differing.Peek()) return;
+        Answered();
+
+        // If the peer still holds dots that were removed here, the batch is sent once more, naming them.
+        _toRemove = _toRemove.Count == 0 ? removedHere : [];
+        if (_toRemove.Count > 0) return;
         foreach (ulong hash in hashes)
             if (_differing.TryPeek(out ulong next) && next == hash) _differing.Dequeue();
-        Answered();
     }
 
     /// <summary>The context may be cut short, so the dots that the peer must remove are named in any case.</summary>

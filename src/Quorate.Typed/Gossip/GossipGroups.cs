@@ -156,7 +156,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         if (_isStopped) return;
         _isStopped = true;
         foreach (var group in _all)
-            if (group.Core is { IsHandedOver: false })
+            if (group.Core is { MayLoseData: true })
                 host.Notes.Note(NoteKind.Stopping, 2, $"gossip group {group.Name}: no other member confirmed this member's data in time, "
                     + "so some of it may be lost. Stop a member only when its status says that it is safe to stop");
     }
