@@ -36,6 +36,7 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     public override async ValueTask DisposeAsync()
     {
+        await Transactions.DrainAsync().ConfigureAwait(false);
         _isClosed = true;
         Thread.TryPost(static root => root.Core.Close());
         await ClosePartitionsAsync().ConfigureAwait(false);

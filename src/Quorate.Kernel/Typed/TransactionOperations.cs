@@ -32,7 +32,7 @@ internal enum TransactionOperation : byte
     /// <summary>Of whoever leads the partition, with what the root has decided. As for Finish.</summary>
     Resolve = 4,
 
-    /// <summary>In the root: this session will decide transactions. No arguments. Answer: Done, Int64 the first half of their ids.</summary>
+    /// <summary>In the root: this session will decide transactions. No arguments. Answer: Done, Int64 its decider.</summary>
     Begin = 5,
 
     /// <summary>

@@ -13,16 +13,23 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnClient root)
 {
+    private const long LookMicros = 200_000;
+
     /// <summary>
-    /// What waits at two looks so far apart has lost its client, or its client is slow. Asking too early costs it a new attempt.
+    /// A transaction that has been prepared for this long has lost its client, or its client is slow. Aborting it too early costs the
+    /// client another attempt. With the delay until the next look, this leaves about half a second of the two that are documented.
     /// </summary>
-    private const long LookMicros = 1_000_000;
+    private const long AbandonedMicros = 1_200_000;
+
+    /// <summary>The interval between scans of the root's decisions. No lock waits for a scan, and each takes up to a millisecond.</summary>
+    private const long ScanMicros = 1_000_000;
 
     private readonly SortedDictionary<int, OwnClient> _clients = [];
-    private readonly Dictionary<int, long> _seen = [];
+    private readonly SortedDictionary<int, VersionHistory> _histories = [];
     private readonly List<TransactionId> _prepared = [];
     private readonly List<Decided> _decided = [];
-    private long _next, _rootSeen;
+    private long _next, _nextScan, _rootSeen;
+    private TransactionId _reported;
 
     /// <summary>
     /// The root has answered all words of earlier looks. Asked once a look: else one word would keep all others of this look back, and what
@@ -43,7 +50,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
 
     public void Pump(Instant now, IReadOnlyList<Partition> here)
     {
-        if (now.Micros >= _next) Look(now, here); // apart: its lambdas would cost every turn an object
+        if (now.Micros >= _next) Look(now, here);
         foreach (var partition in here)
             if (_clients.Count > 0 && _clients.TryGetValue(partition.Number, out var client))
                 partition.Within((client, now), static (_, say) => say.client.Pump(say.now));
@@ -54,17 +61,30 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
         _next = now.Micros + LookMicros;
         _maySay = !root.IsBusy;
         _decided.Clear();
-        if (catalogue.Version != 0) catalogue.CollectDecided(_rootSeen, _decided);
-        _rootSeen = member.Sessions.LastZxid;
-        foreach (int gone in _clients.Keys.Where(n => !here.Any(p => p.Number == n && Leads(p))).ToArray()) _clients.Remove(gone);
-        foreach (var partition in here)
+        if (now.Micros >= _nextScan)
         {
-            if (!Leads(partition)) _seen.Remove(partition.Number);
-            else partition.Within(this, static (p, watch) => watch.Look(p));
+            _nextScan = now.Micros + ScanMicros;
+            if (catalogue.Version != 0) catalogue.CollectDecided(_rootSeen, _decided);
+            _rootSeen = member.Sessions.LastZxid;
+        }
+        if (_clients.Count > 0 || _histories.Count > here.Count) ForgetAbsent(here);
+        for (int i = 0; i < here.Count; i++)
+        {
+            // Followers keep a history too. Otherwise, each change of leaders would restart the wait.
+            if (!_histories.TryGetValue(here[i].Number, out var history))
+                _histories.Add(here[i].Number, history = new VersionHistory(AbandonedMicros));
+            history.Record(now, here[i].Sessions.LastZxid);
+            if (Leads(here[i])) here[i].Within(this, static (p, watch) => watch.Look(p));
         }
         if (!member.Sessions.Leading || !_maySay) return;
         foreach (var (id, partition) in _decided)
             if (catalogue.IsGone(partition)) SayFinished(id, partition);
+    }
+
+    private void ForgetAbsent(IReadOnlyList<Partition> here)
+    {
+        foreach (int gone in _clients.Keys.Where(n => !here.Any(p => p.Number == n && Leads(p))).ToArray()) _clients.Remove(gone);
+        foreach (int gone in _histories.Keys.Where(n => !here.Any(p => p.Number == n)).ToArray()) _histories.Remove(gone);
     }
 
     private static bool Leads(Partition partition) => partition.Sessions is { Leading: true, Serving: true };
@@ -74,8 +94,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
         if (_clients.TryGetValue(partition.Number, out var client) && client.IsBusy) return; // all of it would be said again
         var machine = (IPreparingMachine)partition.Sessions.Machine;
         _prepared.Clear();
-        machine.CollectPrepared(_seen.GetValueOrDefault(partition.Number), _prepared);
-        _seen[partition.Number] = partition.Sessions.LastZxid;
+        machine.CollectPrepared(_histories[partition.Number].Old, _prepared);
         foreach (var (id, number) in _decided)
         {
             if (number != partition.Number) continue;
@@ -109,6 +128,17 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
         {
             id.Write(w);
             w.Bool(happens);
+        }, code =>
+        {
+            if (code == AnswerCode.Invalid) ReportStuck(partition.Number, id);
         });
+    }
+
+    private void ReportStuck(int partition, TransactionId id)
+    {
+        if (id == _reported) return;
+        _reported = id;
+        member.Notes.Note(NoteKind.TransactionStuck, 2, $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
+            + "A very large transaction is finished once all members run release 0.2.0 or later: complete the upgrade");
     }
 }

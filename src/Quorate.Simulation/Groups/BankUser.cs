@@ -24,7 +24,7 @@ internal sealed class BankUser : INotes
     private readonly string _name;
     private Prng _chance;
     private TransactionId _id;
-    private long _session, _number, _nextAt;
+    private long _session, _decider, _number, _nextAt;
     private int _open;
     private bool _isBusy, _hasFailed;
 
@@ -64,7 +64,7 @@ internal sealed class BankUser : INotes
         else if (_session != 0 && _session == Root.Session) Read(0);
         else Do(0, TransactionOperation.Begin, static _ => { }, (Outcome outcome, AnswerCode _, ref ByteReader rest) =>
         {
-            if (outcome == Outcome.Answered) _session = rest.Int64();
+            if (outcome == Outcome.Answered) (_session, _decider) = (Root.Session, rest.Int64());
             End();
         });
     }
@@ -103,7 +103,7 @@ internal sealed class BankUser : INotes
 
     private void Prepare()
     {
-        _id = new TransactionId(_session, ++_number);
+        _id = new TransactionId(_decider, ++_number);
         if (_bank.IsAsked) _bank.Begun.Add(_id);
         _open = _cores.Length - 1;
         _hasFailed = false;
@@ -135,8 +135,9 @@ internal sealed class BankUser : INotes
             w.Int32(_cores.Length - 1);
             for (int i = 1; i < _cores.Length; i++) w.Int32(_bank.Partitions[i]);
             WriteParts(w, 0);
-        }, (Outcome outcome, AnswerCode code, ref ByteReader _) =>
+        }, (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
         {
+            if (outcome == Outcome.Answered && code == AnswerCode.No && rest.Int32() < 0) _session = 0; // its decider may be retired
             if (outcome == Outcome.Answered) Decided(code == AnswerCode.Done);
             else if (outcome == Outcome.Never) Decided(false);
             else Ask();
@@ -145,17 +146,27 @@ internal sealed class BankUser : INotes
     }
 
     /// <summary>The session was lost behind the question: nobody can decide it any more.</summary>
-    private void Ask() => Do(0, TransactionOperation.Ask, w => _id.Write(w), (Outcome outcome, AnswerCode code, ref ByteReader _) =>
+    private void Ask() => Do(0, TransactionOperation.Ask, Question(_id), (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
     {
-        if (outcome == Outcome.Answered) Decided(code == AnswerCode.Done);
-        else Ask();
+        if (outcome != Outcome.Answered) Ask();
+        else if (IsForgotten(code, ref rest)) End(); // the bank goes on counting it as unknown
+        else Decided(code == AnswerCode.Done);
     });
 
+    /// <summary>Asks with the lowest version, so the root answers "forgotten" for a missing outcome once it has dropped any.</summary>
+    private static Action<ByteWriter> Question(TransactionId id) => w =>
+    {
+        id.Write(w);
+        w.Int64(0);
+    };
+
+    private static bool IsForgotten(AnswerCode code, ref ByteReader rest) => code == AnswerCode.No && rest.Bool();
+
     /// <summary>Maybe somebody else's, who is about to decide it: then it never happens.</summary>
-    private void AskAbout(TransactionId id) => Do(0, TransactionOperation.Ask, w => id.Write(w),
-        (Outcome outcome, AnswerCode code, ref ByteReader _) =>
+    private void AskAbout(TransactionId id) => Do(0, TransactionOperation.Ask, Question(id),
+        (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
         {
-            if (outcome == Outcome.Answered) _bank.Heard(_name, id, code == AnswerCode.Done);
+            if (outcome == Outcome.Answered && !IsForgotten(code, ref rest)) _bank.Heard(_name, id, code == AnswerCode.Done);
             End();
         });
 

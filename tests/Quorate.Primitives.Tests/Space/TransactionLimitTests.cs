@@ -7,7 +7,7 @@ using static Quorate.Primitives.Tests.Space.SpreadTransactionTests;
 
 namespace Quorate.Primitives.Tests.Space;
 
-/// <summary>The members' own work on transactions does not depend on how many rows clients have created (transactions.md §2, §4).</summary>
+/// <summary>The members' own work does not depend on how many rows clients have created (transactions.md §2, §4).</summary>
 public sealed class TransactionLimitTests
 {
     private const long Ada = 7, Bob = 8, Member = 9;
@@ -27,6 +27,7 @@ public sealed class TransactionLimitTests
 
     /// <summary>Each lock and each change repeats the long name, so finishing takes twice the bytes of preparing.</summary>
     [Theory]
+    [InlineData(true)]
     [InlineData(false)]
     public void A_transaction_that_exceeds_one_entry_is_finished_in_several_and_never_seen_in_part(bool happens)
     {
@@ -38,8 +39,9 @@ public sealed class TransactionLimitTests
         {
             s_id.Write(w);
             w.Bool(false);
-            w.Int32(1);
+            w.Int32(2);
             WritePart(w, name, adds);
+            WritePart(w, "last", Set("a", 1)); // an entry omits only the name of its last primitive
         }).Code);
         if (happens) Assert.Equal(AnswerCode.Invalid, Finish(partition, Ada, s_id, happens));
         partition.Level = RulesLevel.V1;

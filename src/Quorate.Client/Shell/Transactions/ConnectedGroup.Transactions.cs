@@ -9,22 +9,30 @@ internal sealed partial class ConnectedGroup
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        for (int attempt = 0; ; attempt++)
+        var contention = new Contention();
+        try
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            var transaction = new ConnectedTransaction(_client, attempt);
-            T result;
-            try
+            while (true)
             {
-                result = await work(transaction, cancellationToken).ConfigureAwait(false);
+                cancellationToken.ThrowIfCancellationRequested();
+                var transaction = new ConnectedTransaction(_client, contention);
+                T result;
+                try
+                {
+                    result = await work(transaction, cancellationToken).ConfigureAwait(false);
+                }
+                catch (Exception) when (transaction.HasReadSeveral && !cancellationToken.IsCancellationRequested)
+                {
+                    // What it has read may never have stood so together, and it may have failed by that alone.
+                    if (await transaction.EndAsync(writes: false, cancellationToken).ConfigureAwait(false)) throw;
+                    continue;
+                }
+                if (await transaction.EndAsync(writes: true, cancellationToken).ConfigureAwait(false)) return result;
             }
-            catch (Exception) when (transaction.HasReadSeveral && !cancellationToken.IsCancellationRequested)
-            {
-                // What it has read may never have stood so together, and it may have failed by that alone.
-                if (await transaction.EndAsync(writes: false, cancellationToken).ConfigureAwait(false)) throw;
-                continue;
-            }
-            if (await transaction.EndAsync(writes: true, cancellationToken).ConfigureAwait(false)) return result;
+        }
+        finally
+        {
+            contention.Release();
         }
     }
 }

@@ -16,12 +16,29 @@ internal sealed partial class ConnectedTransaction
         }
     }
 
-    /// <summary>False: something that was read has changed, and nothing was done.</summary>
-    /// <param name="writes">Else it is only looked whether all that was read is still so.</param>
-    /// <param name="cancellationToken">The caller's.</param>
+    /// <summary>Commits the transaction. After a conflict it waits until the work may run again.</summary>
+    /// <param name="writes">If false, it only checks that all reads are still current.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    /// <returns>False if nothing was written and the work must run again.</returns>
     public async Task<bool> EndAsync(bool writes, CancellationToken cancellationToken)
     {
+        KeyValuePair<RowName, TransactedRow>[]? used = null;
         lock (_gate) _isOver = true;
+        while (await TryCommitAsync(writes, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)
+        {
+            lock (_gate) used ??= [.. _byName];
+            await contention.WaitAsync(used, code == AnswerCode.Busy, cancellationToken).ConfigureAwait(false);
+
+            // Work that has read nothing and has no id would only produce the same writes again.
+            if (_name is not null || Array.Exists(used, static row => row.Value.ReadBy is not null)) return false;
+        }
+        return true;
+    }
+
+    /// <summary>Returns Done, No if a row has changed since it was read, or Busy if another transaction was in the way.</summary>
+    private async Task<AnswerCode> TryCommitAsync(bool writes, CancellationToken cancellationToken)
+    {
+        _shares.Clear();
         foreach (var row in _rows)
             if (row.ReadBy is { } reader) ShareOf(reader).Add(reader, DataOperation.Change, w =>
             {
@@ -31,13 +48,14 @@ internal sealed partial class ConnectedTransaction
         int reads = _shares.Sum(static s => s.Parts.Count);
         if (writes) AddWrites();
         TransactionName? name = writes && _name is { IsCompletedSuccessfully: true } named ? await named.ConfigureAwait(false) : null;
-        if (name is null && reads < 2 && _shares.Sum(static s => s.Parts.Count) == reads) return true; // one row did stand as it was read
+        if (name is null && reads < 2 && _shares.Sum(static s => s.Parts.Count) == reads)
+            return AnswerCode.Done; // one row did stand as it was read
         foreach (var share in _shares)
             foreach (var rows in share.Parts) await rows.StandAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<TransactionShare> shares = name is null && _shares.Count == 1 ? _shares
             : await TransactionShare.JoinAsync(_shares, cancellationToken).ConfigureAwait(false);
         return name is null && shares.Count == 1 ? await SendAsync(shares[0], cancellationToken).ConfigureAwait(false)
-            : await client.Transactions.RunAsync(shares, name, attempt, cancellationToken).ConfigureAwait(false);
+            : await client.Transactions.RunAsync(shares, name, contention, cancellationToken).ConfigureAwait(false);
     }
 
     private void AddWrites()
@@ -57,22 +75,17 @@ internal sealed partial class ConnectedTransaction
             });
     }
 
-    private TransactionShare ShareOf(DataRows rows)
-    {
-        var share = _shares.Find(s => s.Client == rows.Client);
-        if (share is null) _shares.Add(share = new TransactionShare(rows.Client));
-        return share;
-    }
+    private TransactionShare ShareOf(DataRows rows) => TransactionShare.Of(rows, _shares);
 
-    private static async Task<bool> SendAsync(TransactionShare share, CancellationToken cancellationToken)
+    private async Task<AnswerCode> SendAsync(TransactionShare share, CancellationToken cancellationToken)
     {
         var call = share.Begin();
-        share.Write(call.Arguments);
+        share.Write(call.Arguments, contention.Ticket);
         if (call.Arguments.Length > Limits.LargestRequestBytes)
             throw new ArgumentException($"a transaction has {call.Arguments.Length} bytes, and {Limits.LargestRequestBytes} are the most");
         bool isDone = await call.Start((DataOperation)TransactionOperation.Run, "run", cancellationToken).ConfigureAwait(false);
         var code = share.Judge(isDone, call.Bytes.Written);
         call.Recycle();
-        return code == AnswerCode.Done;
+        return code;
     }
 }

@@ -8,10 +8,10 @@ namespace Quorate.Client.Shell;
 /// (primitives.md §10). May be used by several tasks of the work at once.
 /// </summary>
 [Experimental("QUORATE001")]
-internal sealed partial class ConnectedTransaction(ConnectedClient client, int attempt) : QuorateTransaction
+internal sealed partial class ConnectedTransaction(ConnectedClient client, Contention contention) : QuorateTransaction
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<(PartitionClient At, PrimitiveKind Kind, string Name, string Key), TransactedRow> _byName = [];
+    private readonly Dictionary<RowName, TransactedRow> _byName = [];
     private readonly List<TransactedRow> _rows = [];
     private readonly List<(DataRows Queue, byte[] Item)> _items = [];
     private Task<TransactionName>? _name;
@@ -171,7 +171,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, int a
 
     private TransactedRow RowOf(DataRows rows, byte[] key)
     {
-        var name = (rows.Client, rows.Kind, rows.Name, Convert.ToHexString(key));
+        var name = new RowName(rows.Client, rows.Kind, rows.Name, Convert.ToHexString(key));
         if (_byName.TryGetValue(name, out var row)) return row;
         _byName.Add(name, row = new TransactedRow(key));
         _rows.Add(row);

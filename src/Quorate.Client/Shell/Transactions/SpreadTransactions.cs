@@ -11,47 +11,54 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     /// <summary>After so many attempts that met others it takes the partitions one by one, and waits for its turn in each.</summary>
     private const int Attempts = 4;
 
-    /// <summary>The members know a decision for longer than that (Decisions.KeptMillis).</summary>
+    /// <summary>The number of transactions that one Settle command names. It stays well within the members' row budget.</summary>
+    private const int MostSettled = 1_000;
+
+    /// <summary>The members know a decision for longer than that (SpaceLimits.OutcomeMillis).</summary>
     private static readonly TimeSpan s_known = TimeSpan.FromMinutes(5);
 
+    /// <summary>How long disposing waits for finishes. After that the members are about to take them over anyway.</summary>
+    private static readonly TimeSpan s_drain = TimeSpan.FromSeconds(1);
+
+    private readonly HashSet<Task> _finishing = [];
     private readonly Lock _gate = new();
     private readonly List<TransactionId> _over = [];
     private Task<long>? _session;
     private long _number, _newest;
     private bool _isSettling;
 
-    /// <summary>False: something that was read has changed, or somebody else had it in hand, and nothing was done.</summary>
+    /// <summary>Makes one attempt to commit.</summary>
     /// <param name="shares">Each of another partition.</param>
     /// <param name="name">By which somebody may ask for it; null: nobody will who has heard the answer.</param>
-    /// <param name="attempt">How often it was tried before.</param>
+    /// <param name="contention">What earlier attempts have met.</param>
     /// <param name="cancellationToken">The caller's.</param>
-    public async Task<bool> RunAsync(
-        IReadOnlyList<TransactionShare> shares, TransactionName? name, int attempt, CancellationToken cancellationToken)
+    /// <returns>Done, No if a row has changed since it was read, or Busy if the attempt failed for another passing reason.</returns>
+    public async Task<AnswerCode> RunAsync(
+        IReadOnlyList<TransactionShare> shares, TransactionName? name, Contention contention, CancellationToken cancellationToken)
     {
         var known = name ?? Next(await BeginAsync(cancellationToken).ConfigureAwait(false));
-        var id = known.Id;
+        var (id, ticket) = (known.Id, contention.Ticket);
         var inRoot = shares.FirstOrDefault(s => s.Client.IsRoot);
         TransactionShare[] others = [.. shares.Where(static s => !s.Client.IsRoot)];
         AnswerCode code;
         try
         {
-            code = attempt < Attempts ? await PrepareAllAsync(others, id, cancellationToken).ConfigureAwait(false)
-                : await PrepareInTurnAsync(others, id, cancellationToken).ConfigureAwait(false);
+            code = contention.Conflicts < Attempts ? await PrepareAllAsync(others, id, ticket, cancellationToken).ConfigureAwait(false)
+                : await PrepareInTurnAsync(others, id, ticket, cancellationToken).ConfigureAwait(false);
         }
         catch
         {
             FinishAll(others, id, happens: false);
             throw;
         }
-        if (code == AnswerCode.Done)
+        if (code != AnswerCode.Done)
         {
-            var end = DecideAsync(inRoot, others, known, isAsked: name is not null);
-            Observe(end);
-            code = await end.WaitAsync(cancellationToken).ConfigureAwait(false);
+            FinishAll(others, id, happens: false);
+            return code;
         }
-        else FinishAll(others, id, happens: false);
-        if (code == AnswerCode.Busy) await Task.Delay(Random.Shared.Next(1, 2 << attempt), cancellationToken).ConfigureAwait(false);
-        return code == AnswerCode.Done;
+        var end = DecideAsync(inRoot, others, known, ticket, isAsked: name is not null);
+        Observe(end);
+        return await end.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -80,10 +87,26 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     private async Task<long> SayBeginAsync()
     {
         var call = AtRoot();
-        await call.Start((DataOperation)TransactionOperation.Begin, "begin", default).ConfigureAwait(false);
+        await StartUndecidedAsync(call, TransactionOperation.Begin, "begin", default).ConfigureAwait(false);
         long session = new ByteReader(call.Bytes.Written).Int64();
         Heard(call);
         return session;
+    }
+
+    /// <summary>Sends a command that precedes the decision. If its answer is lost, the transaction has certainly not happened.</summary>
+    private static async Task<bool> StartUndecidedAsync(
+        DataCall call, TransactionOperation operation, string told, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await call.Start((DataOperation)operation, told, cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateOutcomeUnknownException lost)
+        {
+            throw new QuorateUnavailableException(
+                $"The transaction was not committed: the members did not answer its {told} request. Nothing was written; run it again.",
+                lost);
+        }
     }
 
     /// <summary>All that is decided from now on has a higher version.</summary>
@@ -99,44 +122,48 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         return root.Calls.Begin(new DataRows(root, PrimitiveKind.Transaction, TransactionLog.Name));
     }
 
-    private static async Task<AnswerCode> PrepareAllAsync(TransactionShare[] shares, TransactionId id, CancellationToken cancellationToken)
+    private static async Task<AnswerCode> PrepareAllAsync(
+        TransactionShare[] shares, TransactionId id, long ticket, CancellationToken cancellationToken)
     {
-        var preparing = shares.Select(s => PrepareAsync(s, id, waits: false, cancellationToken)).ToArray();
+        var preparing = shares.Select(s => PrepareAsync(s, id, ticket, waits: false, cancellationToken)).ToArray();
         var codes = await Task.WhenAll(preparing).ConfigureAwait(false);
         return codes.Contains(AnswerCode.No) ? AnswerCode.No : codes.Contains(AnswerCode.Busy) ? AnswerCode.Busy : AnswerCode.Done;
     }
 
     /// <summary>All who wait do so in one order, and so never for each other.</summary>
-    private static async Task<AnswerCode> PrepareInTurnAsync(TransactionShare[] shares, TransactionId id,
+    private static async Task<AnswerCode> PrepareInTurnAsync(TransactionShare[] shares, TransactionId id, long ticket,
         CancellationToken cancellationToken)
     {
         foreach (var share in shares.OrderBy(static s => s.Partition))
-            if (await PrepareAsync(share, id, waits: true, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)
-                return code;
+        {
+            var code = await PrepareAsync(share, id, ticket, waits: true, cancellationToken).ConfigureAwait(false);
+            if (code != AnswerCode.Done) return code;
+        }
         return AnswerCode.Done;
     }
 
     private static async Task<AnswerCode> PrepareAsync(
-        TransactionShare share, TransactionId id, bool waits, CancellationToken cancellationToken)
+        TransactionShare share, TransactionId id, long ticket, bool waits, CancellationToken cancellationToken)
     {
         var call = share.Begin();
         id.Write(call.Arguments);
         call.Arguments.Bool(waits);
-        share.Write(call.Arguments);
-        bool isDone = await call.Start((DataOperation)TransactionOperation.Prepare, "prepare", cancellationToken).ConfigureAwait(false);
+        share.Write(call.Arguments, ticket);
+        bool isDone = await StartUndecidedAsync(call, TransactionOperation.Prepare, "prepare", cancellationToken).ConfigureAwait(false);
         var code = share.Judge(isDone, call.Bytes.Written);
         call.Recycle();
         return code;
     }
 
     /// <summary>Once it is asked for there is no way back: a caller who gives up does not hear how it ended.</summary>
-    private async Task<AnswerCode> DecideAsync(TransactionShare? inRoot, TransactionShare[] others, TransactionName name, bool isAsked)
+    private async Task<AnswerCode> DecideAsync(
+        TransactionShare? inRoot, TransactionShare[] others, TransactionName name, long ticket, bool isAsked)
     {
         var id = name.Id;
         AnswerCode code;
         try
         {
-            code = await SayDecideAsync(inRoot, others, id, isAsked).ConfigureAwait(false);
+            code = await SayDecideAsync(inRoot, others, id, ticket, isAsked).ConfigureAwait(false);
         }
         catch (QuorateOutcomeUnknownException)
         {
@@ -151,7 +178,8 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         return code;
     }
 
-    private async Task<AnswerCode> SayDecideAsync(TransactionShare? inRoot, TransactionShare[] others, TransactionId id, bool isAsked)
+    private async Task<AnswerCode> SayDecideAsync(
+        TransactionShare? inRoot, TransactionShare[] others, TransactionId id, long ticket, bool isAsked)
     {
         var call = AtRoot();
         id.Write(call.Arguments);
@@ -159,7 +187,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         call.Arguments.Int32(others.Length);
         foreach (var share in others) call.Arguments.Int32(share.Partition);
         if (inRoot is null) call.Arguments.Int32(0);
-        else inRoot.Write(call.Arguments);
+        else inRoot.Write(call.Arguments, ticket);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Decide, "decide", default).ConfigureAwait(false);
         bool isOver = !isDone && new ByteReader(call.Bytes.Written).Int32() < 0;
         var code = isOver || inRoot is null ? isDone ? AnswerCode.Done : AnswerCode.Busy : inRoot.Judge(isDone, call.Bytes.Written);
@@ -217,7 +245,33 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     private void FinishAll(TransactionShare[] shares, TransactionId id, bool happens)
     {
         var finishing = Task.WhenAll(shares.Select(s => FinishAsync(s, id, happens)).ToArray());
-        Observe(happens ? SettleAsync(finishing, id) : finishing);
+        Observe(TrackAsync(finishing));
+        if (happens) Observe(SettleAsync(finishing, id));
+    }
+
+    private async Task TrackAsync(Task finishing)
+    {
+        lock (_gate) _finishing.Add(finishing);
+        try
+        {
+            await finishing.ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate) _finishing.Remove(finishing);
+        }
+    }
+
+    /// <summary>
+    /// Waits briefly for the finishes that are under way. Without this, a client that is disposed right after a commit would leave its
+    /// rows locked until the members notice.
+    /// </summary>
+    public async Task DrainAsync()
+    {
+        Task all;
+        lock (_gate) all = Task.WhenAll(_finishing);
+        Observe(all);
+        await all.WaitAsync(s_drain).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static async Task<bool> FinishAsync(TransactionShare share, TransactionId id, bool happens)
@@ -262,14 +316,14 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     {
         lock (_gate)
         {
-            TransactionId[] over = [.. _over];
-            _over.Clear();
+            TransactionId[] over = [.. _over.Take(MostSettled)];
+            _over.RemoveRange(0, over.Length);
             _isSettling = over.Length > 0;
             return over;
         }
     }
 
     /// <summary>Nobody waits for it. What fails here the members bring to its end (transactions.md §4).</summary>
-    private static void Observe(Task task) => task.ContinueWith(
+    internal static void Observe(Task task) => task.ContinueWith(
         static failed => _ = failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 }

@@ -2,6 +2,9 @@ using Quorate.Kernel.Typed;
 
 namespace Quorate.Client.Shell;
 
+/// <summary>Identifies a row among those of one client. The key is in hexadecimal.</summary>
+internal readonly record struct RowName(PartitionClient At, PrimitiveKind Kind, string Name, string Key);
+
 /// <summary>A row as one transaction has read it, and as it will leave it. Each view that touched it has its say by its fence.</summary>
 internal sealed class TransactedRow(byte[] key)
 {
@@ -12,6 +15,9 @@ internal sealed class TransactedRow(byte[] key)
     public long ReadVersion { get; private set; }
 
     public DataRows? WrittenBy { get; private set; }
+
+    /// <summary>Gets a view through which the row was read or written, or null if its read did not complete.</summary>
+    public DataRows? UsedBy => ReadBy ?? WrittenBy;
 
     /// <summary>As it stands in this transaction; null: there is none.</summary>
     public byte[]? Value { get; private set; }
@@ -45,6 +51,13 @@ internal sealed class TransactedRow(byte[] key)
         Action = DataAction.Check, Condition = ReadVersion == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion, Version = ReadVersion,
         Key = key,
     };
+
+    /// <summary>Writes the arguments of a part that only names the row.</summary>
+    public void WriteKey(ByteWriter into)
+    {
+        into.Int32(1);
+        new DataChange { Action = DataAction.Check, Key = key }.Write(into);
+    }
 
     public void WriteChange(ByteWriter into)
     {

@@ -33,6 +33,14 @@ internal sealed class TransactionShare(PartitionClient client)
         return joined;
     }
 
+    /// <summary>Gets the share that a primitive belongs to, and adds it to the list if it is new.</summary>
+    public static TransactionShare Of(DataRows rows, List<TransactionShare> shares)
+    {
+        var share = shares.Find(s => s.Client == rows.Client);
+        if (share is null) shares.Add(share = new TransactionShare(rows.Client));
+        return share;
+    }
+
     private void Add(TransactionShare other)
     {
         Arguments.Bytes(other.Arguments.Written);
@@ -49,7 +57,14 @@ internal sealed class TransactionShare(PartitionClient client)
         Parts.Add(rows);
     }
 
-    public void Write(ByteWriter into)
+    /// <summary>Writes the parts, and the transaction's ticket if it has one. Members that issued no ticket would refuse it.</summary>
+    public void Write(ByteWriter into, long ticket)
+    {
+        WriteParts(into);
+        if (ticket != 0) into.Int64(ticket);
+    }
+
+    public void WriteParts(ByteWriter into)
     {
         into.Int32(Parts.Count);
         into.Bytes(Arguments.Written);

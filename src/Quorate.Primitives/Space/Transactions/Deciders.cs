@@ -3,9 +3,9 @@ using System.Buffers.Binary;
 namespace Quorate.Primitives.Space.Transactions;
 
 /// <summary>
-/// Tracks which sessions may decide transactions (transactions.md §5). The first half of a transaction's id names its decider, which is the
-/// session's id at first. A decider that has too many aborted transactions is retired, and its session gets a new one. No transaction of a
-/// retired decider can be decided, so the records of its aborts are no longer needed.
+/// Tracks which sessions may decide transactions (transactions.md §5). The first half of a transaction's id names its decider, which is
+/// the session's id at first. A decider that has too many aborted transactions is retired, and its session gets a new one. No transaction
+/// of a retired decider can be decided, so the records of its aborts are no longer needed.
 /// <code>
 /// 2, decider: Int64 the number of each of its transactions that has a record of its abort. Owned by the session
 /// 4, session: Int64 its decider, if that is not the session's id. Owned by the session

@@ -1,0 +1,58 @@
+using Quorate.Client.Shell;
+using Quorate.Client.Tests.Shell;
+
+namespace Quorate.Client.Tests.Transactions;
+
+/// <summary>Transactions that meet conflicts again and again, at a real member.</summary>
+public class ContentionTests(OneMember member) : IClassFixture<OneMember>
+{
+    [Fact]
+    public async Task A_slow_transaction_is_not_overtaken_forever_and_a_blind_one_runs_once()
+    {
+        await using var client = member.Connect();
+        var (hot, seen) = (client.GetCounter("slow:hot"), client.GetCounter("slow:seen"));
+        var rivals = new List<Task>();
+        int rivalRuns = 0;
+        await client.TransactAsync(async (transaction, token) =>
+        {
+            Assert.True(rivals.Count < 20, "the transaction starves");
+            transaction.Add(seen, await transaction.GetAsync(hot, token));
+            rivals.Add(client.TransactAsync((rival, _) =>
+            {
+                Interlocked.Increment(ref rivalRuns);
+                rival.Add(hot, 1);
+                return Task.FromResult(true);
+            }, token));
+            await Task.WhenAny(rivals[^1], Task.Delay(300, token)); // the rival commits unless it has to wait for its turn
+            return true;
+        });
+        await Task.WhenAll(rivals);
+        Assert.Equal((rivals.Count, rivals.Count), (await hot.GetAsync(), rivalRuns));
+    }
+
+    [Fact]
+    public async Task A_transaction_commits_after_many_conflicts_and_aborts()
+    {
+        await using var client = member.Connect();
+        var counter = client.GetCounter("often");
+        int runs = 0;
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await client.TransactAsync(async (transaction, token) =>
+        {
+            await transaction.GetAsync(counter, token);
+            string id = await transaction.GetIdAsync(token);
+            if (++runs <= 40) await counter.IncrementAsync(token);
+            else if (runs <= 43) Assert.Equal(TransactionOutcome.Never, await client.GetOutcomeAsync(id, token));
+            transaction.Add(counter, 100);
+            return true;
+        }, patience.Token);
+        Assert.Equal((44, 140), (runs, await counter.GetAsync()));
+    }
+
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(7, 128)]
+    [InlineData(31, 128)]
+    [InlineData(int.MaxValue, 128)]
+    public void The_pause_is_capped(int conflicts, int millis) => Assert.Equal(millis, Contention.PauseLimit(conflicts));
+}
