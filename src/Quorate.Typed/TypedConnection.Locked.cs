@@ -13,12 +13,16 @@ internal sealed partial class TypedConnection
     private readonly List<Locked> _locked = [];
     private bool _waitsForLocks;
 
+    /// <summary>While a read that has waited runs again, the version that was applied when it first ran.</summary>
+    private long _readSince = long.MaxValue;
+
     /// <param name="Key">Of the row, whole.</param>
     /// <param name="Lock">Who has it, as <see cref="Primitives.Space.RowSpace.LockOf"/> says.</param>
     /// <param name="Since">Monotone microseconds.</param>
     /// <param name="Command">Its number; 0: a read.</param>
     /// <param name="Read">The whole frame.</param>
-    private readonly record struct Locked(byte[] Key, long Lock, long Since, long Command, byte[] Read);
+    /// <param name="Version">The version that was applied when it first ran.</param>
+    private readonly record struct Locked(byte[] Key, long Lock, long Since, long Command, byte[] Read, long Version);
 
     /// <summary>When the first of them has waited too long.</summary>
     internal long LockedUntil => _locked.Count == 0 ? Instant.Never : _locked.Min(static l => l.Since) + LongestLockMicros;
@@ -27,7 +31,8 @@ internal sealed partial class TypedConnection
     {
         if (!_waitsForLocks) _face.Locked.Add(this);
         _waitsForLocks = true;
-        _locked.Add(new Locked(key.ToArray(), _face.Space.LockOf(key), since, command, read.ToArray()));
+        long version = Math.Min(_readSince, _sessions.LastZxid);
+        _locked.Add(new Locked(key.ToArray(), _face.Space.LockOf(key), since, command, read.ToArray(), version));
     }
 
     /// <summary>Lets those go on whose row is free, or in another hand.</summary>
@@ -42,10 +47,17 @@ internal sealed partial class TypedConnection
             if (now - one.Since >= LongestLockMicros) RefuseLocked(one);
             else if (_face.Space.LockOf(one.Key) == one.Lock && one.Lock != 0) _locked.Add(one);
             else if (one.Command != 0) RefuseFrame(ClientFrame.Command, one.Command, AnswerCode.Locked, "");
-            else Answer(one.Read, one.Since);
+            else AnswerAgain(one);
         }
         Flush();
         if (_locked.Count == 0) LeaveLocks();
+    }
+
+    private void AnswerAgain(in Locked read)
+    {
+        _readSince = read.Version;
+        Answer(read.Read, read.Since);
+        _readSince = long.MaxValue;
     }
 
     private void LeaveLocks()

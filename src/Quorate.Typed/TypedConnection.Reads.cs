@@ -89,7 +89,7 @@ internal sealed partial class TypedConnection
         Out.Int64(id);
         Out.Int64(_sessions.LastZxid);
         int code = Out.Length;
-        _face.Space.Ask(r.Bytes(r.Remaining), Out);
+        _face.Space.Ask(r.Bytes(r.Remaining), Out, _readSince);
         if (Out.Array[code] == (byte)AnswerCode.Unconfirmed)
         {
             byte[] unconfirmed = Out.Written[(code + 1)..].ToArray();
