@@ -42,6 +42,7 @@ internal sealed class ServedWorld : IMemberWorld
         _prng = new Prng(seed ^ 0x5E12_7ED0);
         _seeds = new Prng(seed ^ 0x5EED);
         Plan = new ServedPlan(ref _prng);
+        SpaceLimits = DrawnLimits.Of(options.World, seed);
         Fabric = new SimFabric(Schedule, NextSeed() ^ (options.Script?.Salt ?? 0), Trace) { Chop = options.Script is { CalmNetwork: true } ? 0 : Plan.Chop, Protocol = options.Protocol };
         _faults = new ServedFaults(this, _members, _clients, NextSeed()) { Script = options.Script, Record = options.Record };
         _checker = new MemberChecker(Trace, Digests);
@@ -57,6 +58,7 @@ internal sealed class ServedWorld : IMemberWorld
     }
 
     public ServedPlan Plan { get; }
+    public Primitives.Space.SpaceLimits SpaceLimits { get; }
     public Schedule Schedule { get; } = new();
     public Trace Trace { get; }
     public SimFabric Fabric { get; }
@@ -198,7 +200,8 @@ internal sealed class ServedWorld : IMemberWorld
 
     private void Form()
     {
-        for (int i = 1; i <= Plan.Members; i++) _members.Add(new SimMember(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed()));
+        for (int i = 1; i <= Plan.Members; i++)
+            _members.Add(new SimMember(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed()) { SpaceLimits = SpaceLimits });
         Listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
         Keys?.Give(_members);
         ClientAddresses = _members.ConvertAll(m => m.ClientAddress);
