@@ -3,6 +3,7 @@
 // CONNECTION pay FIRST: moves money, as payers of these numbers; CONNECTION paid 0: says what came of it.
 // CONNECTION fences 0: uses fences across partitions; CONNECTION fence-by-name 0: writes under the token in QUORATE_FENCE.
 // CONNECTION fill GROUP MEGABYTES: writes that much; CONNECTION count GROUP MEGABYTES: says how many of those entries are missing.
+// CONNECTION transactions:SCENARIO COUNT: runs a scenario of Transactions.cs.
 // CONNECTION peers NAME: watches who is there, and says each change.
 // CONNECTION messages NUMBER: says its number and what it counts to everybody, again and again, and prints what it hears.
 // CONNECTION LOCK*COUNT 0: takes so many locks, says so, keeps them, and says which of them it loses.
@@ -41,6 +42,11 @@ try
     {
         var bulk = new Bulk(quorate, args[2], int.Parse(args[3]));
         await (args[1] == "fill" ? bulk.FillAsync() : bulk.CountAsync());
+        return;
+    }
+    if (args[1].Split(':') is ["transactions", var scenario])
+    {
+        await new Transactions(args[0], stop.Token).RunAsync(scenario, int.Parse(args[2]));
         return;
     }
     if (args[1] is "pay" or "paid")
