@@ -125,6 +125,7 @@ enum Mutant
     MemoryKeepsItsDirectory, MappedOutlivesItsMachine, RenewedBesideTheOld, RenewedInOldEpoch, RenewedAtOnce,
     RecoveredEpochsGoOn, RemovedMemberAwaited, AbandonedWithoutForce,
     RestsWithClients, OneInheritsAll, NobodyStandsIn, EntriesByNumber, SnapshotsAsTheyCame, WaitingSnapshotGrowsOld,
+    IncarnationVotesAsFormer, FormerIncarnationRead, RefusedRemovalDrains,
 
     // Readiness and redundancy (design/partitions.md §9)
     ReadyWithoutPartitions, ReadyWithoutRootVote, ReadyAwaitsLostPartition, SafeToStopCountsLinks, HealthCountsLinks,

@@ -70,7 +70,11 @@ internal sealed class Seats
     internal bool IsOver(int partition) => Find(partition & ~PartitionLog.RecordsBit) is { State: SeatState.Over };
 
     /// <summary>Determines whether a partition's records in this batch belong to a replica that has ended.</summary>
-    internal bool IsObsolete(int partition, ulong batch) => IsOver(partition) || batch < Find(partition)?.FirstBatch;
+    internal bool IsObsolete(int partition, ulong batch)
+    {
+        Mutants.Swap(Mutant.FormerIncarnationRead, ref batch, ulong.MaxValue);
+        return IsOver(partition) || batch < Find(partition)?.FirstBatch;
+    }
 
     internal byte[] Encode()
     {

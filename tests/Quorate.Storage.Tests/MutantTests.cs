@@ -59,6 +59,10 @@ public class MutantTests(ITestOutputHelper output)
             nameof(Section2Damage.A_partition_with_its_first_list_is_asked_about_when_a_batch_is_lost)
         },
         {
+            Mutant.FormerIncarnationRead, typeof(IncarnationTests),
+            nameof(IncarnationTests.Recovery_reads_only_the_records_of_the_present_incarnation)
+        },
+        {
             Mutant.OverReadAgain, typeof(Section1Recycling),
             nameof(Section1Recycling.What_is_left_of_a_partition_that_is_over_is_no_damage)
         },

@@ -244,6 +244,7 @@ internal sealed partial class GroupHost
         var kind = PeerFrames.ReadKind(ref r, out uint incarnation);
         if (r.Failed) return false;
         if (Find(number) is not { } partition) return true;
+        Mutants.Swap(Mutant.IncarnationVotesAsFormer, ref incarnation, 0u);
         uint known = partition.Linked.IncarnationOf(from.Id);
         if (incarnation < known) return true; // from a replica that has ended, and does not know it yet
         if (incarnation > known)

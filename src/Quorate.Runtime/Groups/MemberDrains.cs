@@ -19,6 +19,9 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
         string? trouble = holding.Find(static g => g.Trouble.Length > 0)?.Trouble;
         if (!holding.TrueForAll(g => g.Drained.Contains(id.Value)))
         {
+#if MUTANTS
+            if (Mutants.On(Mutant.RefusedRemovalDrains)) Drain(id, true);
+#endif
             if (admission.WhyNotDrained(id) is { } why) return $"member {id.Value} cannot be removed, and nothing was changed: {why}";
             Drain(id, true);
             trouble = null;

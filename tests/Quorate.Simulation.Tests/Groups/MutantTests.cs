@@ -30,6 +30,9 @@ public class MutantTests
         [Mutant.EntriesByNumber] = () => new SharingTests().Entries_go_first_where_clients_wait(),
         [Mutant.SnapshotsAsTheyCame] = () => new SharingTests().Snapshots_go_first_where_clients_wait(),
         [Mutant.WaitingSnapshotGrowsOld] = () => new SharingTests().A_snapshot_is_chosen_when_its_turn_comes(),
+        [Mutant.IncarnationVotesAsFormer] = () =>
+            new ResizeTests().A_replica_that_was_taken_back_has_no_vote_in_an_old_configuration("raft"),
+        [Mutant.RefusedRemovalDrains] = () => new ResizeTests().A_refused_removal_changes_nothing(),
         [Mutant.WindowTakenWhole] = () => new BadPartitionTests().A_partition_with_a_full_window_stops_nobody_else(),
     };
 
