@@ -1,6 +1,7 @@
 #if MUTANTS
 using System.Reflection;
 using Quorate.Storage;
+using Quorate.Storage.Tests.Stories;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
@@ -59,8 +60,8 @@ public class MutantTests(ITestOutputHelper output)
             nameof(Section2Damage.A_partition_with_its_first_list_is_asked_about_when_a_batch_is_lost)
         },
         {
-            Mutant.FormerIncarnationRead, typeof(Stories.IncarnationTests),
-            nameof(Stories.IncarnationTests.Recovery_reads_only_the_records_of_the_present_incarnation)
+            Mutant.FormerIncarnationRead, typeof(IncarnationTests),
+            nameof(IncarnationTests.Recovery_reads_only_the_records_of_the_present_incarnation)
         },
         {
             Mutant.OverReadAgain, typeof(Section1Recycling),
