@@ -76,7 +76,7 @@ internal static class OperationTable
         private void Data(OperationTraits change)
         {
             Command((byte)DataOperation.Change, "change", Permission.Write, RoomNeed.None, Fenced | HasChanges | change);
-            Command((byte)DataOperation.Mark, "mark", Permission.Write, RoomNeed.Reserve, Fenced);
+            Command((byte)DataOperation.Mark, "mark", Permission.ReadOrWrite, RoomNeed.Reserve, Fenced); // fenced reads need it too
             Ask((byte)DataOperation.Get, "get", Permission.Read, Fenced);
             Ask((byte)DataOperation.Read, "read", Permission.Read, Fenced);
             Ask((byte)DataOperation.Count, "count", Permission.Read, Fenced);
@@ -100,7 +100,7 @@ internal static class OperationTable
         {
             Command((byte)QueueOperation.Take, "take", Permission.Write, RoomNeed.Reserve, Fenced);
             Command((byte)QueueOperation.Leave, "leave", Permission.None, RoomNeed.None);
-            Command((byte)QueueOperation.Mark, "mark", Permission.Write, RoomNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Mark, "mark", Permission.ReadOrWrite, RoomNeed.Reserve, Fenced);
             Command((byte)QueueOperation.Add, "add", Permission.Write, RoomNeed.Data, Fenced | add);
             Command((byte)QueueOperation.Complete, "complete", Permission.Write, RoomNeed.None, Fenced);
             Command((byte)QueueOperation.Retry, "retry", Permission.Write, RoomNeed.Reserve, Fenced);

@@ -76,6 +76,23 @@ public class PermissionMatrixTests
         }
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_fenced_read_and_its_mark_need_only_read_on_the_data_and_hold_on_the_lock(bool reads, bool holds)
+    {
+        var stage = new GateStage();
+        stage.Users.With("report", Proof.Password, (reads ? Name : Elsewhere, Right.Read), (holds ? "a/" : Elsewhere, Right.Hold));
+        var report = stage.Typed("report");
+        foreach (var row in OperationTable.All.Where(row => row.Has(OperationTraits.Fenced)))
+        {
+            bool isForReading = row.Path == RequestPath.Ask || row.Name.EndsWith(" mark", StringComparison.Ordinal);
+            bool allowed = Send(report, row, "a/lock"u8.ToArray()).Code != AnswerCode.NotAllowed;
+            Assert.Equal((row.Name, isForReading && reads && holds), (row.Name, allowed));
+        }
+    }
+
     [Fact]
     public void A_transaction_takes_exactly_the_operations_that_the_table_allows_in_one()
     {
