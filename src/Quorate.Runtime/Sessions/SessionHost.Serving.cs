@@ -42,7 +42,9 @@ internal sealed partial class SessionHost
         Rules.Reached(Rule.HungUpWithoutProof, Now.Micros >= _standing.MayServeUntilMicros);
         Rules.Reached(Rule.HungUpUnnamed, !Configuration.Names(Self, _origin.Directory));
         Rules.Reached(Rule.HungUpBehindItsProof, Now.Micros < _standing.MayServeUntilMicros && Configuration.Names(Self, _origin.Directory) && !_installing);
-        _notes.Note(NoteKind.NotServing, 2, $"not serving: {WhyNot()}");
+        if (_mesh.Partition != 0 && Configuration.Members.All(member => member.Id != Self))
+            _notes.Note(NoteKind.NotServing, 1, "no longer serving: the replica on this member was removed by a move or a resize");
+        else _notes.Note(NoteKind.NotServing, 2, $"not serving: {WhyNot()}");
         HangUpAll(NotServingReason);
         if (Share is not null && Now.Micros >= _standing.MayServeUntilMicros) EmptyWrites();
     }
