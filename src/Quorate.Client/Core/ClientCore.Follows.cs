@@ -150,7 +150,7 @@ internal sealed partial class ClientCore
         if (r.Failed) return false;
         See(version);
         if (!_follows.TryGetValue(id, out var follow)) return true;
-        (follow.IsHeard, follow.ToldBefore, follow.Whole) = (true, _toldTo, version);
+        (follow.IsHeard, follow.WasAnswered, follow.ToldBefore, follow.Whole) = (true, true, _toldTo, version);
 #if MUTANTS
         if (Mutants.On(Mutant.FollowListsFirst)) goesOn = true;
 #endif
@@ -294,6 +294,9 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
 
     /// <summary>All changes up to this version were heard, of the rows that are listed: only from here can another member go on.</summary>
     internal long Whole { get; set; }
+
+    /// <summary>Whether any member has ever accepted it.</summary>
+    internal bool WasAnswered { get; set; }
 
     /// <summary>Rows before this key are listed; null: all.</summary>
     internal byte[]? Listed { get; set; } = from;

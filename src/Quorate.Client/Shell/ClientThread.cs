@@ -25,6 +25,11 @@ internal sealed class ClientThread : INotes
     private readonly ILogger? _log;
     private readonly ClientLoop _loop;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Held while it ends, and by any thread that runs late work afterwards.</summary>
+    private readonly Lock _ending = new();
+
+    private readonly Queue<Action> _whenOver = new();
     private Lease _lease = new(0);
     private long _session;
     private volatile Exception? _failure;
@@ -72,6 +77,27 @@ internal sealed class ClientThread : INotes
         _posted.Enqueue(work);
         _loop.Call();
         return !_isOver;
+    }
+
+    /// <summary>Posts work that runs exactly once. If this thread has ended, the calling thread runs it against the closed core.</summary>
+    public void Deliver(Action<ClientThread> work)
+    {
+        _posted.Enqueue(work);
+        _loop.Call();
+        if (_isOver) Drain();
+    }
+
+    /// <summary>Queues an action that runs when this thread has ended. Only posted work and the core may call it.</summary>
+    public void WhenOver(Action action) => _whenOver.Enqueue(action);
+
+    /// <summary>Returns when all posted work and all actions of <see cref="WhenOver"/> have run. Requires <see cref="IsOver"/>.</summary>
+    public void Drain()
+    {
+        lock (_ending)
+        {
+            RunPosted();
+            while (_whenOver.TryDequeue(out var action)) action();
+        }
     }
 
     /// <summary>For the client's thread only: its caller goes on in the thread pool, as soon as what arrived is read.</summary>
@@ -166,11 +192,15 @@ internal sealed class ClientThread : INotes
 
     private void End()
     {
-        _isOver = true;
-        _lease.End();
-        RunPosted();
-        FireLosses();
-        TellLeft(Instant.Never);
+        lock (_ending)
+        {
+            _isOver = true;
+            Interlocked.MemoryBarrier(); // either Deliver sees the end, or its work is seen here
+            _lease.End();
+            Drain();
+            FireLosses();
+            TellLeft(Instant.Never);
+        }
         _network.Dispose();
         _ended.TrySetResult();
     }

@@ -73,11 +73,12 @@ internal sealed partial class ConnectedClient : QuorateClient
 internal sealed class ServedCall(PartitionClient client) : Greeting
 {
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ClientThread? _at;
 
     public async Task WaitAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (!client.TryPost(this, at => at.Core.Await(this))) _served.TrySetException(client.Closed());
+        if (!client.TryPost(this, Begin)) _served.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(
             static (call, cancelled) => ((ServedCall)call!)._served.TrySetCanceled(cancelled), this);
         await _served.Task.ConfigureAwait(false);
@@ -85,6 +86,15 @@ internal sealed class ServedCall(PartitionClient client) : Greeting
 
     protected internal override void OnServed() => _served.TrySetResult();
 
-    protected internal override void OnUnavailable(string reason) =>
-        _served.TrySetException(client.Unavailable(null, reason));
+    protected internal override void OnUnavailable(string reason)
+    {
+        if (client.TryRepost(_at, this, Begin)) _at = null;
+        else _served.TrySetException(client.Unavailable(null, reason));
+    }
+
+    private void Begin(ClientThread at)
+    {
+        _at = at;
+        at.Core.Await(this);
+    }
 }

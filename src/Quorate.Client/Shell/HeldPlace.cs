@@ -68,6 +68,16 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         if (_granted is { Task.IsCompleted: false }) at.Core.Enter(this);
     }
 
+    /// <summary>Whether it may wait for a lost partition to begin again. A place that takes over a grant may not.</summary>
+    protected virtual bool MayBeginAgain => true;
+
+    private bool TryBeginAgain()
+    {
+        if (!MayBeginAgain || !client.TryRepost(_at, this, BeginAt)) return false;
+        (_at, Watch) = (null, 0);
+        return true;
+    }
+
     private void BeginAt(ClientThread at)
     {
         _at = at;
@@ -137,6 +147,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
 
     protected internal override void OnEnded(PlaceEnd end, string reason)
     {
+        if (end == PlaceEnd.Closed && TryBeginAgain()) return;
         if (end == PlaceEnd.Taken) _granted?.TrySetResult(null);
         else _granted?.TrySetException(end switch
         {

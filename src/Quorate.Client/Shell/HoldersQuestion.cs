@@ -41,7 +41,11 @@ internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind
         else _answer.TrySetException(new QuorateException("the answer cannot be read: is the member of a later release?"));
     }
 
-    protected internal override void OnUnavailable(string reason) => _answer.TrySetException(client.Unavailable(_at, reason));
+    protected internal override void OnUnavailable(string reason)
+    {
+        if (client.TryRepost(_at, this, Ask)) _at = null;
+        else _answer.TrySetException(client.Unavailable(_at, reason));
+    }
 
     private void Ask(ClientThread at)
     {

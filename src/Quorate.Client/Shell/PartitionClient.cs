@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Quorate.Client.Core;
 using Quorate.Kernel.Typed;
 
@@ -11,8 +12,15 @@ internal sealed class PartitionClient
 {
     private readonly ConnectedClient _client;
     private readonly int _slot;
+
+    /// <summary>Calls that a lost partition has returned, in their order, until the root's thread routes them again.</summary>
+    private readonly ConcurrentQueue<OnTheWay> _returned = new();
+
     private volatile ClientThread? _thread;
     private volatile string? _listedName;
+
+    /// <summary>Whether the group's storage is memory or mapped, so that a partition can be lost and begin again.</summary>
+    private volatile bool _mayBeLost;
 
     /// <summary>Calls that go by way of the root. Later ones follow them, or they would overtake.</summary>
     private int _onTheWay;
@@ -53,14 +61,38 @@ internal sealed class PartitionClient
     /// </summary>
     public bool TryPost(Call call, Action<ClientThread> work)
     {
-        if (_thread is { IsOver: false } thread && Volatile.Read(ref _onTheWay) == 0) return thread.TryPost(work);
+        if (_thread is { IsOver: false } thread && Volatile.Read(ref _onTheWay) == 0) return TryPost(thread, work);
         if (Group.Route is not { } route) return false;
         Interlocked.Increment(ref _onTheWay);
-        return _client.Thread.TryPost(root => Find(root, route, new OnTheWay(this, call, work)));
+        return _client.Thread.TryPost(root =>
+        {
+            RouteReturned(root);
+            Find(root, route, new OnTheWay(this, call, work));
+        });
     }
 
     /// <summary>
-    /// From any thread, after <see cref="TryPost"/>: the call's caller waits no more. Work that never began needs no end.
+    /// Posts a call again if it ended because its partition was lost, so that it waits for the partition to begin again
+    /// (partitions.md §4.6). The call must have had no effect and must hold nothing. Called on the thread that ends the call.
+    /// </summary>
+    /// <param name="at">Where the call waited. The caller must forget it if this returns true, before the call can end again.</param>
+    /// <param name="call">The call.</param>
+    /// <param name="work">As for <see cref="TryPost(Call, Action{ClientThread})"/>.</param>
+    /// <returns><see langword="false"/> if the call ended for another reason.</returns>
+    public bool TryRepost(ClientThread? at, Call call, Action<ClientThread> work)
+    {
+        if (!_mayBeLost || at is not { Core.IsDeleted: true, Failure: null } || _client.IsOver) return false;
+        at.WhenOver(() =>
+        {
+            _returned.Enqueue(new OnTheWay(this, call, work));
+            if (_client.Thread.TryPost(RouteReturned)) return;
+            while (_returned.TryDequeue(out var returned)) returned.Call.OnUnavailable("");
+        });
+        return true;
+    }
+
+    /// <summary>
+    /// From any thread, after a call was posted: its caller waits no more. Work that never began needs no end.
     /// </summary>
     public void End(Call call, Action<ClientThread> work)
     {
@@ -129,6 +161,29 @@ internal sealed class PartitionClient
         _ => _client.Unavailable(reason),
     };
 
+    /// <summary>A call that may be posted again must never also be reported as not posted.</summary>
+    private bool TryPost(ClientThread thread, Action<ClientThread> work)
+    {
+        if (!_mayBeLost) return thread.TryPost(work);
+        thread.Deliver(work);
+        return true;
+    }
+
+    /// <summary>Routes the calls that a lost partition has returned, so that no later call overtakes them. On the root's thread.</summary>
+    private void RouteReturned(ClientThread root)
+    {
+        if (_mayBeLost && _thread is { IsOver: true } over) over.Drain();
+        while (_returned.TryDequeue(out var call))
+        {
+            Interlocked.Increment(ref _onTheWay);
+            Find(root, Group.Route!, call);
+        }
+    }
+
+    /// <summary>Checks whether the partition is being created again. The root may still list a lost one.</summary>
+    private bool IsBeginningAgain(GroupRow group) => In(group).State != GroupState.Listed ||
+        (group.Storage != GroupRow.Disk && _client.Find(NumberIn(group)) is { IsOver: true, Core.IsDeleted: true });
+
     /// <summary>On the root's thread.</summary>
     private void Find(ClientThread root, GroupRoute route, OnTheWay call)
     {
@@ -142,14 +197,15 @@ internal sealed class PartitionClient
 
     private sealed class OnTheWay(PartitionClient to, Call call, Action<ClientThread> work) : RoutedCall(call)
     {
-        protected internal override bool IsHeldUp(GroupRow group) => to.In(group).State != GroupState.Listed;
+        protected internal override bool IsHeldUp(GroupRow group) => to.IsBeginningAgain(group);
 
         protected internal override void OnFound(GroupRow group)
         {
             to._listedName = group.Name;
+            to._mayBeLost = group.Storage != GroupRow.Disk;
             var thread = to._client.Open(to.NumberIn(group));
             if (thread is not null) to._thread = thread;
-            bool isThere = thread?.TryPost(work) ?? false;
+            bool isThere = thread is not null && to.TryPost(thread, work);
             OnEnded();
             if (!isThere) Call.OnUnavailable("");
         }

@@ -8,6 +8,8 @@ internal sealed class SharedPlace(PartitionClient client, HeldPlace writer) : He
     /// <summary>Cancelled or not: what the writer held is this place's now, to be given back.</summary>
     protected override void Begin(ClientThread at) => at.Core.Share(writer, this);
 
+    protected override bool MayBeginAgain => false;
+
     protected override Exception LostWaiting() =>
         new QuorateLostException($"the lock \"{Text}\" was lost, and nothing of it is held: neither for writing nor for reading");
 }

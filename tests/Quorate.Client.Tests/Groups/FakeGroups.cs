@@ -35,6 +35,12 @@ internal sealed class FakeGroups : IAsyncDisposable
     /// <summary>How often the root was asked for groups.</summary>
     public int Questions => Volatile.Read(ref _questions);
 
+    /// <summary>The storage of the groups that are put from now on.</summary>
+    public string Storage { get; set; } = GroupRow.Disk;
+
+    /// <summary>While it is set, commands in partitions are passed on, and nothing comes back.</summary>
+    public bool DropsAnswers { get; set; }
+
     /// <summary>The root does not answer for groups.</summary>
     public bool IsSilent { get; set; }
 
@@ -53,6 +59,7 @@ internal sealed class FakeGroups : IAsyncDisposable
             new GroupRow
             {
                 Name = name, State = partitions.Length > 0 ? GroupState.Listed : GroupState.Wanted, Protocol = "raft", Epoch = 1,
+                Storage = Storage,
                 PartitionCount = Math.Max(partitions.Length, 1), Replicas = 1, Trouble = partitions.Length > 0 ? "" : "a member is away",
                 Partitions = [.. partitions.Select(p => new GroupPartition(p, formed, [1]))],
             },
@@ -128,7 +135,7 @@ internal sealed class FakeGroups : IAsyncDisposable
             await member.ConnectAsync(_member);
             await member.SendAsync(TypedFrames.Word.ToArray());
             var turn = new SemaphoreSlim(1);
-            await Task.WhenAny(AskAsync(client, member, turn), AnswerAsync(client, member, turn));
+            await Task.WhenAny(AskAsync(client, member, turn), AnswerAsync(client, member, turn, partition));
         }
         catch (Exception cut) when (cut is SocketException or ObjectDisposedException or EndOfStreamException)
         {
@@ -166,9 +173,13 @@ internal sealed class FakeGroups : IAsyncDisposable
         }));
     }
 
-    private static async Task AnswerAsync(Socket client, Socket member, SemaphoreSlim turn)
+    private async Task AnswerAsync(Socket client, Socket member, SemaphoreSlim turn, int partition)
     {
-        while (true) await SendAsync(client, turn, await ReadFrameAsync(member));
+        while (true)
+        {
+            byte[] frame = await ReadFrameAsync(member);
+            if (partition == 0 || !DropsAnswers) await SendAsync(client, turn, frame);
+        }
     }
 
     private static async Task SendAsync(Socket client, SemaphoreSlim turn, byte[] frame)

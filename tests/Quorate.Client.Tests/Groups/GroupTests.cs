@@ -89,6 +89,24 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(-1, await bolts.GetAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_that_is_too_large_is_called_a_transaction(bool spansGroups)
+    {
+        await using var cluster = new FakeGroups(member.Address);
+        cluster.Put("shop", 7);
+        await using var client = cluster.Connect();
+        var map = client.GetGroup("shop").GetMap<int, byte[]>("too-large");
+        var large = await Assert.ThrowsAsync<ArgumentException>(() => client.TransactAsync((transaction, _) =>
+        {
+            for (int i = 0; i < 10; i++) transaction.Set(map, i, new byte[Limits.LargestRequestBytes / 9]);
+            if (spansGroups) transaction.Add(client.GetCounter("too-large"), 1);
+            return Task.FromResult(true);
+        }));
+        Assert.StartsWith("a transaction has ", large.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Calls_wait_for_a_partition_that_begins_anew_and_others_serve_meanwhile()
     {

@@ -41,16 +41,9 @@ public sealed class MemoryGroupTests
         }
     }
 
-    /// <summary>Whoever waits while the group is lost is told so, and asks again.</summary>
-    private static ulong Token(Ensemble all)
-    {
-        for (var end = DateTime.UtcNow.AddSeconds(30); ;)
-        {
-            var (code, said) = Say(all, "lock", "night", "--group", "cache", "--", "/bin/sh", "-c", "echo $QUORATE_FENCE");
-            if (code == 0) return ulong.Parse(said, CultureInfo.InvariantCulture);
-            Assert.True(said.Contains("all its members restarted", StringComparison.Ordinal) && DateTime.UtcNow < end, said);
-        }
-    }
+    /// <summary>Takes the lock in one attempt: a client that holds nothing waits while the group begins again.</summary>
+    private static ulong Token(Ensemble all) => ulong.Parse(
+        Ask(all, 0, "lock", "night", "--group", "cache", "--", "/bin/sh", "-c", "echo $QUORATE_FENCE"), CultureInfo.InvariantCulture);
 
     private static string Ask(Ensemble all, int expected, params string[] words)
     {

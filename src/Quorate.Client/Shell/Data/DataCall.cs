@@ -45,6 +45,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     /// <summary>Its caller blocks until the answer is there: no thread of the pool may be needed for it.</summary>
     public bool IsWaitedFor { get; set; }
 
+    /// <summary>The views that a transaction's command works on; null for any other call.</summary>
+    public IReadOnlyList<DataRows>? Parts { get; set; }
+
     /// <summary>As <see cref="Command.Version"/>.</summary>
     public long Version => _write.Version;
 
@@ -53,6 +56,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     {
         _rows = rows;
         At = null;
+        Parts = null;
         IsWaitedFor = false;
         Arguments.Clear();
         Bytes.Clear();
@@ -71,8 +75,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
         cancellationToken.ThrowIfCancellationRequested();
         if (Arguments.Length > Limits.LargestRequestBytes)
         {
-            throw new ArgumentException(
-                $"a key and its value have {Arguments.Length} bytes, and {Limits.LargestRequestBytes} are the most");
+            string what = _rows.Kind == PrimitiveKind.Transaction ? "a transaction has" : "a key and its value have";
+            throw new ArgumentException($"{what} {Arguments.Length} bytes, and {Limits.LargestRequestBytes} are the most");
         }
         _telling = Telemetry.IsHeard ? Telemetry.Begin(_rows.Told(told), _rows.Name) : null;
         bool isRead = _isReading = Reads(operation);
@@ -87,6 +91,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     public void Recycle()
     {
         _answer.Reset();
+        Parts = null;
         Volatile.Write(ref _isSettled, 0);
         if (Arguments.Capacity > KeptBytes) Arguments.Release();
         if (Bytes.Capacity > KeptBytes) Bytes.Release();
@@ -140,6 +145,17 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
         At = at;
         if (Volatile.Read(ref _isSettled) == 0) at.Core.Ask(_read);
     }
+
+    /// <summary>Ends a call that had no effect, unless it can wait for its lost partition to begin again.</summary>
+    private void OnUnavailable(string reason)
+    {
+        if (At is { Core.IsDeleted: true } && FindLostFence() is { } lost) Fail(lost);
+        else if (_client.TryRepost(At, _isReading ? _read : _write, _isReading ? _ask : _do)) At = null;
+        else Fail(_client.Unavailable(At, reason));
+    }
+
+    private QuorateLostException? FindLostFence() =>
+        (Parts ?? [_rows]).Select(static rows => rows.FindLostFence()).FirstOrDefault(static lost => lost is not null);
 
     /// <summary>An answer, its time-out and the caller's cancelling may meet: only the first counts.</summary>
     private bool TrySettle() => Interlocked.Exchange(ref _isSettled, 1) == 0;
@@ -199,7 +215,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => call.Hear(code, ref rest);
 
-        protected internal override void OnUnavailable(string reason) => call.Fail(call._client.Unavailable(call.At, reason));
+        protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
 
         protected internal override void OnOutcomeUnknown(string reason) => call.Fail(new QuorateOutcomeUnknownException(
             $"a change to {call._rows} happened once or not at all, and nobody can say which: " +
@@ -218,7 +234,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => call.Hear(code, ref rest);
 
-        protected internal override void OnUnavailable(string reason) => call.Fail(call._client.Unavailable(call.At, reason));
+        protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
     }
 }
 

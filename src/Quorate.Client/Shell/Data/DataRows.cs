@@ -81,6 +81,9 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         return fence.Stands ? call.Start(operation, told, cancellationToken) : StandFirstAsync(call, operation, told, cancellationToken);
     }
 
+    /// <summary>Gets the error for a view whose grant this process no longer holds, or null for any other view.</summary>
+    public QuorateLostException? FindLostFence() => Fence is { IsLost: true } fence ? fence.Lost(this) : null;
+
     /// <summary>Completes when the members know the view's fence, if it has one.</summary>
     public Task StandAsync(CancellationToken cancellationToken)
     {

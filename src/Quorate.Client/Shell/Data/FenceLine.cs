@@ -40,9 +40,11 @@ internal sealed class FenceLine
     }
 
     /// <summary>Asks the clock, where the grant is this process's own.</summary>
+    public bool IsLost => _fence.Place is { IsHeld: false };
+
     public void ThrowIfLost(DataRows rows)
     {
-        if (_fence.Place is { IsHeld: false }) throw Lost(rows);
+        if (IsLost) throw Lost(rows);
     }
 
     public QuorateLostException Lost(DataRows rows) => new(

@@ -51,6 +51,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
 
     protected internal override void OnGone()
     {
+        if (TryBeginAgain()) return;
         if (_at!.Core.IsClosed && !_made.TrySetException(client.Closed()) && _at.Core.IsDeleted) // else its caller hears otherwise why
             client.EntryLost($"an entry of {rows} is gone with its group");
         _gone.TrySetResult();
@@ -58,8 +59,17 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
 
     protected internal override void OnUnavailable(string reason)
     {
+        if (TryBeginAgain()) return;
         _made.TrySetException(client.Unavailable(_at, reason));
         _gone.TrySetResult();
+    }
+
+    /// <summary>An entry that was never made waits for a lost partition to begin again. One that was made is lost with it.</summary>
+    private bool TryBeginAgain()
+    {
+        if (_made.Task.IsCompleted || !client.TryRepost(_at, this, Begin)) return false;
+        _at = null;
+        return true;
     }
 
     private void Begin(ClientThread at)

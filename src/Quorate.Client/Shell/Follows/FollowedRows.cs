@@ -21,6 +21,8 @@ internal sealed class FollowedRows : IDisposable
     /// <summary>Where it follows. Null: it is not known yet where its name lives.</summary>
     private volatile ClientThread? _at;
 
+    private volatile bool _isDisposed;
+
     private FollowedRows(PartitionClient client, Hearing hearing)
     {
         (_client, _hearing) = (client, hearing);
@@ -53,7 +55,11 @@ internal sealed class FollowedRows : IDisposable
         }
     }
 
-    public void Dispose() => _client.End(_hearing, at => at.Core.Pause(_hearing));
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _client.End(_hearing, at => at.Core.Pause(_hearing));
+    }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -76,7 +82,14 @@ internal sealed class FollowedRows : IDisposable
     private void Begin(ClientThread at)
     {
         _at = at;
-        at.Core.Begin(_hearing);
+        if (!_isDisposed) at.Core.Begin(_hearing);
+    }
+
+    /// <summary>A follow waits for a lost partition only if it was never answered. Otherwise it would miss the loss.</summary>
+    private void OnUnavailable(string reason)
+    {
+        if (!_hearing.WasAnswered && _client.TryRepost(_at, _hearing, Begin)) _at = null;
+        else End(_client.Unavailable(_at, reason));
     }
 
     private void Post(Action<ClientThread> work)
@@ -124,7 +137,7 @@ internal sealed class FollowedRows : IDisposable
 
         protected internal override void OnNotAllowed(string reason) => Rows.End(new QuorateNotAllowedException(reason));
 
-        protected internal override void OnUnavailable(string reason) => Rows.End(Rows._client.Unavailable(Rows._at, reason));
+        protected internal override void OnUnavailable(string reason) => Rows.OnUnavailable(reason);
     }
 }
 

@@ -81,8 +81,6 @@ internal sealed partial class ConnectedTransaction
     {
         var call = share.Begin();
         share.Write(call.Arguments, contention.Ticket);
-        if (call.Arguments.Length > Limits.LargestRequestBytes)
-            throw new ArgumentException($"a transaction has {call.Arguments.Length} bytes, and {Limits.LargestRequestBytes} are the most");
         bool isDone = await call.Start((DataOperation)TransactionOperation.Run, "run", cancellationToken).ConfigureAwait(false);
         var code = share.Judge(isDone, call.Bytes.Written);
         call.Recycle();

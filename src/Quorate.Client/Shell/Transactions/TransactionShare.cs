@@ -71,7 +71,12 @@ internal sealed class TransactionShare(PartitionClient client)
     }
 
     /// <summary>Begins a command on the kind of transactions, with the name of one of the parts.</summary>
-    public DataCall Begin() => client.Calls.Begin(new DataRows(client, PrimitiveKind.Transaction, Parts[0].Name));
+    public DataCall Begin()
+    {
+        var call = client.Calls.Begin(new DataRows(client, PrimitiveKind.Transaction, Parts[0].Name));
+        call.Parts = Parts;
+        return call;
+    }
 
     /// <summary>
     /// How the members judged it: Done; No when something has changed since it was read; Busy when another transaction has it in hand. All
