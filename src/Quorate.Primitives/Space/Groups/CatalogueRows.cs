@@ -81,6 +81,7 @@ internal static class CatalogueRows
 
     public static uint HighestEpochOfAll(Rows rows)
     {
+        rows.LiftBudget(); // there is one row for each name that a group ever had, and recovery must not fail
         uint highest = 0;
         var scan = rows.Scan([Epoch]);
         while (scan.TryNext(out var row) && row.Key[0] == Epoch)

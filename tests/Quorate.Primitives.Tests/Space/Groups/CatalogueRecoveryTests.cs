@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space;
 
 namespace Quorate.Primitives.Tests.Space.Groups;
 
@@ -81,6 +82,30 @@ public sealed class CatalogueRecoveryTests
         Assert.Equal(AnswerCode.Done, Abandon(1).Code);
         Assert.Equal(AnswerCode.Done, _ground.Forget("orders").Code);
         Assert.True(_ground.Begin("orders").Epoch > before + Unknown, "who was cut off may still name epochs");
+    }
+
+    [Fact]
+    public void Recovery_reads_the_epochs_of_more_deleted_groups_than_the_row_budget_allows()
+    {
+        const int Budget = 200, Highest = 900_000;
+        var ground = new CatalogueGround(limits: new SpaceLimits { RowBudget = Budget });
+        for (int i = 0; i <= Budget; i++)
+        {
+            string name = $"g{1000 + i}";
+            int partition = ground.Begin(name).Partitions[0].Number;
+            ground.Delete(name);
+            for (byte member = 1; member <= 3; member++) ground.Over(partition, member, i == Budget ? Highest : 5u);
+            Assert.Equal(AnswerCode.Done, ground.Forget(name).Code);
+        }
+        var answer = ground.Say(GroupOperation.BeginAnew, static w =>
+        {
+            w.Text("");
+            w.Int32(0);
+            w.UInt32(0);
+            w.UInt32(Unknown);
+        });
+        Assert.Equal((AnswerCode.Done, ""), (answer.Code, answer.Reason));
+        Assert.True(ground.Begin("orders").Epoch > Highest + Unknown);
     }
 
     private Answer Abandon(int partition) => _ground.Say(GroupOperation.Abandon, w =>
