@@ -40,6 +40,39 @@ public class MemoryTests
         return Outcome(stage, client);
     }
 
+    private string? Transact(TypedStage stage, RawClient client, TransactionOperation operation, Action<ByteWriter> arguments)
+    {
+        client.Command(++_number, _number - 1, PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments);
+        return Outcome(stage, client);
+    }
+
+    /// <summary>Decides a transaction that removes one entry of the root.</summary>
+    private string? Decide(TypedStage stage, RawClient client, bool hasId) => Transact(stage, client, TransactionOperation.Decide, w =>
+    {
+        new TransactionId(client.Session, _number).Write(w);
+        w.Bool(hasId);
+        w.Int32(0);
+        WritePart(w, DataAction.Remove, first: 0, count: 1);
+    });
+
+    private string? Reserve(TypedStage stage, RawClient client, TransactionOperation operation, int round) =>
+        Transact(stage, client, operation, w =>
+        {
+            WritePart(w, DataAction.Check, round * 500, count: 500);
+            w.Int64(1);
+        });
+
+    private static void WritePart(ByteWriter into, DataAction action, int first, int count)
+    {
+        var changes = new ByteWriter();
+        default(FenceMark).Write(changes);
+        changes.Int32(count);
+        for (int i = 0; i < count; i++) new DataChange { Action = action, Key = BitConverter.GetBytes(first + i) }.Write(changes);
+        into.Int32(1);
+        new TransactionPart { Kind = PrimitiveKind.Map, Name = "M"u8, Operation = (byte)DataOperation.Change, Arguments = changes.Written }
+            .Write(into);
+    }
+
     /// <summary>Writes until a write is refused. Returns how many were accepted.</summary>
     private int Fill(TypedStage stage, RawClient client, int size = 20_000)
     {
@@ -107,6 +140,82 @@ public class MemoryTests
         client.Bye();
         stage.Street.Until(() => stage[1].Member.Memory.Level == MemoryLevel.Full);
         Assert.Null(Join(stage, other, "L"));
+    }
+
+    [Fact]
+    public void A_transaction_with_an_id_is_refused_at_the_budget_even_if_it_only_deletes()
+    {
+        var stage = new TypedStage(limits: Budget(Mebibyte));
+        var client = stage.Connect();
+        Assert.Null(Transact(stage, client, TransactionOperation.Begin, static _ => { }));
+        Assert.Null(Decide(stage, client, hasId: true));
+        Fill(stage, client);
+        long applied = stage[1].Member.Sessions.LastZxid;
+        Assert.StartsWith("the memory budget of member 1 is used up", Decide(stage, client, hasId: true), StringComparison.Ordinal);
+        Assert.Equal(applied, stage[1].Member.Sessions.LastZxid);
+        Assert.Null(Decide(stage, client, hasId: false));
+    }
+
+    [Fact]
+    public void Reservations_and_decisions_stop_at_the_reserve_and_whatever_ends_a_transaction_does_not()
+    {
+        var stage = new TypedStage(limits: Budget(Mebibyte));
+        var client = stage.Connect();
+        Fill(stage, client);
+        int rounds = 0;
+        while (Reserve(stage, client, TransactionOperation.Reserve, rounds) is null) Assert.True(++rounds < 10, "none was refused");
+        Assert.Equal(MemoryLevel.Exhausted, stage[1].Member.Memory.Level);
+        Assert.Null(Transact(stage, client, TransactionOperation.Begin, static _ => { }));
+        Assert.Contains("and its reserve are used up", Decide(stage, client, hasId: false), StringComparison.Ordinal);
+
+        Assert.Null(Transact(stage, client, TransactionOperation.Run, static w => WritePart(w, DataAction.Remove, first: -1, count: 1)));
+        Assert.Null(Transact(stage, client, TransactionOperation.Settle, static w => w.Int32(0)));
+        Assert.Null(Transact(stage, client, TransactionOperation.Finish, w =>
+        {
+            new TransactionId(client.Session, 1).Write(w);
+            w.Bool(true);
+        }));
+        Assert.Equal(MemoryLevel.Exhausted, stage[1].Member.Memory.Level);
+        for (int round = 0; round < rounds; round++) Assert.Null(Reserve(stage, client, TransactionOperation.Release, round));
+        Assert.Null(Decide(stage, client, hasId: false));
+    }
+
+    [Fact]
+    public void A_member_writes_no_fence_mark_for_a_client_while_the_reserve_is_exhausted()
+    {
+        var stage = new TypedStage(limits: Budget(Mebibyte));
+        var client = stage.Connect();
+        client.Join(++_number);
+        long token = client.AwaitJoined(_number).Token;
+        Fill(stage, client);
+        for (int locks = 0; Join(stage, client, new string('l', 400) + locks) is null; locks++) Assert.True(locks < 1_000);
+        client.Command(++_number, _number - 1, PrimitiveKind.Set, "S", (byte)DataOperation.Change, w =>
+        {
+            new FenceMark { Kind = PrimitiveKind.Lock, Name = "L"u8, Token = token }.Write(w);
+            w.Int32(1);
+            new DataChange { Action = DataAction.Remove, Key = "absent"u8 }.Write(w);
+        });
+        Assert.Contains("and its reserve are used up", Outcome(stage, client), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_member_releases_the_slots_of_deleted_entries()
+    {
+        const int Batches = 50; // their slots take 2.1 MiB
+        var stage = new TypedStage(limits: Budget(16 * Mebibyte));
+        var client = stage.Connect();
+        for (int batch = 0; batch < Batches; batch++) Assert.Null(Batch(batch, "x"));
+        Fill(stage, client);
+        for (int batch = 0; batch < Batches; batch++) Assert.Null(Batch(batch, null));
+        stage.Street.Run(1_000);
+        var use = stage[1].Machine.Memory;
+        Assert.InRange(use.Held - use.Live, 0, Mebibyte);
+
+        string? Batch(int batch, string? value)
+        {
+            client.Change(++_number, "M", [.. Enumerable.Range(batch * 500, 500).Select(key => ($"{key}", value))]);
+            return Outcome(stage, client);
+        }
     }
 
     /// <summary>Each size has its own class of pieces, so without compaction every round would take new memory.</summary>

@@ -4,5 +4,6 @@ internal sealed partial class RowSpace : IMeasuredState
 {
     public MemoryUse Memory => _rows.Memory;
 
-    public bool Compact() => _rows.Compact();
+    /// <summary>A snapshot in progress remembers rows by their numbers, so no row is renumbered until it is complete.</summary>
+    public bool Compact() => _rows.Compact() || (!_snapshotting && _rows.Shrink());
 }

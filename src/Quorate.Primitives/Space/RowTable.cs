@@ -6,8 +6,14 @@ namespace Quorate.Primitives.Space;
 /// <summary>Rows with their bytes, by key, in the order of their keys, and by what ends them.</summary>
 internal sealed class RowTable : IMeasuredState
 {
-    /// <summary>Bytes of a row with its share of the index and the orders.</summary>
-    private const int RowMemory = 88;
+    /// <summary>Bytes of a row's slot, of its share of the index and the orders, and of both.</summary>
+    private const int SlotMemory = 64, IndexMemory = 24, RowMemory = SlotMemory + IndexMemory;
+
+    /// <summary>Shrinking begins when the free slots exceed a quarter of the rows by this number.</summary>
+    private const int LeastFreeSlots = 1_024;
+
+    /// <summary>The slots that one step of shrinking releases, and the most rows whose indexes it rebuilds.</summary>
+    private const int SlotsPerStep = 2_048, MostReindexed = 8_192;
 
     private readonly StructPool<SpaceRow> _rows = new();
     private readonly ByteSlabs _bytes = new();
@@ -17,6 +23,8 @@ internal sealed class RowTable : IMeasuredState
     private readonly SortedRows<RowsByEnd>? _ending;
     private SortedRows<RowsByBucket>? _buckets;
     private int _free;
+    private int _indexed; // the highest limit before shrinking: the index and the orders keep that size until they are rebuilt
+    private bool _isShrinking;
     private long _coordination;
 
     /// <param name="findsEnds">Keeps an order by owner, too, and one by time.</param>
@@ -41,10 +49,13 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>Bytes of all keys and values.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>One more than the highest number that a row ever had.</summary>
+    /// <summary>One more than the highest number of a row or a free slot.</summary>
     public int Limit => _rows.Limit;
 
-    public MemoryUse Memory => new((long)Count * RowMemory + _bytes.Live, (long)Limit * RowMemory + _bytes.Held, _coordination);
+    public MemoryUse Memory => new((long)Count * RowMemory + _bytes.Live,
+        (long)Limit * SlotMemory + (long)Math.Max(Limit, _indexed) * IndexMemory + _bytes.Held, _coordination);
+
+    private int FreeSlots => Limit - 1 - Count;
 
     /// <summary>Runs one step of compaction. It is not for a table whose owner sets pieces aside.</summary>
     public bool Compact()
@@ -59,12 +70,83 @@ internal sealed class RowTable : IMeasuredState
         return true;
     }
 
-    /// <summary>Returns the bytes of a row that belongs to a session, a lock, a barrier or the space itself, and 0 for data.</summary>
+    /// <summary>
+    /// Runs one step of releasing the slots of deleted rows, which gives other numbers to the last rows. Call it only after
+    /// <see cref="Compact"/> has returned false: a round of compaction visits rows by number, and would miss one that has moved.
+    /// </summary>
+    /// <returns><see langword="false"/> if there was nothing to do.</returns>
+    public bool Shrink()
+    {
+        if (!_isShrinking && FreeSlots <= Count / 4 + LeastFreeSlots) return false;
+        _indexed = Math.Max(_indexed, Limit);
+        for (int left = Math.Min(SlotsPerStep, FreeSlots); left > 0; left--) RemoveLastSlot();
+        _isShrinking = FreeSlots > 0;
+        if (!_isShrinking && Count <= MostReindexed && _indexed > 2 * Limit + SlotsPerStep) Reindex();
+        return true;
+    }
+
+    private void RemoveLastSlot()
+    {
+        int last = Limit - 1;
+        ref var r = ref _rows[last];
+        if (IsTaken(last))
+        {
+            int to = _free;
+            _free = _rows[to].Next;
+            Unindex(last);
+            _rows[to] = r;
+            Index(to);
+        }
+        else if (last == _free) _free = r.Next;
+        else
+        {
+            _rows[r.Previous].Next = r.Next;
+            if (r.Next != 0) _rows[r.Next].Previous = r.Previous;
+        }
+        _rows.RemoveLast();
+    }
+
+    /// <summary>Rebuilds the index and the orders, which never shrink by themselves. No slot may be free.</summary>
+    private void Reindex()
+    {
+        ClearIndexes();
+        for (int row = 1; row < Limit; row++) Index(row);
+    }
+
+    private void Index(int row)
+    {
+        _index.Add(row);
+        _order.Add(row);
+        if (_rows[row].Owner != 0) _owned?.Add(row);
+        if (_rows[row].Ends != 0) _ending?.Add(row);
+        _buckets?.Add(row);
+    }
+
+    private void Unindex(int row)
+    {
+        _index.Remove(row);
+        _order.Remove(row);
+        if (_rows[row].Owner != 0) _owned?.Remove(row);
+        if (_rows[row].Ends != 0) _ending?.Remove(row);
+        _buckets?.Remove(row);
+    }
+
+    private void ClearIndexes()
+    {
+        _index.Clear();
+        _order.Clear();
+        _owned?.Clear();
+        _ending?.Clear();
+        _buckets?.Clear();
+        _indexed = 0;
+    }
+
+    /// <summary>Returns the bytes of a row of a session, a lock, a barrier, a decision or the space itself, and 0 for data.</summary>
     private long CoordinationOf(int row)
     {
         ref var r = ref _rows[row];
-        bool coordinates = _owned is not null
-            && (r.Owner != 0 || Key(row) is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier, ..]);
+        bool coordinates = _owned is not null && (r.Owner != 0
+            || Key(row) is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier or (byte)PrimitiveKind.Transaction, ..]);
         return coordinates ? RowMemory + r.KeyLength + r.ValueLength : 0;
     }
 
@@ -144,10 +226,7 @@ internal sealed class RowTable : IMeasuredState
             Value = _bytes.Store(value), ValueLength = value.Length,
             Owner = owner, Marks = RowMarks.Taken,
         };
-        _index.Add(row);
-        _order.Add(row);
-        if (owner != 0) _owned?.Add(row);
-        _buckets?.Add(row);
+        Index(row);
         Count++;
         if (SpaceKeys.IsLock(key)) Locks++;
         Bytes += key.Length + value.Length;
@@ -159,17 +238,14 @@ internal sealed class RowTable : IMeasuredState
     {
         ref var r = ref _rows[row];
         if (SpaceKeys.IsLock(Key(row))) Locks--;
-        _index.Remove(row);
-        _order.Remove(row);
-        if (r.Owner != 0) _owned?.Remove(row);
-        if (r.Ends != 0) _ending?.Remove(row);
-        _buckets?.Remove(row);
+        Unindex(row);
         Bytes -= r.KeyLength + r.ValueLength;
         _coordination -= CoordinationOf(row);
         Count--;
         _bytes.Free(r.Key, r.KeyLength);
         _bytes.Free(r.Value, r.ValueLength);
         r = new SpaceRow { Next = _free };
+        if (_free != 0) _rows[_free].Previous = row;
         _free = row;
     }
 
@@ -220,11 +296,8 @@ internal sealed class RowTable : IMeasuredState
     {
         _rows.Clear();
         _bytes.Clear();
-        _index.Clear();
-        _order.Clear();
-        _owned?.Clear();
-        _ending?.Clear();
-        _buckets?.Clear();
+        ClearIndexes();
+        _isShrinking = false;
         _free = Count = Locks = 0;
         Bytes = _coordination = 0;
     }

@@ -46,6 +46,13 @@ internal struct SpaceRow : IHashed
         readonly get => (int)Key;
         set => Key = (uint)value;
     }
+
+    /// <summary>The previous free slot, where the slot holds no row. It has no meaning in the first free slot.</summary>
+    public int Previous
+    {
+        readonly get => (int)Value;
+        set => Value = (uint)value;
+    }
 }
 
 [Flags]

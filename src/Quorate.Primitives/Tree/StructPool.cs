@@ -31,6 +31,13 @@ internal sealed class StructPool<T>
         if (slot >= Limit) Limit = slot + 1;
     }
 
+    /// <summary>Removes the highest slot, and releases its chunk if that was the chunk's only slot.</summary>
+    public void RemoveLast()
+    {
+        this[--Limit] = default;
+        if ((Limit & ChunkMask) == 0) _chunks[Limit >> ChunkBits] = null;
+    }
+
     public bool IsCovered(int slot) => slot > 0 && slot < Limit && _chunks[slot >> ChunkBits] is not null;
 
     public void Clear()

@@ -17,7 +17,8 @@ internal static class RoomRules
     {
         bool isLogged = request.Path == RequestPath.Command;
         if (isLogged && !sessions.HasRoom && NeedsRoom(request)) return new(AnswerCode.NoRoom, "the disks of the members are full");
-        return !sessions.HasMemory && sessions.RefuseForMemory(NeedOf(request)) is { } full ? new(AnswerCode.NoRoom, full) : null;
+        if (sessions.HasMemory) return null;
+        return sessions.RefuseForMemory(Max(NeedOf(request), NeedOfRecords(request))) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
 
     /// <summary>Checks whether a request is refused while the disks are full.</summary>
@@ -35,6 +36,28 @@ internal static class RoomRules
         var parts = request.Parts();
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--) need = Max(need, NeedOfOne(ClientRequest.ReadPart(ref parts)));
         return parts.Ok ? need : RoomNeed.Data;
+    }
+
+    /// <summary>
+    /// Gets the memory that a transaction needs for the rows that record it, even if its parts only delete (transactions.md §7).
+    /// A full disk does not refuse these rows.
+    /// </summary>
+    private static RoomNeed NeedOfRecords(in ClientRequest request)
+    {
+        if (request is not { Path: RequestPath.Command, Kind: PrimitiveKind.Transaction, Operation.Code: var code }) return RoomNeed.None;
+        return (TransactionOperation)code switch
+        {
+            TransactionOperation.Decide => KeepsOutcome(request.Arguments) ? RoomNeed.Data : RoomNeed.Reserve,
+            TransactionOperation.Reserve => RoomNeed.Reserve,
+            _ => RoomNeed.None,
+        };
+    }
+
+    private static bool KeepsOutcome(ReadOnlySpan<byte> decision)
+    {
+        var r = new ByteReader(decision);
+        TransactionId.Read(ref r);
+        return r.Bool();
     }
 
     private static RoomNeed NeedOfOne(in ClientRequest request) => Max(request.Operation?.Room ?? RoomNeed.Data, request.Actions().Room);

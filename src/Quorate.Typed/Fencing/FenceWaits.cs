@@ -118,6 +118,7 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
     private void Submit(Confirmation confirmation)
     {
         if (!sessions.HasRoom) RefuseAll(confirmation, AnswerCode.NoRoom, "the fence cannot be recorded because the disks are full");
+        else if (sessions.RefuseForMemory(RoomNeed.Reserve) is { } full) RefuseAll(confirmation, AnswerCode.NoRoom, full);
         else if (!sessions.WindowOpen || !client.IsOpen) RefuseAll(confirmation, AnswerCode.Busy, "the member cannot accept a write now");
         else
         {

@@ -1,3 +1,4 @@
+using Quorate.Kernel.Typed;
 using Quorate.Primitives.Space;
 using Quorate.Primitives.Tree;
 
@@ -44,6 +45,76 @@ public class MemoryTests
         }
     }
 
+    [Theory, InlineData(1UL, 2), InlineData(2UL, 10), InlineData(3UL, 1_000)]
+    public void Shrinking_keeps_every_row_in_every_order_while_rows_change_between_its_steps(ulong seed, int oneKeptIn)
+    {
+        const int Rows = 30_000;
+        var (table, model, chance) = (new RowTable(findsEnds: true), new SortedSet<int>(), new Prng(seed));
+        table.OrderBuckets();
+        for (int round = 0; round < 2; round++)
+        {
+            for (int key = 0; key < Rows; key++)
+                if (!model.Contains(key)) Toggle(key);
+            for (int i = 0; i < Rows; i++)
+                if (chance.Below(oneKeptIn) > 0) Toggle(i * 7_919 % Rows); // scatters the free list
+            while (table.Compact() || table.Shrink())
+                for (int i = 0; i < 20; i++) Toggle((int)chance.Below(Rows));
+            Assert.InRange(table.Limit, model.Count, model.Count + 200);
+            foreach (int key in model) Assert.Equal(key, BitConverter.ToInt32(table.Value(table.Find(KeyOf(key)))));
+            Assert.Equal(model, Walk(table.Seek(default), table.At, table.Next));
+            Assert.Equal(model, Walk(table.SeekBucket(0), table.AtBucket, table.NextInBuckets));
+            Assert.Equal(model.Where(static key => key % 3 != 0), Walk(table.SeekOwned(0), table.AtOwned, table.NextOwned));
+            Assert.Equal(model.Where(static key => key % 5 != 0), Walk(table.FirstEnding, table.AtEnding, table.NextEnding));
+        }
+        foreach (int key in model.ToArray()) Toggle(key);
+        for (bool more = true; more;) more = table.Compact() || table.Shrink();
+        Assert.InRange(table.Memory.Held, 0, 400_000); // sparse slabs and free slots that are too few to start a round
+
+        void Toggle(int key)
+        {
+            if (model.Add(key)) table.SetEnd(table.Add(KeyOf(key), BitConverter.GetBytes(key), key % 3), new RowEnd(key % 5, 1));
+            else if (model.Remove(key)) table.Remove(table.Find(KeyOf(key)));
+        }
+
+        List<int> Walk<TPlace>(TPlace place, Func<TPlace, int> at, Func<TPlace, TPlace> next)
+        {
+            var keys = new List<int>();
+            for (; at(place) is not 0 and var row; place = next(place)) keys.Add(BitConverter.ToInt32(table.Key(row)[1..]));
+            keys.Sort();
+            return keys;
+        }
+    }
+
+    [Fact]
+    public void No_row_is_renumbered_while_a_snapshot_is_written()
+    {
+        var partition = new Partition();
+        Change(DataAction.Set, 4_000);
+        Change(DataAction.Remove, 3_000);
+        var (space, restored, slice) = (partition.Leader.Space, new RowSpace(), new ByteWriter());
+        space.BeginSnapshot();
+        restored.BeginRestore();
+        for (bool isLast = false; !isLast; slice.Clear())
+        {
+            isLast = space.WriteSnapshotSlice(1_000, slice);
+            Assert.True(restored.RestoreSlice(slice.Written[8..]));
+            Assert.Equal(isLast, space.Compact());
+        }
+        Assert.True(restored.EndRestore());
+        Assert.Equal(space.Digest, restored.Digest);
+
+        void Change(DataAction action, int count)
+        {
+            partition.Send(1, PrimitiveKind.Map, "M", (byte)DataOperation.Change, w =>
+            {
+                default(FenceMark).Write(w);
+                w.Int32(count);
+                for (int key = 0; key < count; key++) new DataChange { Action = action, Key = KeyOf(key) }.Write(w);
+            });
+            partition.Settle();
+        }
+    }
+
     [Fact]
     public void Only_rows_of_sessions_and_locks_count_as_coordination()
     {
@@ -58,6 +129,15 @@ public class MemoryTests
         Assert.InRange(table.Memory.Coordination, 100, 300);
         table.Remove(held);
         Assert.Equal(0, table.Memory.Coordination);
+    }
+
+    /// <summary>A decision that its client never settles stays for ten minutes, so the reserve must limit their number.</summary>
+    [Fact]
+    public void Decisions_count_as_coordination()
+    {
+        var table = new RowTable(findsEnds: true);
+        table.Add([(byte)PrimitiveKind.Transaction, 1], [1], 0);
+        Assert.InRange(table.Memory.Coordination, 80, 100);
     }
 
     [Fact]
