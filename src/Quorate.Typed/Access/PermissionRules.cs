@@ -33,7 +33,8 @@ internal static class PermissionRules
             Permission.ReadOrHold => Unless(rights, Right.Read | Right.Hold, "read", request),
             Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read", request),
             Permission.ReadAndWrite => Unless(rights, Right.Write, "write", request) ?? Unless(rights, Right.Read, "read", request),
-            Permission.SomeWrite => rights.WritesSomething ? null : "write any name, which a transaction across partitions requires",
+            Permission.SomeWrite => rights.WritesSomething ? null
+                : "write any name, which a transaction requires if it has an id or spans partitions",
             Permission.ByTopicRole => Missing(rights, request, RoleOf(request) == TopicRole.Answerer ? Permission.Write : Permission.Read),
             _ => "act as a member",
         };

@@ -5,6 +5,26 @@ namespace Quorate.Client.Tests.Transactions;
 /// <summary>Several primitives changed at once, at a real member.</summary>
 public class TransactionTests(OneMember member) : IClassFixture<OneMember>
 {
+    [Theory]
+    [InlineData(long.MaxValue, 1)]
+    [InlineData(long.MinValue, -1)]
+    public async Task Additions_whose_sum_overflows_name_the_counter(long limit, long step)
+    {
+        await using var client = member.Connect();
+        var counter = client.GetCounter("overflowing");
+        await client.TransactAsync((transaction, _) =>
+        {
+            transaction.Add(counter, limit - step);
+            transaction.Add(counter, step);
+            var past = Assert.Throws<OverflowException>(() => transaction.Add(counter, step));
+            Assert.Contains("\"overflowing\"", past.Message, StringComparison.Ordinal);
+            transaction.Add(counter, step - limit);
+            transaction.Add(counter, -step);
+            return Task.FromResult(true);
+        });
+        Assert.Equal(0, await counter.GetAsync());
+    }
+
     [Fact]
     public async Task Nothing_is_lost_or_made_while_many_move_it_around()
     {

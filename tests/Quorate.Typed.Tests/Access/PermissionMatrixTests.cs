@@ -94,6 +94,15 @@ public class PermissionMatrixTests
     }
 
     [Fact]
+    public void A_reader_that_asks_for_a_transaction_id_is_told_that_an_id_needs_write_permission()
+    {
+        var stage = new GateStage();
+        stage.Users.With("reader", Proof.Password, ("", Right.Read));
+        var begin = OperationTable.Find(RequestPath.Command, PrimitiveKind.Transaction, (byte)TransactionOperation.Begin)!;
+        Assert.Contains("if it has an id", Send(stage.Typed("reader"), begin, null).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_transaction_takes_exactly_the_operations_that_the_table_allows_in_one()
     {
         var stage = new GateStage();

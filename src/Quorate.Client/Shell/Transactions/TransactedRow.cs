@@ -43,7 +43,12 @@ internal sealed class TransactedRow(byte[] key)
 
     public void Remove(DataRows by) => (WrittenBy, Action, Value) = (by, DataAction.Remove, null);
 
-    public void Add(DataRows by, long amount) => (WrittenBy, Action, Added) = (by, DataAction.Add, checked(Added + amount));
+    public void Add(DataRows by, long amount)
+    {
+        if (amount > 0 ? Added > long.MaxValue - amount : Added < long.MinValue - amount)
+            throw new OverflowException($"Cannot add {amount} to {by}: the sum of this transaction's additions does not fit in 64 bits.");
+        (WrittenBy, Action, Added) = (by, DataAction.Add, Added + amount);
+    }
 
     /// <summary>It must be as it was read.</summary>
     public DataChange Check => new()
