@@ -84,8 +84,11 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         new TreeAndSpace(new TreeOptions { MembersMayLie = _world.Keys is not null }, views: CataloguedViews.Instance,
             limits: SpaceLimits);
 
-    ulong IFaceFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.RulesV1
-        | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
+    /// <summary>Gets or sets a value indicating whether it announces the rules of 0.2.0 at its next start.</summary>
+    public bool AnnouncesRulesV1 { get; set; } = true;
+
+    ulong IFaceFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels
+        | (AnnouncesRulesV1 ? MemberFeatures.RulesV1 : 0) | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
 
     ICatalogue? IFaceFactory.CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
 

@@ -54,6 +54,8 @@ public class HoldTests
         var world = new NeighbourWorld(3);
         world.Form(3);
         var member = world.Members[1];
+        world.Until(() => member.Member.Groups!.All.Count(static p => p.Sessions is { Serving: true, IsSilent: false }) == 3,
+            "the member serves in every partition");
         var now = member.Now;
         member.Member.BeginTurn(new Instant(now.Micros + 1_000_000, now.WallMillis + 1_000));
         Assert.All(member.Member.Groups!.All, static p => Assert.True(p.Sessions is { Serving: false } or { IsSilent: true }));
