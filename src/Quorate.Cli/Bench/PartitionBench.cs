@@ -132,7 +132,7 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
         {
             string[] raft = await Task.WhenAll(clients.Select(RaftAsync)).ConfigureAwait(false);
             string[] gossip = await Task.WhenAll(clients.Select(GossipAsync)).ConfigureAwait(false);
-            if (raft.Concat(gossip).Distinct().Count() <= 2 && raft.Distinct().Count() == 1)
+            if (gossip.Distinct().Count() == 1 && raft.Distinct().Count() == 1)
             {
                 Console.WriteLine("afterwards all three members show, as the last writer:");
                 Console.WriteLine($"  raft map    {raft[0]}");

@@ -17,7 +17,8 @@ public sealed partial class PartitionTests
         Assert.Equal([true, true, false], Answered(output, "raft map, reads"));
         Assert.Equal([true, true, true], Answered(output, "gossip map, writes"));
         Assert.Equal([true, true, true], Answered(output, "gossip map, reads"));
-        Assert.Matches("gossip map  member [12]'s client and member 3's client", output);
+        // The last writes of members 1 and 2 may be concurrent, too.
+        Assert.Matches("^  gossip map  (member [12]'s client and )+member 3's client$", output.TrimEnd().Split('\n')[^1]);
     }
 
     /// <summary>Whether each member answered anything.</summary>
