@@ -3,6 +3,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Cli.Tests;
 
+[Trait("Tier", "Slow")]
 public class CommandLineTests
 {
     [Theory]

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Quorate.Cli.Tests;
 
 /// <summary>What a warm request allocates on the strands of three real members, over real sockets and disks: counted by the members themselves, at /metrics.</summary>
+[Trait("Tier", "Slow")]
 public sealed class CostTests(ITestOutputHelper output)
 {
     private const int Requests = 100_000;

@@ -4,15 +4,15 @@ namespace Quorate.Cli.Tests;
 
 /// <summary>The same seed is the same world on every machine and in every build mode: seeds run again in processes whose code is compiled without optimization, at once with it, or for a processor without vectors, and the hashes of their traces must be equal.</summary>
 [Trait("Category", "Pumped")]
+[Trait("Tier", "Slow")]
 public partial class DeterminismTests
 {
     private static readonly Dictionary<string, string> s_unoptimized = new() { ["DOTNET_JITMinOpts"] = "1", ["DOTNET_TieredCompilation"] = "0", ["DOTNET_ReadyToRun"] = "0" };
     private static readonly Dictionary<string, string> s_plainProcessor = new() { ["DOTNET_EnableHWIntrinsic"] = "0" };
     private static readonly Dictionary<string, string> s_atOnce = new() { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_gcServer"] = "1" };
 
-    public static TheoryData<string, string, string> Worlds => Amounts.Full
-        ? new() { { "core", "11..17", "1" }, { "served", "21..23", "1" }, { "calm", "31", "20" }, { "busy", "41", "0.3" } }
-        : new() { { "core", "11..17", "1" }, { "served", "21..23", "1" } };
+    public static TheoryData<string, string, string> Worlds =>
+        new() { { "core", "11..17", "1" }, { "served", "21..23", "1" }, { "calm", "31", "20" }, { "busy", "41", "0.3" } };
 
     [Theory]
     [MemberData(nameof(Worlds))]

@@ -7,6 +7,7 @@ using Quorate.Cli.Dev;
 namespace Quorate.Cli.Tests;
 
 /// <summary>Three real processes under one command.</summary>
+[Trait("Tier", "Slow")]
 public partial class DevTests
 {
     [GeneratedRegex(@"^n(\d) +\| started, pid (\d+)", RegexOptions.Multiline)]

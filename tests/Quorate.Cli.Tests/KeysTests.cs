@@ -2,6 +2,7 @@ using Quorate.Runtime.Signatures.Doors;
 
 namespace Quorate.Cli.Tests;
 
+[Trait("Tier", "Slow")]
 public class KeysTests
 {
     private static string New(TemporaryDirectory directory, int id, params string[] more)

@@ -9,6 +9,7 @@ using Quorate.Shell;
 namespace Quorate.Cli.Tests;
 
 /// <summary>The flight recorder at a real member: what it hears is kept, and the same bytes in give the same bytes out (docs/decisions/0011).</summary>
+[Trait("Tier", "Slow")]
 public sealed class RecordTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-record-").FullName;

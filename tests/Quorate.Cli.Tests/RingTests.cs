@@ -7,6 +7,7 @@ using Quorate.Http;
 namespace Quorate.Cli.Tests;
 
 /// <summary>A ring alone over real processes: the example of docs/protocols/totem.md.</summary>
+[Trait("Tier", "Slow")]
 public partial class RingTests
 {
     [GeneratedRegex(@"^n3 +\| started, pid (\d+)", RegexOptions.Multiline)]

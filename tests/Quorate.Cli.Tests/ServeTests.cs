@@ -7,6 +7,7 @@ using Quorate.Cli.Dev;
 namespace Quorate.Cli.Tests;
 
 /// <summary>One real member as its user starts it.</summary>
+[Trait("Tier", "Slow")]
 public partial class ServeTests
 {
     private static (Command Member, Address ZooKeeper, Address Http) Serve(string data, params string[] more)

@@ -4,6 +4,7 @@ using Quorate.Simulation.Shrink;
 
 namespace Quorate.Cli.Tests;
 
+[Trait("Tier", "Slow")]
 public class SimTests
 {
     [Fact]

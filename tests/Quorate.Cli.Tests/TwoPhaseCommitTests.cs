@@ -5,6 +5,7 @@ using Quorate.Cli.Dev;
 namespace Quorate.Cli.Tests;
 
 /// <summary>Two-phase commit for resources of one's own. What is killed in the middle: samples/Banks, and the simulated worlds.</summary>
+[Trait("Tier", "Slow")]
 public sealed class TwoPhaseCommitTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("quorate-commit-");

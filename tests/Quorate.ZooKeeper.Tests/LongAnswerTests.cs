@@ -5,6 +5,7 @@ using Quorate.ZooKeeper.Tests.Ground;
 namespace Quorate.ZooKeeper.Tests;
 
 /// <summary>sessions.md §7.4: what is long goes out in slices over several turns, and shows the state of one zxid.</summary>
+[Trait("Tier", "Slow")]
 public sealed class LongAnswerTests
 {
     private const int Many = 100_000;

@@ -8,6 +8,7 @@ using Quorate.Shell;
 namespace Quorate.Cli.Tests.Http;
 
 /// <summary>Groups that the settings name, and what members tell of the partitions that they hold.</summary>
+[Trait("Tier", "Slow")]
 public class GroupsTests
 {
     [Fact]

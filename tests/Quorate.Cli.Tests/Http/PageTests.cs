@@ -1,6 +1,7 @@
 namespace Quorate.Cli.Tests.Http;
 
 /// <summary>The page at the root, in a real browser, of real members on real ports.</summary>
+[Trait("Tier", "Slow")]
 public class PageTests
 {
     private const string Summary = "document.getElementById('summary')", Rows = "document.querySelectorAll('#members tr')",

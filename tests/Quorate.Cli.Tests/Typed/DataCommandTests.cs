@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Quorate.Cli.Tests.Typed;
 
 /// <summary>Maps and counters by the command, against a real member.</summary>
+[Trait("Tier", "Slow")]
 public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
 {
     private void Is(string expected, params string[] arguments) => Assert.Equal((0, expected, ""), member.Run(arguments));

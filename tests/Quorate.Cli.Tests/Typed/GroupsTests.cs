@@ -4,6 +4,7 @@ using Quorate.Cli.Dev;
 namespace Quorate.Cli.Tests.Typed;
 
 /// <summary>Partition groups on three real members, by the command and by the client for .NET.</summary>
+[Trait("Tier", "Slow")]
 public sealed class GroupsTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();

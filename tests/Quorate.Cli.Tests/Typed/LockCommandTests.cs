@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Quorate.Cli.Tests.Typed;
 
 /// <summary>`quorate lock` around real commands, against a real member.</summary>
+[Trait("Tier", "Slow")]
 public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
 {
     /// <summary>A shell that waits for something it has started, and says which process that is.</summary>

@@ -4,6 +4,7 @@ using Quorate.Client.Tests.Shell;
 namespace Quorate.Client.Tests.Data;
 
 /// <summary>Writes whose connection is cut while they are on their way: each happens once, and its caller hears what came of it.</summary>
+[Trait("Tier", "Slow")]
 public class CutTests(OneMember member) : IClassFixture<OneMember>
 {
     private static ConnectedClient Connect(CutWire wire, double seconds = 10) =>

@@ -3,6 +3,7 @@ using Quorate.Client.Tests.Shell;
 namespace Quorate.Client.Tests.Queues;
 
 /// <summary>Workers whose connections are cut, whose sessions are lost, and whose clients are disposed while they work.</summary>
+[Trait("Tier", "Slow")]
 public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
 {
     private const int Items = 500, Workers = 6;

@@ -1,6 +1,7 @@
 namespace Quorate.Client.Tests.Shell;
 
 /// <summary>Following what changes, at a real member.</summary>
+[Trait("Tier", "Slow")]
 public class FollowTests(OneMember member) : IClassFixture<OneMember>
 {
     private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);

@@ -11,10 +11,8 @@ public sealed class OutagesTests(ITestOutputHelper output)
 {
     private readonly History _history = new();
 
-    /// <summary>One with a leader, one without, and one with keys; all five with ./test --full.</summary>
-    public static TheoryData<string, int> Protocols => Amounts.Full
-        ? new() { { "raft", 3 }, { "multi-paxos", 3 }, { "zab", 3 }, { "totem", 3 }, { "pbft", 4 } }
-        : new() { { "raft", 3 }, { "totem", 3 }, { "pbft", 4 } };
+    public static TheoryData<string, int> Protocols =>
+        new() { { "raft", 3 }, { "multi-paxos", 3 }, { "zab", 3 }, { "totem", 3 }, { "pbft", 4 } };
 
     [InteropTheory(Needs.Quorate)]
     [MemberData(nameof(Protocols))]

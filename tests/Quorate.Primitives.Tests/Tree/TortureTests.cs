@@ -7,6 +7,7 @@ namespace Quorate.Primitives.Tests.Tree;
 
 /// <summary>Garbage, size, memory and speed.</summary>
 [Collection(AloneCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class TortureTests(ITestOutputHelper output)
 {
     private sealed class NoEvents : IApplySink

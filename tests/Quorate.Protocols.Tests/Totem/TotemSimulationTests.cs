@@ -1,5 +1,6 @@
 namespace Quorate.Protocols.Tests.Totem;
 
+[Trait("Tier", "Slow")]
 public class TotemSimulationTests
 {
     private static ulong FirstSeed => ulong.TryParse(Environment.GetEnvironmentVariable("QUORATE_SEED"), out ulong n) ? n : 0;

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 
 namespace Quorate.Protocols.Tests.Zab;
 
+[Trait("Tier", "Slow")]
 public class ZabSimulationTests(ITestOutputHelper output)
 {
     private static ulong FirstSeed => ulong.TryParse(Environment.GetEnvironmentVariable("QUORATE_SEED"), out ulong n) ? n : 0;

@@ -1,6 +1,7 @@
 namespace Quorate.Release.Tests.Data;
 
 /// <summary>Whatever a release acknowledged and left on the disk is found by this one, at every member.</summary>
+[Trait("Tier", "Slow")]
 public class KeptDataTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using Quorate.Simulation.Explore;
 namespace Quorate.Simulation.Tests.Explore;
 
 /// <summary>Small worlds of real cores, searched to their end.</summary>
+[Trait("Tier", "Slow")]
 public class ExplorerTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using Quorate.Simulation.Explore;
 namespace Quorate.Simulation.Tests.Explore;
 
 /// <summary>What the partial-order reduction leaves out hides nothing.</summary>
+[Trait("Tier", "Slow")]
 public class ReductionTests
 {
     private static readonly Dictionary<string, (List<Explored> Depths, Exploration Found)> s_all = [];

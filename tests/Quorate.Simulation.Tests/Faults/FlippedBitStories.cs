@@ -7,6 +7,7 @@ namespace Quorate.Simulation.Tests.Faults;
 /// NATS lost half of its acknowledged writes to one flipped bit in one member's files (Jepsen 2025); a ZooKeeper 3.8.0 follower with one bit flipped in its newest snapshot came back with an empty tree and served it (10 of 40 random flips).
 /// Here a random bit flips again and again while the member is down; after every turn its state at each position is held against the others'.
 /// </summary>
+[Trait("Tier", "Slow")]
 public class FlippedBitStories
 {
     private static readonly int s_flips = Amounts.Full ? 2_000 : 200;

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>One bad partition hurts nobody else (partitions.md §5): whatever is wrong with one, the others and the root go on.</summary>
+[Trait("Tier", "Slow")]
 public class BadPartitionTests(ITestOutputHelper? output = null)
 {
     private const int Writes = 100;

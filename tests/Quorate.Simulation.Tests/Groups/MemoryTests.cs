@@ -4,6 +4,7 @@ using Quorate.Simulation.Groups;
 namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>Clients write without end into three partitions, while each member has a small budget of its own (sessions.md §4.5).</summary>
+[Trait("Tier", "Slow")]
 public class MemoryTests
 {
     [Theory, InlineData(1UL, "raft"), InlineData(2UL, "zab"), InlineData(3UL, "multi-paxos")]

@@ -36,9 +36,7 @@ public class MutantTests
         [Mutant.WindowTakenWhole] = () => new BadPartitionTests().A_partition_with_a_full_window_stops_nobody_else(),
     };
 
-    /// <summary>Two of them take half a minute together.</summary>
-    public static TheoryData<Mutant> Planted =>
-        [.. s_stories.Keys.Where(static m => Amounts.Full || m is not (Mutant.BrokenGoesOn or Mutant.WindowTakenWhole))];
+    public static TheoryData<Mutant> Planted => [.. s_stories.Keys];
 
     [Theory]
     [MemberData(nameof(Planted))]

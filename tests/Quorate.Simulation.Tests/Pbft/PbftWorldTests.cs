@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace Quorate.Simulation.Tests.Pbft;
 
 /// <summary>Worlds from seeds in which some members, and some clients, lie.</summary>
+[Trait("Tier", "Slow")]
 public class PbftWorldTests(ITestOutputHelper output)
 {
     private static SimOptions Options { get; } = new() { World = WorldKind.Pbft };

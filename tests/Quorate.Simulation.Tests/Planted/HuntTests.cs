@@ -15,9 +15,9 @@ public class HuntTests(ITestOutputHelper output)
     /// <summary>Its hunt takes 20 seconds.</summary>
     private const string Slow = "PbftDecisionUnchecked";
 
-    /// <summary>One in four, or all with ./test --full.</summary>
+    /// <summary>All but the slowest, which needs ./test --full.</summary>
     public static TheoryData<string> Planted =>
-        [.. Catalogue.All.Where(b => b.Simulated).Where((b, i) => Amounts.Full || (i % 4 == 0 && b.Name != Slow)).Select(b => b.Name)];
+        [.. Catalogue.All.Where(b => b.Simulated).Where(b => Amounts.Full || b.Name != Slow).Select(b => b.Name)];
 
     [Theory, MemberData(nameof(Planted))]
     public void Is_caught_and_the_true_code_is_not(string name)

@@ -5,6 +5,7 @@ using Quorate.Simulation.Tests.Served;
 namespace Quorate.Simulation.Tests.Shrink;
 
 /// <summary>What was drawn, said outright, is the same world; a part of it is a world, too.</summary>
+[Trait("Tier", "Slow")]
 public class ScriptTests
 {
     [Theory, InlineData(WorldKind.Core, 15), InlineData(WorldKind.Served, 4), InlineData(WorldKind.Cas, 10)]

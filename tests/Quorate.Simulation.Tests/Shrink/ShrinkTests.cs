@@ -4,6 +4,7 @@ using Quorate.Simulation.Shrink;
 namespace Quorate.Simulation.Tests.Shrink;
 
 /// <summary>The parts of shrinking that need no bug; with planted ones: <c>ShrinkMutantTests</c>.</summary>
+[Trait("Tier", "Slow")]
 public class ShrinkTests
 {
     [Theory, InlineData(1), InlineData(2), InlineData(3)]

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Quorate.Simulation.Tests.Swim;
 
 /// <summary>The figures that README.md of Gossip states, measured in worlds of 200, in simulated time.</summary>
+[Trait("Tier", "Slow")]
 public class SwimFiguresTests(ITestOutputHelper output)
 {
     private const long Second = 1_000_000;

@@ -1,6 +1,7 @@
 namespace Quorate.Simulation.Tests.Swim;
 
 /// <summary>Worlds of members and clients that want to know who is there.</summary>
+[Trait("Tier", "Slow")]
 public class SwimWorldTests
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Swim };

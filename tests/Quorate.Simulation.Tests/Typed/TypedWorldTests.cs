@@ -8,6 +8,7 @@ namespace Quorate.Simulation.Tests.Typed;
 /// Clients that run the core of Quorate.Client take and give back locks while everything goes wrong. A few seeds a protocol, each time;
 /// with QUORATE_FULL=1 a thousand.
 /// </summary>
+[Trait("Tier", "Slow")]
 public class TypedWorldTests(ITestOutputHelper output)
 {
     internal static SimOptions Options { get; } = new() { World = WorldKind.Typed, FaultMicros = 8_000_000 };

@@ -5,6 +5,7 @@ namespace Quorate.Transport.Tests.Doors;
 
 /// <summary>What the strand costs by itself: a trivial owner, small frames, many in flight. The client is a second strand on the same two cores.</summary>
 [Collection("doors")]
+[Trait("Tier", "Slow")]
 public sealed class EchoFigureTests
 {
     private const int Frame = 100;
