@@ -7,6 +7,7 @@ using Quorate.Simulation.Picture;
 namespace Quorate.Simulation.Tests.Picture;
 
 /// <summary>A picture shows what happened, changes nothing of it, asks no network for anything, and a browser can draw it.</summary>
+[Trait("Tier", "Slow")]
 public partial class PictureTests
 {
     [Theory, InlineData(WorldKind.Core), InlineData(WorldKind.Served)]
