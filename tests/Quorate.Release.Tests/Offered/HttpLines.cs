@@ -65,6 +65,7 @@ internal static class HttpLines
         using var member = await ServedCommand.StartAsync(command);
         await member.RunAsync("groups", "create", "orders", "--partitions", "2");
         await AwaitFirstMeasurementAsync(member.Client);
+        await AwaitPartitionMetricsAsync(member.Client);
         var lines = new List<string>();
         foreach (var wish in s_ofData.Concat(s_ofEveryMember))
             lines.AddRange((await AnswerAsync(member.Client, wish)).Select(line => $"groups: {line}"));
@@ -86,6 +87,14 @@ internal static class HttpLines
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (!FieldsIn(await client.GetStringAsync("/api/status", limit.Token)).Contains(".members[].freeBytes is a number"))
+            await Task.Delay(50, limit.Token);
+    }
+
+    /// <summary>Waits until the metrics, which the member samples periodically, include the new partitions.</summary>
+    private static async Task AwaitPartitionMetricsAsync(HttpClient client)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        while (!MetricsIn(await client.GetStringAsync("/metrics", limit.Token)).Contains("quorate_partition_serving gauge"))
             await Task.Delay(50, limit.Token);
     }
 
