@@ -33,8 +33,7 @@ public static class Listening
         try
         {
             using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(endPoint);
-            socket.Listen(1);
+            socket.Bind(endPoint); // without Listen, which would accept the connections of early clients and then reset them
             return null;
         }
         catch (SocketException error)
