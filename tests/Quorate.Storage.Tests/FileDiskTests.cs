@@ -110,22 +110,43 @@ public class FileDiskTests
         }
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void The_event_loop_writes_the_journal_itself_only_when_it_may(bool maySyncHere)
+    {
+        using var finished = new SemaphoreSlim(0);
+        using var disk = new FileDisk(() => finished.Release()) { MaySyncHere = maySyncHere };
+        bool ranHere = false;
+        // The disk's thread runs the work until it has proved to be fast, and while that thread is not idle.
+        for (int i = 0; i < 500 && !ranHere; i++, Thread.Sleep(1))
+        {
+            var work = new RecordsItsThread();
+            disk.Submit(DiskQueue.Journal, work);
+            finished.Wait();
+            ranHere = work.Thread == Thread.CurrentThread;
+        }
+        Assert.Equal(maySyncHere, ranHere);
+    }
+
     [Fact]
-    public void A_strand_that_may_sync_does_it_itself()
+    public void Batches_become_durable_when_the_event_loop_writes_them()
     {
         using var g = new Ground(StorageLevel.Disk, simulated: false);
         g.Open();
         g.Settle();
         ((FileDisk)g.Disk).MaySyncHere = true;
-        int here = 0;
         for (int i = 1; i <= 100; i++)
         {
             var ticket = g.Append(i, 1, "x");
-            g.Pump(10);
-            if (g.Log.Durable == ticket) here++;
-            while (g.Log.Durable < ticket) g.Pump(10);
+            g.Settle();
+            Assert.Equal(ticket, g.Log.Durable);
         }
-        Console.WriteLine($"{here} of 100 batches were durable in the pump that wrote them");
+    }
+
+    private sealed class RecordsItsThread : DiskWork
+    {
+        public Thread? Thread { get; private set; }
+
+        public override void Run(IDisk disk) => Thread = Thread.CurrentThread;
     }
 
     private sealed class Failing(bool fail) : DiskWork

@@ -22,10 +22,9 @@ public sealed partial class ManyConnectionsTests
     private const int Descriptors = 7;
 
     /// <summary>Both ends are in this process, so 4,500 connections are 9,000 descriptors; the client ends are bare descriptors that cost no managed bytes.</summary>
-    [Fact]
+    [LinuxFact]
     public void Idle_connections_cost_under_a_kibibyte_each()
     {
-        if (!OperatingSystem.IsLinux()) return;
         var limit = default(Limit);
         getrlimit(Descriptors, ref limit);
         var before = limit;
@@ -69,10 +68,9 @@ public sealed partial class ManyConnectionsTests
     }
 
     /// <summary>Out of descriptors: one note, no spin, and accepting goes on when there are some again.</summary>
-    [Fact]
+    [LinuxFact]
     public void Running_out_of_descriptors_pauses_accepting()
     {
-        if (!OperatingSystem.IsLinux()) return;
         var before = default(Limit);
         getrlimit(Descriptors, ref before);
         using var stage = new Stage("epoll");

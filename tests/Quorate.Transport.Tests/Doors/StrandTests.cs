@@ -320,10 +320,9 @@ public sealed class StrandTests
     private static extern int close(int descriptor);
 
     /// <summary>A process that is being started holds every socket until it became another program. Found by chaos, which starts many: its clients' strand heard of a dial that had ended.</summary>
-    [Fact]
+    [LinuxFact]
     public void A_closed_socket_that_somebody_else_still_holds_is_not_heard_of_any_more()
     {
-        if (!OperatingSystem.IsLinux()) return;
         using var stage = new Stage("epoll");
         int turns = 0;
         long alarm = Instant.Never;
