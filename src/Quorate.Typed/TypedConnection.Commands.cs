@@ -77,7 +77,8 @@ internal sealed partial class TypedConnection
             return;
         }
         var answer = Readable(number, r.Bytes(r.Remaining));
-        _access.AuditOutcome((AnswerCode)answer[0], zxid);
+        if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) _access.AuditLater(number);
+        else _access.AuditOutcome((AnswerCode)answer[0], zxid);
         if ((AnswerCode)answer[0] == AnswerCode.Locked) WaitForLock(answer[1..], number, default, _sessions.Now.Micros);
         else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) UnconfirmedFences.Add(ClientFrame.Command, number, answer[1..]);
         else if ((AnswerCode)answer[0] == AnswerCode.Busy)

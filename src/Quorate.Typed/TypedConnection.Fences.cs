@@ -18,6 +18,7 @@ internal sealed partial class TypedConnection : IFencedClient
 
     void IFencedClient.Answer(long number, long version, AnswerCode code)
     {
+        _access.AuditPostponed(number, code, version);
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Answer);
         Out.Int64(number);
         Out.Int64(version);
@@ -28,6 +29,7 @@ internal sealed partial class TypedConnection : IFencedClient
 
     void IFencedClient.Refuse(ClientFrame frame, long id, AnswerCode code, string reason)
     {
+        if (frame == ClientFrame.Command) _access.AuditPostponed(id, code, 0, reason);
         BeginTurn();
         RefuseFrame(frame, id, code, reason);
         Flush();

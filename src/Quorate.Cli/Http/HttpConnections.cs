@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Quorate.Http;
+using Quorate.Kernel.Typed;
 
 namespace Quorate.Cli.Http;
 
@@ -82,7 +83,8 @@ internal sealed class HttpConnections(Action<string> warn)
         }
     };
 
-    private static bool IsProbe(PathString path) => path.Value is "/health" or "/health/live" or "/health/ready" or "/metrics";
+    private static bool IsProbe(PathString path) =>
+        OperationTable.OfRoute(path.Value ?? "").Any(static row => row.Has(OperationTraits.Probe));
 
     /// <summary>Adds a connection, and returns the one that must close for it.</summary>
     private ConnectionContext? Open(Tracked tracked)

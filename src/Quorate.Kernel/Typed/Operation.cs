@@ -14,6 +14,18 @@ internal enum RequestPath : byte
 
     /// <summary>A <see cref="GossipFrame"/>, which is the operation code. One row covers every kind of primitive.</summary>
     Gossip,
+
+    /// <summary>A request for an <see cref="Operation.Route"/>. The operation code is an <see cref="HttpVerb"/>.</summary>
+    Http,
+}
+
+internal enum HttpVerb : byte
+{
+    Get = 1,
+    Head,
+    Post,
+    Put,
+    Delete,
 }
 
 /// <summary>The permission that an operation requires on the name that it addresses.</summary>
@@ -61,7 +73,7 @@ internal enum RoomNeed : byte
 }
 
 [Flags]
-internal enum OperationTraits : byte
+internal enum OperationTraits : ushort
 {
     None = 0,
 
@@ -82,11 +94,17 @@ internal enum OperationTraits : byte
 
     /// <summary>Its parts only name the rows that the transaction will read or write, so either permission is enough.</summary>
     PartsOnlyName = 32,
+
+    /// <summary>An HTTP route that serves stored data, which web pages of other sites may not even read.</summary>
+    ServesData = 64,
+
+    /// <summary>An HTTP route for health probes or metrics. It is admitted even when the limit of requests is reached.</summary>
+    Probe = 128,
 }
 
 /// <summary>One row of the <see cref="OperationTable"/>.</summary>
 /// <param name="Path">How the request arrives.</param>
-/// <param name="Kind">The kind of primitive; <see cref="PrimitiveKind.Session"/> for gossip requests.</param>
+/// <param name="Kind">The kind of primitive; <see cref="PrimitiveKind.Session"/> for gossip and HTTP requests.</param>
 /// <param name="Code">The operation code on the wire.</param>
 /// <param name="Name">The audit log's <c>what</c>. Operators search for these strings, so they never change.</param>
 /// <param name="Permission">What the user needs.</param>
@@ -96,10 +114,21 @@ internal sealed record Operation(
     RequestPath Path, PrimitiveKind Kind, byte Code, string Name, Permission Permission, RoomNeed Room, OperationTraits Traits)
 {
     /// <summary>Whether it can change stored data. These operations appear in the audit log.</summary>
-    public bool Writes { get; } = Path == RequestPath.Command ? Kind != PrimitiveKind.Session
-        : Path == RequestPath.Gossip && Permission != Permission.Read;
+    public bool Writes { get; } = Path switch
+    {
+        RequestPath.Command => Kind != PrimitiveKind.Session,
+        RequestPath.Gossip => Permission != Permission.Read,
+        RequestPath.Http => (HttpVerb)Code is not (HttpVerb.Get or HttpVerb.Head),
+        _ => false,
+    };
+
+    /// <summary>The template of an HTTP route, below the prefix at which the member is mapped. It is empty for other requests.</summary>
+    public string Route { get; init; } = "";
+
+    /// <summary>The method of an HTTP request, such as <c>PUT</c>. It is empty for other requests.</summary>
+    public string Method { get; } = Path == RequestPath.Http ? ((HttpVerb)Code).ToString().ToUpperInvariant() : "";
 
     public bool Has(OperationTraits trait) => (Traits & trait) != 0;
 
-    public override string ToString() => Name;
+    public override string ToString() => Path == RequestPath.Http ? $"{Method} {Route}" : Name;
 }

@@ -3,18 +3,24 @@ using static Quorate.Kernel.Typed.OperationTraits;
 namespace Quorate.Kernel.Typed;
 
 /// <summary>
-/// Lists every request that a typed or gossip client can send, with the permission and the space that it needs (docs/design/access.md).
-/// A member refuses a request that has no row, so a new operation starts here.
+/// Lists every request that a typed, message, gossip or HTTP client can send, with the permission and the space that it needs
+/// (docs/design/access.md). A member refuses a request that has no row, so a new operation starts here.
 /// </summary>
 internal static class OperationTable
 {
-    private const int Paths = (int)RequestPath.Gossip + 1, Codes = byte.MaxValue + 1;
+    private const int Paths = (int)RequestPath.Http + 1, Codes = byte.MaxValue + 1;
 
     public static IReadOnlyList<Operation> All { get; } = new Builder().Build();
 
     private static readonly Operation?[]?[] s_index = Index();
 
-    /// <summary>Finds the row of a request.</summary>
+    private static readonly ILookup<string, Operation> s_routes =
+        All.Where(static row => row.Path == RequestPath.Http).ToLookup(static row => row.Route, StringComparer.Ordinal);
+
+    /// <summary>Gets the rows of an HTTP route, one for each method. There are none if this release has no such route.</summary>
+    public static IEnumerable<Operation> OfRoute(string route) => s_routes[route];
+
+    /// <summary>Finds the row of a typed, message or gossip request.</summary>
     /// <returns>The row, or <see langword="null"/> if this release has no such operation.</returns>
     public static Operation? Find(RequestPath path, PrimitiveKind kind, byte code) => s_index[SlotOf(path, kind)]?[code];
 
@@ -27,7 +33,8 @@ internal static class OperationTable
     private static Operation?[]?[] Index()
     {
         var index = new Operation?[]?[Paths * Codes];
-        foreach (var row in All) (index[SlotOf(row.Path, row.Kind)] ??= new Operation?[Codes])[row.Code] = row;
+        foreach (var row in All.Where(static row => row.Path != RequestPath.Http))
+            (index[SlotOf(row.Path, row.Kind)] ??= new Operation?[Codes])[row.Code] = row;
         return index;
     }
 
@@ -55,6 +62,9 @@ internal static class OperationTable
             Of(Peers, PeerLine.Kind);
             Of(Messages, MessageLimits.Kind);
             Gossip();
+            HttpMonitoring();
+            HttpData();
+            HttpAdministration();
             return _rows;
         }
 
@@ -191,6 +201,47 @@ internal static class OperationTable
             Gossip(GossipFrame.Write, "write", Permission.Write, RoomNeed.Data);
             Gossip(GossipFrame.Remove, "remove", Permission.Write, RoomNeed.None);
             Gossip(GossipFrame.Add, "add", Permission.ReadAndWrite, RoomNeed.Data);
+        }
+
+        private void HttpMonitoring()
+        {
+            foreach (string route in (string[])["/health", "/health/live", "/health/ready", "/metrics"])
+                Http(route, Permission.None, Probe, HttpVerb.Get, HttpVerb.Head);
+            string[] others = ["/", "/health/safe-to-stop", "/api/status", "/api/members", "/api/groups", "/api/openapi.json"];
+            foreach (string route in others) Http(route, Permission.None, None, HttpVerb.Get, HttpVerb.Head);
+        }
+
+        /// <summary>Space is not checked here: the member's own typed request for the same change has a row that does.</summary>
+        private void HttpData()
+        {
+            const string maps = "/api/maps/{**key}", counters = "/api/counters/{**key}", locks = "/api/locks/{**key}";
+            Http(maps, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http(maps, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
+            Http(counters, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http(counters, Permission.ReadAndWrite, ServesData, HttpVerb.Post);
+            Http(locks, Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http(locks, Permission.Hold, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
+            Http("/registers/{**key}", Permission.None, None, HttpVerb.Get, HttpVerb.Head);
+            Http("/registers/{**key}", Permission.Write, None, HttpVerb.Put, HttpVerb.Delete);
+            Http("/ring", Permission.None, None, HttpVerb.Get);
+            Http("/ring", Permission.Write, None, HttpVerb.Post);
+        }
+
+        private void HttpAdministration()
+        {
+            foreach (string change in (string[])["add", "remove", "keep", "promote", "voters", "accept-loss", "approve"])
+                Http("/api/members/" + change, Permission.Manage, None, HttpVerb.Post);
+            Http("/api/transfer", Permission.Manage, None, HttpVerb.Post);
+            Http("/api/members/keys", Permission.None, None, HttpVerb.Post); // it lists public keys
+        }
+
+        private void Http(string route, Permission permission, OperationTraits traits, params ReadOnlySpan<HttpVerb> verbs)
+        {
+            foreach (var verb in verbs)
+            {
+                string name = "http " + verb.ToString().ToLowerInvariant();
+                _rows.Add(new(RequestPath.Http, default, (byte)verb, name, permission, RoomNeed.None, traits) { Route = route });
+            }
         }
 
         private void Of(Action rows, params ReadOnlySpan<PrimitiveKind> kinds)

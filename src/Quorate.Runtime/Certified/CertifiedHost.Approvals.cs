@@ -1,4 +1,5 @@
 using Quorate.Protocols.Pbft;
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Signatures;
 
 namespace Quorate.Runtime.Certified;
@@ -23,7 +24,7 @@ internal sealed partial class CertifiedHost
         _approvals.Add(asked);
         Ask(ProposalKind.Configuration, approval.Wanted, default, (outcome, reason) =>
         {
-            if (outcome != AnswerKind.Done && _approvals.Remove(asked)) answer(false, reason ?? $"the outcome is {outcome}");
+            if (ChangeOutcome.WhyNotDone(outcome, reason) is { } why && _approvals.Remove(asked)) answer(false, why);
         });
     }
 

@@ -12,7 +12,7 @@ internal readonly record struct AuditedChange(string Who, string From, string Wh
 /// <summary>Keeps who changed what. Called on any thread, and never waits.</summary>
 internal interface IAudit
 {
-    const string Done = "done", Unknown = "unknown: the client left before it was decided";
+    const string Done = "done", Refused = "refused: ", Unknown = "unknown: the client left before it was decided";
 
     void Changed(in AuditedChange change);
 }
@@ -21,6 +21,7 @@ internal interface IAudit
 internal sealed class AuditedClient(IAudit audit, Connection connection)
 {
     private readonly Queue<(string Who, string What, string Name)> _open = new();
+    private SortedList<long, (string Who, string What, string Name)>? _postponed;
 
     /// <summary>One with an empty <paramref name="what"/> changes nothing, and has its place in the order.</summary>
     public void Begin(string who, string what, string name) => _open.Enqueue((who, what, name));
@@ -31,12 +32,25 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
         if (_open.TryDequeue(out var change)) Say(change, outcome, zxid);
     }
 
+    /// <summary>Takes the oldest one out of the order, because its outcome depends on a further step.</summary>
+    /// <param name="number">Identifies it for <see cref="EndPostponed"/>.</param>
+    public void Postpone(long number)
+    {
+        if (_open.TryDequeue(out var change)) (_postponed ??= [])[number] = change;
+    }
+
+    public void EndPostponed(long number, string outcome, long zxid)
+    {
+        if (_postponed is not null && _postponed.Remove(number, out var change)) Say(change, outcome, zxid);
+    }
+
     /// <summary>It was refused, and is none of those that wait.</summary>
     public void Refuse(string who, string what, string name, string outcome) => Say((who, what, name), outcome, 0);
 
     /// <summary>The client is gone: nobody here hears what became of the rest.</summary>
     public void Leave()
     {
+        while (_postponed is { Count: > 0 }) EndPostponed(_postponed.GetKeyAtIndex(0), IAudit.Unknown, 0);
         while (_open.TryDequeue(out var change)) Say(change, IAudit.Unknown, 0);
     }
 

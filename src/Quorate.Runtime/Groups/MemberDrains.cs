@@ -42,7 +42,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
     /// <summary>Cancels the drain of a member. The answer is <see langword="null"/> when that is committed, or if there is none.</summary>
     public void Keep(ReplicaId id, Action<string?> answer)
     {
-        const string unknown = "the leader changed before the drain was cancelled: repeat this command";
+        const string unknown = "the leader changed before the drain was cancelled: repeat this command" + ChangeOutcome.MayHappen;
         if (member.Membership.WhyNot(MembershipChange.Keep, id, "") is { } refusal) answer(refusal);
         else if (catalogue.Groups.Count == 0) answer(null);
         else Drain(id, false, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown));

@@ -150,7 +150,7 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         !sessions.Leading || Host is null ? "this member does not lead" : _asked || sessions.ConfigurationIndex != Host.Standing.ConfigurationIndex ? "another change is under way" : null;
 
     private void ProposeAsked(ClusterConfiguration next, Action<string?> answer) =>
-        Propose(next, (outcome, reason) => answer(outcome == AnswerKind.Done ? null : reason ?? $"the outcome is {outcome}"));
+        Propose(next, (outcome, reason) => answer(ChangeOutcome.WhyNotDone(outcome, reason)));
 
     private string? Why(MembershipChange change, ReplicaId id, string address, ClusterConfiguration present)
     {

@@ -115,7 +115,7 @@ public sealed class RegisterMember : IMemberKind
         var next = change == MembershipChange.Remove ? Configuration.Without(id)
             : Configuration.With(new ConfiguredMember(id, DirectoryOf(id), false, address, Returning: true));
         _host!.Ask(ProposalKind.Configuration, next, default,
-            (outcome, reason) => answer(outcome == AnswerKind.Done ? null : reason ?? "the outcome is unknown: look at the members"));
+            (outcome, reason) => answer(ChangeOutcome.WhyNotDone(outcome, reason)));
     }
 
     private string? WhyNot(MembershipChange change, ReplicaId id, string address)

@@ -1,3 +1,4 @@
+using Quorate.Kernel.Typed;
 using Quorate.Runtime.Faces;
 
 namespace Quorate.Typed;
@@ -10,9 +11,9 @@ internal interface IGatedClient : IAdmittedClient
 }
 
 /// <summary>
-/// The one way into a member for typed, message and gossip clients (docs/design/access.md). It admits each connection and hands it a
-/// <see cref="ClientAccess"/>, which authenticates, authorizes and audits its requests. When the users change, it checks every open
-/// connection again.
+/// Decides which typed, message, gossip and HTTP requests are allowed and audited (docs/design/access.md). It admits each typed or gossip
+/// connection, hands it a <see cref="ClientAccess"/>, and checks it again when the users change. The static members keep no state, so
+/// that HTTP requests can use them off the event loop.
 /// </summary>
 internal sealed class AccessGate
 {
@@ -38,6 +39,26 @@ internal sealed class AccessGate
         if (Users is not null) access.Node = _clients.AddLast(access);
         return access;
     }
+
+    /// <summary>Checks that the operation exists, that clients may send it, and that the user has the permissions that it needs.</summary>
+    /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
+    public static Refusal? Authorize(User user, in ClientRequest request)
+    {
+        if (request.Operation is not { } operation)
+            return new(AnswerCode.Invalid, $"this member's release does not know the operation \"{request.What}\": upgrade the member");
+        if (operation.Permission == Permission.MemberOnly)
+            return new(AnswerCode.NotAllowed, $"only members may send the operation \"{operation.Name}\"");
+        if (ReferenceEquals(user, User.Unrestricted)) return null;
+        return PermissionRules.Missing(user.Rights, request) is { } missing
+            ? new(AnswerCode.NotAllowed, $"user {user.Name} lacks the right to {missing}") : null;
+    }
+
+    /// <summary>
+    /// Checks whether a request gets a line in the audit log. Every write does. A refused HTTP read does too, because HTTP has no login
+    /// whose failure could be logged.
+    /// </summary>
+    public static bool IsAudited(in ClientRequest request, bool isRefused) =>
+        (request.Operation?.Writes ?? request.Path == RequestPath.Command) || (isRefused && request.Path == RequestPath.Http);
 
     internal void Forget(ClientAccess access)
     {

@@ -63,39 +63,36 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
         return certificate.Length > 0 ? $": its certificate names {certificate}, which is not a user added with --certificate" : "";
     }
 
-    /// <summary>Checks that the operation exists, that clients may send it, and that the user has the permissions that it needs.</summary>
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
-    public Refusal? Authorize(in ClientRequest request)
-    {
-        if (request.Operation is not { } operation)
-            return new(AnswerCode.Invalid, $"this member's release does not know the operation \"{request.What}\": upgrade the member");
-        if (operation.Permission == Permission.MemberOnly)
-            return new(AnswerCode.NotAllowed, $"only members may send the operation \"{operation.Name}\"");
-        if (gate.Users is null) return null;
-        return PermissionRules.Missing(_user?.Rights ?? UserRights.None, request) is { } missing
-            ? new(AnswerCode.NotAllowed, $"user {_user?.Name} lacks the right to {missing}") : null;
-    }
+    public Refusal? Authorize(in ClientRequest request) =>
+        AccessGate.Authorize(gate.Users is null ? User.Unrestricted : _user ?? User.Unknown, request);
 
     public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;
 
     /// <summary>Records an accepted write. Its line is written by the matching <see cref="AuditOutcome"/>, in the same order.</summary>
     public void AuditAccepted(in ClientRequest request) =>
-        _audited?.Begin(_who, request.Operation!.Writes ? request.What : "", request.AuditedName());
+        _audited?.Begin(_who, AccessGate.IsAudited(request, isRefused: false) ? request.What : "", request.AuditedName());
 
-    public void AuditOutcome(AnswerCode code, long zxid) =>
-        _audited?.End(code == AnswerCode.Done ? IAudit.Done : code.ToString().ToLowerInvariant(), zxid);
+    public void AuditOutcome(AnswerCode code, long zxid) => _audited?.End(OutcomeOf(code, ""), zxid);
 
-    /// <summary>Records a refused write. Reads are not recorded, nor is a request that the client will simply send again.</summary>
+    /// <summary>Takes the place of <see cref="AuditOutcome"/> for a command that waits until its fence is confirmed.</summary>
+    public void AuditLater(long number) => _audited?.Postpone(number);
+
+    /// <summary>Writes the line of a command that was passed to <see cref="AuditLater"/>.</summary>
+    public void AuditPostponed(long number, AnswerCode code, long zxid, string reason = "") =>
+        _audited?.EndPostponed(number, OutcomeOf(code, reason), zxid);
+
+    /// <summary>Records a refused write, unless the client will simply send it again.</summary>
     public void AuditRefused(in ClientRequest request, Refusal refusal)
     {
-        if (refusal.Code != AnswerCode.Busy && (request.Operation?.Writes ?? request.Path == RequestPath.Command))
-            _audited?.Refuse(_who, request.What, request.AuditedName(), "refused: " + refusal.Reason);
+        if (refusal.Code != AnswerCode.Busy && AccessGate.IsAudited(request, isRefused: true))
+            _audited?.Refuse(_who, request.What, request.AuditedName(), IAudit.Refused + refusal.Reason);
     }
 
     /// <summary>Records a gossip write, which is answered at once: with a code, and with a reason unless the code is Done.</summary>
     public void AuditAnswered(in ClientRequest request, ReadOnlySpan<byte> answer)
     {
-        if (_audited is null || !request.Operation!.Writes) return;
+        if (_audited is null || !AccessGate.IsAudited(request, isRefused: false)) return;
         var r = new ByteReader(answer);
         var code = (AnswerCode)r.Byte();
         if (code != AnswerCode.Done)
@@ -128,6 +125,10 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
         _user = stays ? now : before with { Rights = UserRights.None };
         if (!stays) client.Revoke();
     }
+
+    private static string OutcomeOf(AnswerCode code, string reason) =>
+        code != AnswerCode.Busy && reason.Length > 0 ? IAudit.Refused + reason
+        : code == AnswerCode.Done ? IAudit.Done : code.ToString().ToLowerInvariant();
 
     private User? WithoutPassword() => Find(connection.Certificate, Proof.Certificate) ?? Find(IUsers.Anyone, Proof.None);
 

@@ -6,7 +6,7 @@ namespace Quorate.Typed;
 /// <summary>Why a request was not accepted. It had no effect.</summary>
 internal readonly record struct Refusal(AnswerCode Code, string Reason);
 
-/// <summary>A typed, message or gossip request as the gate sees it: its row of the operation table, and what it addresses.</summary>
+/// <summary>A request as the gate sees it: its row of the operation table, and what it addresses.</summary>
 internal readonly ref struct ClientRequest
 {
     private readonly byte _code;
@@ -20,6 +20,9 @@ internal readonly ref struct ClientRequest
         if (path == RequestPath.Command && kind == PrimitiveKind.Groups)
             Name = Operation?.Has(OperationTraits.NamesGroup) == true ? new ByteReader(arguments).Sized() : default;
     }
+
+    /// <summary>Creates an HTTP request. It has no name, so only a permission on all names allows it.</summary>
+    public ClientRequest(Operation route) => (Path, Operation, _code) = (route.Path, route, route.Code);
 
     public RequestPath Path { get; }
     public PrimitiveKind Kind { get; }

@@ -13,7 +13,14 @@ internal enum Proof : byte
 /// <param name="Proof">How the user logs in.</param>
 /// <param name="Secret">The password's hash. It differs after the password was changed.</param>
 /// <param name="Rights">What the user may do.</param>
-internal sealed record User(string Name, Proof Proof, string Secret, UserRights Rights);
+internal sealed record User(string Name, Proof Proof, string Secret, UserRights Rights)
+{
+    /// <summary>Stands for every client of a member without users, and for an HTTP caller that is accepted as an operator.</summary>
+    public static User Unrestricted { get; } = new("", Proof.None, "", UserRights.All);
+
+    /// <summary>Stands for a client that has not proved an identity. It has no permissions.</summary>
+    public static User Unknown { get; } = new("", Proof.None, "", UserRights.None);
+}
 
 /// <summary>The users of a member. Every member of this interface is used on the member's event loop.</summary>
 internal interface IUsers

@@ -4,6 +4,8 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Threading.Channels;
 using Quorate.Runtime.Faces;
+using Quorate.Runtime.Groups;
+using Quorate.Runtime.Membership;
 using Quorate.Storage.Doors;
 
 namespace Quorate.Shell;
@@ -46,7 +48,11 @@ internal sealed class AuditLog : IAudit
     public void Changed(in AuditedChange change) => _changes.Writer.TryWrite((DateTimeOffset.UtcNow, change));
 
     /// <summary>A change that an operator, or the application around a member, asked of it.</summary>
-    public static async Task AroundAsync(AuditLog? audit, string what, string name, Task change)
+    public static Task AroundAsync(AuditLog? audit, string what, string name, Task change) =>
+        ObserveAsync(change, outcome => audit?.Changed(new AuditedChange(Operator, Caller.Value ?? "", what, name, outcome)));
+
+    /// <summary>Awaits an operator's change, and reports its outcome in the words of the audit log. Failures are thrown as well.</summary>
+    public static async Task ObserveAsync(Task change, Action<string> report)
     {
         string outcome = "unknown: nobody waited for it";
         try
@@ -56,12 +62,14 @@ internal sealed class AuditLog : IAudit
         }
         catch (QuorateException no)
         {
-            outcome = "refused: " + no.Message;
+            outcome = (no.Message.Contains(ChangeOutcome.MayHappen, StringComparison.Ordinal) ? "unknown: "
+                : no.Message.Contains(MemberDrains.InProgress, StringComparison.Ordinal) ? "started: " : IAudit.Refused)
+                + no.Message;
             throw;
         }
         finally
         {
-            audit?.Changed(new AuditedChange(Operator, Caller.Value ?? "", what, name, outcome));
+            report(outcome);
         }
     }
 

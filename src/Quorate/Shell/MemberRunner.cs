@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Quorate.Doors;
 using Quorate.Runtime;
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Recorder;
 using Quorate.Storage;
 using Quorate.Storage.Doors;
@@ -240,8 +241,8 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         var (answered, answer) = await AskAsync(question, Patience, cancellationToken).ConfigureAwait(false);
         if (answered) return answer!;
-        throw new QuorateException(_ended.Task.IsCompleted ? "the member has stopped"
-            : string.Create(CultureInfo.InvariantCulture, $"no answer within {Patience.TotalSeconds} s; it may happen yet"));
+        throw new QuorateException((_ended.Task.IsCompleted ? "the member has stopped"
+            : string.Create(CultureInfo.InvariantCulture, $"no answer within {Patience.TotalSeconds} s")) + ChangeOutcome.MayHappen);
     }
 
     /// <summary>On the main loop's thread, its last act.</summary>

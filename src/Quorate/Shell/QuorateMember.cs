@@ -132,11 +132,11 @@ public sealed partial class QuorateMember : IServed
     /// once.
     /// </summary>
     public Task SetVotersAsync(IReadOnlyList<byte> ids, CancellationToken cancellationToken = default) =>
-        ChangeAsync((member, answer) =>
+        AuditLog.AroundAsync(_audit, "member voters", string.Join(',', ids), ChangeAsync((member, answer) =>
         {
             _recording?.Ask(RecordAsk.Voters, [.. ids.Select(static id => (long)id)]);
             member.Membership.SetVoters([.. ids.Select(static id => new ReplicaId(id))], answer);
-        }, cancellationToken);
+        }, cancellationToken));
 
     /// <summary>
     /// This member's approval of a change of the voters, in a group whose members have keys: f + 1 of them have to say the same (pbft.md
@@ -167,7 +167,8 @@ public sealed partial class QuorateMember : IServed
         else
         {
             _recording?.Ask(RecordAsk.Transfer, [to]);
-            member.Host.Ask(ProposalKind.Transfer, null, new ReplicaId(to), (kind, reason) => answer(WrongOf(kind, reason)));
+            member.Host.Ask(ProposalKind.Transfer, null, new ReplicaId(to),
+                (kind, reason) => answer(ChangeOutcome.WhyNotDone(kind, reason)));
         }
     }, cancellationToken);
 
@@ -184,11 +185,8 @@ public sealed partial class QuorateMember : IServed
         }
         var now = BootClock.Now();
         _recording?.Ask(RecordAsk.AcceptLoss, [now.Micros, now.WallMillis, .. indexes]);
-        member.Host.AcceptLoss(now, indexes, (kind, reason) => answer(WrongOf(kind, reason)));
+        member.Host.AcceptLoss(now, indexes, (kind, reason) => answer(ChangeOutcome.WhyNotDone(kind, reason)));
     }, cancellationToken);
-
-    private static string? WrongOf(AnswerKind kind, string? reason) =>
-        kind == AnswerKind.Done ? null : reason ?? "the outcome is " + kind;
 
     /// <summary>Hands leadership over, flushes, ends. Safe to call again.</summary>
     public async Task StopAsync()

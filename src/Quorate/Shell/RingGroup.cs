@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Quorate.Http;
 using Quorate.Protocols.Totem;
 using Quorate.Runtime;
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Rings;
 using Quorate.Storage;
 
@@ -35,7 +36,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
             throw new ArgumentException($"a message has at most {Limits.MaxRequestBytes} bytes", nameof(message));
         var (answered, delivered) = await AskAsync<bool>((member, answer) => member.Deliveries.Send(message.Span, answer),
             MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
-        if (!answered) throw new QuorateException("it is not known whether the message was sent");
+        if (!answered) throw new QuorateException("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
         if (!delivered) throw new QuorateException("too many messages wait for the ring: this one was not sent");
     }
 

@@ -168,6 +168,20 @@ public class GateTests
     }
 
     [Fact]
+    public void A_command_that_waits_for_its_fence_is_audited_with_its_final_outcome()
+    {
+        var stage = new GateStage();
+        var admin = stage.Typed(GateStage.Admin);
+        byte[] name = [.. "gone"u8, 0xFF, .. "night"u8];
+        var mark = admin.Command(PrimitiveKind.Map, "orders", (byte)DataOperation.Mark,
+            w => new FenceMark { Kind = PrimitiveKind.Lock, Name = name, Token = 1 }.Write(w));
+        Assert.Contains("the group does not exist", mark.Reason, StringComparison.Ordinal);
+        Assert.Equal(AnswerCode.Done, Change(admin, "orders").Code);
+        Assert.Equal([("map mark", "refused: " + mark.Reason), ("map change", "done")],
+            stage.Audit.Lines.Select(line => (line.What, line.Outcome)));
+    }
+
+    [Fact]
     public void Gossip_connections_count_against_the_limit_of_their_address()
     {
         var stage = new GateStage(new ServingLimits { MaxClientCnxns = 2 });

@@ -46,7 +46,9 @@ public class OperationTableTests
     [Fact]
     public void No_row_hides_another()
     {
-        Assert.All(OperationTable.All, row => Assert.Same(row, OperationTable.Find(row.Path, row.Kind, row.Code)));
+        Assert.All(OperationTable.All, row => Assert.Same(row, row.Path == RequestPath.Http
+            ? OperationTable.OfRoute(row.Route).Single(other => other.Code == row.Code)
+            : OperationTable.Find(row.Path, row.Kind, row.Code)));
         Assert.All(OperationTable.All.Where(row => row.Path == RequestPath.Ask),
             row => Assert.Null(OperationTable.Find(RequestPath.Command, row.Kind, row.Code)));
     }

@@ -3,7 +3,7 @@ using Quorate.Kernel.Typed;
 
 namespace Quorate.Typed.Tests.Access;
 
-/// <summary>Sends every row of the operation table over the wire, as every kind of user.</summary>
+/// <summary>Sends every row of the operation table over the wire, as every kind of user. HttpAccessTests has the HTTP rows.</summary>
 public class PermissionMatrixTests
 {
     private const string Name = "a/x", Elsewhere = "b/";
@@ -44,7 +44,7 @@ public class PermissionMatrixTests
         string login = by == Proof.Password ? kind : "", certificate = by == Proof.Certificate ? kind : "";
         var (typed, gossip) = (stage.Typed(login, certificate: certificate), stage.Gossip(login, certificate: certificate));
         Assert.True(typed.IsWelcome && gossip.IsWelcome, typed.Reason + gossip.Reason);
-        foreach (var row in OperationTable.All)
+        foreach (var row in OperationTable.All.Where(row => row.Path != RequestPath.Http))
         {
             bool allowed = row.Permission == Permission.None || has.Contains(row.Permission);
             if (row.Permission == Permission.Manage && !row.Has(OperationTraits.NamesGroup) && kind == "manager") allowed = false;

@@ -1,19 +1,20 @@
 using Microsoft.AspNetCore.Http;
+using Quorate.Kernel.Typed;
 
 namespace Quorate.Http;
 
 /// <summary>One thing that a member answers over HTTP, wherever it is mapped.</summary>
 /// <param name="Path">Below the place where the member is mapped. It may end with a catch-all, as in /registers/{**key}.</param>
-/// <param name="Methods">GET, or what else is allowed.</param>
 /// <param name="Answer">Answers it. Whatever is wrong with the request is an answer, too.</param>
-internal sealed record HttpRoute(string Path, string[] Methods, RequestDelegate Answer)
+internal sealed record HttpRoute(string Path, RequestDelegate Answer)
 {
     public const string CatchAll = "{**key}";
 
-    /// <summary>GET and HEAD.</summary>
-    public static string[] Reads { get; } = [HttpMethods.Get, HttpMethods.Head];
+    /// <summary>Gets the route's rows of the operation table. A route without any cannot be created.</summary>
+    public IReadOnlyList<Operation> Operations { get; } = OperationTable.OfRoute(Path).ToArray() is { Length: > 0 } rows ? rows
+        : throw new InvalidOperationException($"the HTTP route {Path} has no row: add it to the OperationTable");
 
-    public static string[] Posts { get; } = [HttpMethods.Post];
+    public IEnumerable<string> Methods => Operations.Select(static row => row.Method);
 
     /// <summary>What stands before the catch-all; null for a path without one.</summary>
     public string? Folder => Path.EndsWith(CatchAll, StringComparison.Ordinal) ? Path[..^CatchAll.Length] : null;

@@ -15,24 +15,24 @@ internal static class MemberHttp
 
     private const string PrometheusText = "text/plain; version=0.0.4; charset=utf-8";
 
+    /// <summary>Gets all routes of a member, each behind the access gate.</summary>
     public static IReadOnlyList<HttpRoute> RoutesOf(IServed member)
     {
-        var options = OptionsOf(member);
-        var guard = ChangeGuard.Of(member, options);
         IReadOnlyList<HttpRoute> routes = member switch
         {
-            RegisterGroup g => new RegisterApi(g, guard).Routes,
-            RingGroup r => new RingApi(r, guard).Routes,
-            _ => OfTree((QuorateMember)member, guard),
+            RegisterGroup g => new RegisterApi(g).Routes,
+            RingGroup r => new RingApi(r).Routes,
+            _ => OfTree((QuorateMember)member),
         };
         HttpRoute[] below = [.. routes, .. Common(member, MetricsOf(member))];
-        return [new HttpRoute("/", HttpRoute.Reads, new StatusPage(below).AnswerAsync), .. below];
+        var access = HttpAccess.Of(member, OptionsOf(member));
+        return [.. below.Prepend(new HttpRoute("/", new StatusPage(below).AnswerAsync)).Select(access.Guard)];
     }
 
-    private static HttpRoute[] OfTree(QuorateMember member, ChangeGuard guard) =>
+    private static HttpRoute[] OfTree(QuorateMember member) =>
     [
-        .. new TreeApi(member, guard).Routes, .. new DataApi(new MemberClient(member), guard, member.Memory).Routes,
-        new("/health/safe-to-stop", HttpRoute.Reads, context => SafeToStopAsync(context, member)),
+        .. new TreeApi(member).Routes, .. new DataApi(new MemberClient(member), member.Memory).Routes,
+        new("/health/safe-to-stop", context => SafeToStopAsync(context, member)),
     ];
 
     public static QuorateOptions OptionsOf(IServed member) => MemberRunner.Of(member).Options;
@@ -50,11 +50,11 @@ internal static class MemberHttp
             Probe(context, member.IsLive && member.IsReady, "serving", member.IsLive && member.IsServing ? "catching up" : "not serving");
         return
         [
-            new("/health", HttpRoute.Reads, ready),
-            new("/health/live", HttpRoute.Reads, context => Probe(context, member.IsLive, "live", "the main loop does not turn")),
-            new("/health/ready", HttpRoute.Reads, ready),
-            new("/metrics", HttpRoute.Reads, context => Reply.TextAsync(context, 200, metrics(), PrometheusText)),
-            new("/api/status", HttpRoute.Reads, context => StatusAsync(context, member)),
+            new("/health", ready),
+            new("/health/live", context => Probe(context, member.IsLive, "live", "the main loop does not turn")),
+            new("/health/ready", ready),
+            new("/metrics", context => Reply.TextAsync(context, 200, metrics(), PrometheusText)),
+            new("/api/status", context => StatusAsync(context, member)),
         ];
     }
 

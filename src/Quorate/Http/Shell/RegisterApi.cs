@@ -11,19 +11,16 @@ namespace Quorate.Http;
 /// POST /api/members/add?id=N&amp;address=HOST:PORT and remove?id=N (docs/protocols/caspaxos.md).
 /// A register's version is its ETag. If-Match: "N" and If-None-Match: * are conditions on it.
 /// </summary>
-internal sealed class RegisterApi(RegisterGroup group, ChangeGuard guard)
+internal sealed class RegisterApi(RegisterGroup group)
 {
     private const string ClientHeader = "Quorate-Client", SequenceHeader = "Quorate-Sequence",
         NobodyPromotes = "nobody is promoted here: a member of a caspaxos group takes its vote by itself when it has caught up",
         NothingToAccept = "a member of a caspaxos group whose records are damaged comes back by itself, under another directory: "
             + "there is nothing to accept";
 
-    private static readonly string[] s_methods = [HttpMethods.Get, HttpMethods.Head, HttpMethods.Put, HttpMethods.Delete];
-
     public IReadOnlyList<HttpRoute> Routes =>
     [
-        new("/registers/" + HttpRoute.CatchAll, s_methods,
-            KeyedWrites.Guard(guard, context => Reply.AnswerAsync(context, 503, () => RegisterAsync(context)))),
+        new("/registers/" + HttpRoute.CatchAll, context => Reply.AnswerAsync(context, 503, () => RegisterAsync(context))),
         Change("/api/members/add", context =>
             group.AddAsync(IdOf(context), context.Request.Query["address"].ToString(), context.RequestAborted)),
         Change("/api/members/remove", context => group.RemoveAsync(IdOf(context), context.RequestAborted)),
@@ -36,15 +33,15 @@ internal sealed class RegisterApi(RegisterGroup group, ChangeGuard guard)
     private static byte IdOf(HttpContext context) => TreeApi.Id(context.Request.Query);
 
     private static HttpRoute Refusal(string path, string reason) =>
-        new(path, HttpRoute.Posts, context => Reply.RefuseAsync(context, 409, reason));
+        new(path, context => Reply.RefuseAsync(context, 409, reason));
 
     /// <summary>Any member is asked; what it refuses it says why.</summary>
     private HttpRoute Change(string path, Func<HttpContext, Task> change) =>
-        new(path, HttpRoute.Posts, guard.Changes(context => Reply.AnswerAsync(context, 409, async () =>
+        new(path, context => Reply.AnswerAsync(context, 409, async () =>
         {
-            await change(context).ConfigureAwait(false);
+            await HttpAudit.TrackAsync(context, change(context)).ConfigureAwait(false);
             await MemberHttp.StatusAsync(context, group).ConfigureAwait(false);
-        })));
+        }));
 
     private async Task RegisterAsync(HttpContext context)
     {

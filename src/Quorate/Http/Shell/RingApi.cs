@@ -25,15 +25,14 @@ internal sealed partial class RingJson : JsonSerializerContext;
 /// What a member of a ring alone answers beside what every member does. GET /ring tells everything that is delivered from then on,
 /// a line of JSON each; POST /ring has its body (text) ordered and answers when it was delivered.
 /// </summary>
-internal sealed class RingApi(RingGroup ring, ChangeGuard guard)
+internal sealed class RingApi(RingGroup ring)
 {
     private static readonly UTF8Encoding s_strict = new(false, throwOnInvalidBytes: true);
-    private static readonly string[] s_methods = [HttpMethods.Get, HttpMethods.Post];
 
     public IReadOnlyList<HttpRoute> Routes =>
     [
-        new("/ring", s_methods, KeyedWrites.Guard(guard, context => Reply.AnswerAsync(context, 503, () =>
-            HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : SendAsync(context)))),
+        new("/ring", context => Reply.AnswerAsync(context, 503, () =>
+            HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : SendAsync(context))),
     ];
 
     private async Task TellAsync(HttpContext context)
@@ -61,7 +60,7 @@ internal sealed class RingApi(RingGroup ring, ChangeGuard guard)
     {
         byte[] message = await RequestBody.ReadAsync(context, MemberHttp.MaxBodyBytes).ConfigureAwait(false);
         CheckText(message);
-        await ring.SendAsync(message, context.RequestAborted).ConfigureAwait(false);
+        await HttpAudit.TrackAsync(context, ring.SendAsync(message, context.RequestAborted)).ConfigureAwait(false);
         await Reply.TextAsync(context, 200, "delivered\n").ConfigureAwait(false);
     }
 

@@ -9,7 +9,7 @@ namespace Quorate.Http;
 /// What operators ask of a member with ZooKeeper's tree, by POST: /api/members/add?id=N&amp;address=HOST:PORT, remove?id=N, promote?id=N,
 /// voters?ids=N,N, approve?line=LINE (or without=N), keys, accept-loss?indexes=N,N-N, and /api/transfer[?to=N].
 /// </summary>
-internal sealed class TreeApi(QuorateMember member, ChangeGuard guard)
+internal sealed class TreeApi(QuorateMember member)
 {
     private const string Members = "/api/members/";
 
@@ -21,15 +21,15 @@ internal sealed class TreeApi(QuorateMember member, ChangeGuard guard)
         OfTheLeader(Members + "promote", (query, stop) => member.PromoteAsync(Id(query), stop)),
         OfTheLeader(Members + "voters", (query, stop) => member.SetVotersAsync(Ids(query), stop)),
         OfTheLeader("/api/transfer", (query, stop) => member.TransferAsync(query.ContainsKey("to") ? Id(query, "to") : (byte)0, stop)),
-        OfThisMember("accept-loss", guard.Changes, async context =>
+        OfThisMember("accept-loss", async context =>
         {
-            await member.AcceptLossAsync(Indexes(context.Request.Query), context.RequestAborted).ConfigureAwait(false);
+            var accepting = member.AcceptLossAsync(Indexes(context.Request.Query), context.RequestAborted);
+            await HttpAudit.TrackAsync(context, accepting).ConfigureAwait(false);
             await MemberHttp.StatusAsync(context, member).ConfigureAwait(false);
         }),
-        OfThisMember("approve", guard.Changes, async context => await SayAsync(context, ApproveAsync(context)).ConfigureAwait(false)),
-        OfThisMember("keys", guard.Writes,
-            async context => await SayAsync(context, member.KeysAsync(context.RequestAborted)).ConfigureAwait(false)),
-        new("/api/members", HttpRoute.Reads, context => Reply.AnswerAsync(context, 503, () => ListAsync(context))),
+        OfThisMember("approve", context => SayAsync(context, ApproveAsync(context))),
+        OfThisMember("keys", context => SayAsync(context, member.KeysAsync(context.RequestAborted))),
+        new("/api/members", context => Reply.AnswerAsync(context, 503, () => ListAsync(context))),
     ];
 
     /// <summary>Who is there, members and clients.</summary>
@@ -41,16 +41,16 @@ internal sealed class TreeApi(QuorateMember member, ChangeGuard guard)
     }
 
     /// <summary>The answer of this very member: it is never passed on.</summary>
-    private static HttpRoute OfThisMember(string name, Func<RequestDelegate, RequestDelegate> guarded, RequestDelegate answer) =>
-        new(Members + name, HttpRoute.Posts, guarded(context => Reply.AnswerAsync(context, 409, () => answer(context))));
+    private static HttpRoute OfThisMember(string name, RequestDelegate answer) =>
+        new(Members + name, context => Reply.AnswerAsync(context, 409, () => answer(context)));
 
     /// <summary>A change that only the leader can make: every other member says where that one is asked.</summary>
     private HttpRoute OfTheLeader(string path, Func<IQueryCollection, CancellationToken, Task> change) =>
-        new(path, HttpRoute.Posts, guard.Changes(context => Reply.AnswerAsync(context, 409, async () =>
+        new(path, context => Reply.AnswerAsync(context, 409, async () =>
         {
             try
             {
-                await change(context.Request.Query, context.RequestAborted).ConfigureAwait(false);
+                await HttpAudit.TrackAsync(context, change(context.Request.Query, context.RequestAborted)).ConfigureAwait(false);
                 await MemberHttp.StatusAsync(context, member).ConfigureAwait(false);
             }
             catch (QuorateException error)
@@ -58,10 +58,13 @@ internal sealed class TreeApi(QuorateMember member, ChangeGuard guard)
                 var refusal = await RefusalAsync(error, context.RequestAborted).ConfigureAwait(false);
                 await Reply.RefuseAsync(context, 409, refusal).ConfigureAwait(false);
             }
-        })));
+        }));
 
-    private static async Task SayAsync(HttpContext context, Task<string> said) =>
+    private static async Task SayAsync(HttpContext context, Task<string> said)
+    {
+        await HttpAudit.TrackAsync(context, said).ConfigureAwait(false);
         await Reply.TextAsync(context, 200, (await said.ConfigureAwait(false)).TrimEnd() + "\n").ConfigureAwait(false);
+    }
 
     private Task<string> ApproveAsync(HttpContext context)
     {

@@ -15,13 +15,7 @@ internal sealed class DataApi
 
     private const int MostLockWaits = 128;
 
-    private static readonly string[] s_mapMethods = [HttpMethods.Get, HttpMethods.Head, HttpMethods.Put, HttpMethods.Delete];
-    private static readonly string[] s_counterMethods = [HttpMethods.Get, HttpMethods.Head, HttpMethods.Post];
-
-    private static readonly string[] s_lockMethods =
-        [HttpMethods.Get, HttpMethods.Head, HttpMethods.Post, HttpMethods.Put, HttpMethods.Delete];
-
-    public DataApi(MemberClient member, ChangeGuard guard, MemoryLimits memory)
+    public DataApi(MemberClient member, MemoryLimits memory)
     {
         var answers = new DataAnswers(MostAtOnce);
         var maps = new MapApi(member, answers, new MapWatch(member, new DataAnswers(memory.HttpStreams)));
@@ -29,14 +23,11 @@ internal sealed class DataApi
         var locks = new LockApi(member, answers, new DataAnswers(MostLockWaits));
         Routes =
         [
-            new("/api/maps/" + HttpRoute.CatchAll, s_mapMethods, guard.Data(mapAnswer)) { Named = "/api/maps/NAME/KEY" },
-            new("/api/counters/" + HttpRoute.CatchAll, s_counterMethods, guard.Data(answers.Of(context => CountAsync(context, member))))
-            {
-                Named = "/api/counters/NAME",
-            },
-            new("/api/locks/" + HttpRoute.CatchAll, s_lockMethods, guard.Data(locks.AnswerAsync)) { Named = "/api/locks/NAME" },
-            new("/api/groups", HttpRoute.Reads, answers.Of(context => ListGroupsAsync(context, member))), // no data: as the status is
-            new(OpenApi.Path, HttpRoute.Reads, OpenApi.AnswerAsync),
+            new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { Named = "/api/maps/NAME/KEY" },
+            new("/api/counters/" + HttpRoute.CatchAll, answers.Of(context => CountAsync(context, member))) { Named = "/api/counters/NAME" },
+            new("/api/locks/" + HttpRoute.CatchAll, locks.AnswerAsync) { Named = "/api/locks/NAME" },
+            new("/api/groups", answers.Of(context => ListGroupsAsync(context, member))),
+            new(OpenApi.Path, OpenApi.AnswerAsync),
         ];
     }
 

@@ -1,77 +1,76 @@
 using System.Net;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
+using Quorate.Kernel.Typed;
 using Quorate.Runtime.Faces;
 using Quorate.Shell;
+using Quorate.Typed;
 
 namespace Quorate.Http;
 
 /// <summary>
-/// The gate of the HTTP side: it authorizes and audits every request that changes something or reads stored data.
+/// Takes every HTTP request through the <see cref="AccessGate"/> (docs/design/access.md §4). It decides only what is particular to HTTP:
+/// which web pages are admitted, and whether the caller is an operator.
 /// <list type="number">
 /// <item>A page of another site, open in an operator's browser, can post to every port that the browser reaches.
 /// Browsers name the page's origin, and programs do not: a foreign origin is refused.</item>
 /// <item>Such a page can also have its own name lead to this port (DNS rebinding), and is then no foreign origin any more.
 /// So an origin counts as ours only when the port was asked by an address or as localhost, or when the application authorized it.</item>
-/// <item>Where the port is not the operators' own, a change of the cluster needs their key, or an authorization by the application.</item>
+/// <item>Where the port is not the operators' own, an operator shows their key, or is authorized by the application.</item>
 /// </list>
 /// </summary>
 /// <param name="anyone">Whether changes need no key (httpChanges).</param>
 /// <param name="key">The operator's key.</param>
 /// <param name="memberHosts">The host names in the member's own settings.</param>
 /// <param name="audit">Returns the audit log, which is opened when the member starts.</param>
-internal sealed class ChangeGuard(bool anyone, OperatorKey key, IReadOnlyCollection<string> memberHosts, Func<IAudit?> audit)
+internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollection<string> memberHosts, Func<IAudit?> audit)
 {
     /// <summary>Suffixes that public DNS does not serve (RFC 6762, RFC 8375, ICANN's .internal, and Kubernetes services).</summary>
     private static readonly string[] s_local = [".local", ".internal", ".localhost", ".home.arpa", ".svc"];
 
-    public static ChangeGuard Of(IServed member, QuorateOptions options)
+    public static HttpAccess Of(IServed member, QuorateOptions options)
     {
         string[] addresses = [options.Peer, options.ZooKeeper, .. options.ParseMembers().Select(static m => m.Address)];
         string[] hosts = [.. addresses.Select(static address => Address.Parse(address, out _)?.Host).OfType<string>()];
         return new(options.HttpChanges == "anyone", new OperatorKey(options.Data), hosts, () => (member as QuorateMember)?.Audit);
     }
 
-    /// <summary>Guards a route that needs no key, and only refuses changes from web pages of other sites.</summary>
-    public RequestDelegate Writes(RequestDelegate answer) => Guard(WhyForeign, answer);
+    /// <summary>Returns the route with its answer behind the gate.</summary>
+    public HttpRoute Guard(HttpRoute route) => route with { Answer = context => AnswerAsync(route, context) };
 
-    /// <summary>Guards a route that changes the cluster.</summary>
-    public RequestDelegate Changes(RequestDelegate answer) => Guard(context => WhyForeign(context) ?? WhyNoOperator(context), answer);
-
-    /// <summary>
-    /// Guards stored data, which take the same permission to read as to change. A browser does not mark the reads of a page whose own name
-    /// was made to resolve to this port. If no key is required, the host name must therefore be one that an outsider cannot own.
-    /// </summary>
-    public RequestDelegate Data(RequestDelegate answer) => Guard(context => IsFromAnotherSite(context)
-        ? new ApiError("a web page of another site may not read or change anything here", 0)
-        : WhyNoOperator(context) ?? WhyForeignHost(context), answer);
-
-    private RequestDelegate Guard(Func<HttpContext, ApiError?> whyNot, RequestDelegate answer) => context =>
+    private Task AnswerAsync(HttpRoute route, HttpContext context)
     {
-        var refusal = whyNot(context);
-        var log = audit();
+        if (route.Operations.FirstOrDefault(known => HttpMethods.Equals(known.Method, context.Request.Method)) is not { } row)
+            return Reply.RefuseAsync(context, 405, $"the route {route.Shown} does not take the method {context.Request.Method}");
+        var request = new ClientRequest(row);
+        var refusal = WhyForeignPage(row, context)
+            ?? (AccessGate.Authorize(UserOf(context), request) is null ? WhyForeignHost(row, context) : WhyNoOperator(context));
+        var log = AccessGate.IsAudited(request, isRefused: refusal is not null) ? audit() : null;
         if (refusal is null)
-            return log is null || IsRead(context) ? answer(context) : new HttpAudit(log, context, Who(context)).RunAsync(answer);
-        if (log is not null) new HttpAudit(log, context, "").Write("refused: " + refusal.Error);
+            return log is null ? route.Answer(context) : new HttpAudit(log, context, row.Name, Who(context)).RunAsync(route.Answer);
+        if (log is not null) new HttpAudit(log, context, row.Name, "").Write(IAudit.Refused + refusal.Error);
         return Reply.RefuseAsync(context, 403, refusal);
-    };
+    }
+
+    private User UserOf(HttpContext context) => anyone || IsAuthorized(context) || ShowsKey(context) ? User.Unrestricted : User.Unknown;
 
     private string Who(HttpContext context) => IsAuthorized(context) && context.User.Identity?.Name is { Length: > 0 } name ? name
         : ShowsKey(context) ? AuditLog.Operator : "";
 
-    private static bool IsRead(HttpContext context) =>
-        HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-
-    private static ApiError? WhyForeign(HttpContext context) =>
-        IsRead(context) || !IsFromAnotherSite(context) ? null : new ApiError("a web page of another site may not change anything here", 0);
-
-    private ApiError? WhyNoOperator(HttpContext context)
+    private static ApiError? WhyForeignPage(Operation row, HttpContext context)
     {
-        if (anyone || IsAuthorized(context)) return null;
+        bool servesData = row.Has(OperationTraits.ServesData);
+        return (servesData || row.Writes) && IsFromAnotherSite(context)
+            ? new ApiError($"a web page of another site may not {(servesData ? "read or change" : "change")} anything here", 0) : null;
+    }
+
+    /// <summary>Explains how to become an operator, and creates the key that the error names.</summary>
+    private ApiError WhyNoOperator(HttpContext context)
+    {
         string shown = context.Request.Headers[OperatorKey.Header].ToString();
         try
         {
-            if (key.Is(shown)) return null;
+            key.Open();
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
@@ -84,10 +83,15 @@ internal sealed class ChangeGuard(bool anyone, OperatorKey key, IReadOnlyCollect
         return new ApiError(error, 0, KeyFile: key.File);
     }
 
-    private ApiError? WhyForeignHost(HttpContext context)
+    /// <summary>
+    /// A browser does not mark the reads of a page whose own name was made to resolve to this port. If no key is required, stored data are
+    /// therefore served only under a host name that an outsider cannot own.
+    /// </summary>
+    private ApiError? WhyForeignHost(Operation row, HttpContext context)
     {
+        if (!anyone || !row.Has(OperationTraits.ServesData)) return null;
         string host = context.Request.Host.Host;
-        if (!anyone || IsNoName(host) || IsLocalName(host) || IsAuthorized(context)) return null;
+        if (IsNoName(host) || IsLocalName(host) || IsAuthorized(context)) return null;
         if (IsKey(context.Request.Headers[OperatorKey.Header].ToString())) return null; // this also creates the key that the error names
         return new ApiError($"{host} may be the name of another site: ask by the member's address, or send the content of {key.File} as "
             + $"the header {OperatorKey.Header}", 0, KeyFile: key.File);

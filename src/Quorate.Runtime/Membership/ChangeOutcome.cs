@@ -1,0 +1,16 @@
+namespace Quorate.Runtime.Membership;
+
+/// <summary>Words the answer to an operator's change, so that an unknown outcome can be told from a refusal.</summary>
+internal static class ChangeOutcome
+{
+    /// <summary>Ends every message about a change that was neither confirmed nor refused. The audit log records it as unknown.</summary>
+    public const string MayHappen = "; it may happen yet";
+
+    /// <returns>Why the change is not done, or <see langword="null"/> if it is.</returns>
+    public static string? WhyNotDone(AnswerKind outcome, string? reason) => outcome switch
+    {
+        AnswerKind.Done => null,
+        AnswerKind.Unknown => (reason ?? "the outcome is unknown") + MayHappen,
+        _ => reason ?? $"the outcome is {outcome}",
+    };
+}
