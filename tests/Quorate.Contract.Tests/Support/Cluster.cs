@@ -6,7 +6,7 @@ internal sealed class Cluster : IDisposable
     /// <summary>The program under test.</summary>
     public static readonly string Command = Environment.GetEnvironmentVariable("TESTED_COMMAND") ?? Mode.Quorate;
 
-    private static readonly string[] s_timeouts = ["electionTimeoutMs=1000", "minSessionTimeout=1s", "maxSessionTimeout=2min"];
+    private static readonly string[] s_timeouts = ["electionTimeoutMs=1000", "minSessionTimeout=8s", "maxSessionTimeout=2min"];
 
     private Cluster(Ensemble ensemble) => Ensemble = ensemble;
 
@@ -20,7 +20,10 @@ internal sealed class Cluster : IDisposable
 
     /// <summary>Starts the members and waits until all of them serve.</summary>
     /// <param name="count">The number of members.</param>
-    /// <param name="settings">NAME=VALUE for each <c>--set</c>. They replace the default timeouts of the same name.</param>
+    /// <param name="settings">
+    /// NAME=VALUE for each <c>--set</c>. They replace the default timeouts of the same name. The election timeout may be at most an eighth
+    /// of the shortest session timeout.
+    /// </param>
     public static Cluster Start(int count, params string[] settings)
     {
         var defaults = s_timeouts.Where(timeout => !settings.Any(setting => setting.Split('=')[0] == timeout.Split('=')[0]));

@@ -11,11 +11,14 @@ public sealed class SharedCluster : IAsyncLifetime
     public const int Partitions = 4;
     public const string GossipGroup = "presence";
 
-    internal Cluster Cluster { get; } = Cluster.Start(3);
+    /// <summary>Gets the members. Their election timeout is so long that a stall of two seconds disconnects no client.</summary>
+    internal Cluster Cluster { get; } = Cluster.Start(3, "electionTimeoutMs=3000", "minSessionTimeout=24s");
 
-    public async Task InitializeAsync()
+    public Task InitializeAsync() => CreateGroupsAsync(Cluster);
+
+    internal static async Task CreateGroupsAsync(Cluster cluster)
     {
-        await using var client = Cluster.Connect();
+        await using var client = cluster.Connect();
         using var timeout = new CancellationTokenSource(2 * Wait.Timeout);
         await client.Groups.CreateAsync(Group, new QuorateGroupOptions { Partitions = Partitions }, timeout.Token);
         await client.Groups.CreateAsync(GossipGroup, new QuorateGroupOptions { Protocol = "gossip" }, timeout.Token);

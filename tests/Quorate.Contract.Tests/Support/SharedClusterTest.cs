@@ -29,6 +29,12 @@ public abstract class SharedClusterTest(SharedCluster shared) : IAsyncLifetime
     /// <summary>Creates a client that is disposed at the end of the test, and returns one of its groups.</summary>
     protected QuorateGroup Connect(string group) => Connect().GetGroup(group);
 
+    /// <summary>Creates a client that uses the member with this index while that member serves.</summary>
+    protected QuorateClient ConnectTo(int index) => Connect(options => options.ConnectionString = Cluster[index].Address);
+
+    /// <summary>Returns when the members have applied the commands that this client has begun for <see cref="Name"/>.</summary>
+    protected Task FlushAsync(QuorateGroup client) => client.GetVariable<int>($"{Name}:flush").SetAsync(0, Stop);
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
