@@ -157,6 +157,11 @@ enum Mutant
     // Rows that typed clients follow (design/primitives.md §6)
     FollowGoesOnFromPart, FollowShowsOlderPage, FollowListsFirst,
 
+    // Access, security settings and TLS (design/access.md)
+    CertificateIsAnyUser, RevocationSkipsConnections, WriterManagesGroups, FenceNeedsNoPermission, GossipSkipsGate, MessagesSkipGate,
+    HttpSkipsGate, WriterSeesStoredValue, FenceAuditedEarly, EmptySettingClearsSecurity, AnyRootTrusted,
+    ReadersNeverPause, ReaderKeepsTicket, ReaderPassesReservation, ReaderStoresWithoutLimit,
+
     // Fences across partitions (primitives.md §4)
     FenceJudgedByOtherLog, FenceTokenTrusted, FenceFloorUnsynced, FenceFloorOutdated, FenceUnreachableIsLost, FenceSpellingKept,
     FenceSpellingsUnmerged,
