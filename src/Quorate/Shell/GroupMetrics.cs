@@ -29,16 +29,18 @@ public static class GroupMetrics
     ];
 
     /// <summary>The text format that Prometheus scrapes.</summary>
-    public static string Prometheus(RegisterGroup group) => Text(s_registers, group.Figures, group.Figures.Links, group.Options.Id);
+    public static string Prometheus(RegisterGroup group) => Text(s_registers, group.Figures, group);
 
     /// <summary>The same of a ring alone.</summary>
-    public static string Prometheus(RingGroup ring) => Text(s_ring, ring.Figures, ring.Figures.Links, ring.Options.Id);
+    public static string Prometheus(RingGroup ring) => Text(s_ring, ring.Figures, ring);
 
-    private static string Text<T>(Figure<T>[] figures, T values, MemberLinks links, int id)
+    private static string Text<T>(Figure<T>[] figures, T values, IServed member) where T : LoopFigures
     {
+        int id = MemberRunner.Of(member).Options.Id;
         var text = new StringBuilder(2048);
         PrometheusText.Add(text, figures, values, id);
-        links.AddTo(text, id);
+        LevelMetric.AddTo(text, member);
+        values.Links.AddTo(text, id);
         return text.ToString();
     }
 }

@@ -13,6 +13,9 @@ internal record LoopFigures
     /// <summary>Gets a value indicating whether the member has caught up since it started.</summary>
     public bool CaughtUp { get; init; }
 
+    /// <summary>Gets <see cref="MemberStatus.Level"/>, which is at most one second old; empty before the first turn.</summary>
+    public string Level { get; init; } = "";
+
     public MemberLinks Links { get; init; } = MemberLinks.None;
 
     /// <summary>

@@ -11,11 +11,11 @@ namespace Quorate.Shell;
 /// Stopping is (1) Retire, until another member leads or <see cref="HandOverMicros"/> have passed; (2) the member hangs up and writes what
 /// it gathered and the empty batch behind it, for <see cref="CloseMicros"/> at most; (3) the loop makes its last turn.
 /// </summary>
-internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figures) : IPumped
+internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figures, Func<Member, MemberStatus> describe) : IPumped
 {
-    private const long FigureMicros = 100_000, HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
+    private const long FigureMicros = 100_000, LevelMicros = 1_000_000, HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
     private LoopFigures _figures = LoopFigures.None;
-    private long _retiringUntil, _closingUntil, _nextFigures;
+    private long _retiringUntil, _closingUntil, _nextFigures, _nextLevel;
 
     public Member Member => member;
 
@@ -112,13 +112,14 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
     {
         figures.Watch();
         var (serving, caughtUp) = (member.Serving, member.HasCaughtUp);
-        if (now.Micros < _nextFigures && serving == _figures.Serving && caughtUp == _figures.CaughtUp) return;
+        bool hasChanged = serving != _figures.Serving || caughtUp != _figures.CaughtUp;
+        if (now.Micros < _nextFigures && !hasChanged) return;
         _nextFigures = now.Micros + FigureMicros;
         var watch = Strand!.Watch;
         Volatile.Write(ref _figures, figures.Look(now) with
         {
             AtMicros = now.Micros, Serving = serving, SlowTurns = watch.SlowTurns, LongestTurnMicros = watch.LongestMicros,
-            AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(), CaughtUp = caughtUp,
+            AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(), CaughtUp = caughtUp, Level = LevelAt(now, hasChanged),
         });
         if (!serving) return;
         if (Served is { } served)
@@ -130,5 +131,13 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
         if (!caughtUp || BecameReady is not { } becameReady) return;
         BecameReady = null;
         becameReady();
+    }
+
+    /// <summary>Describing the member allocates, so the level is refreshed only once per second, or when serving changes.</summary>
+    private string LevelAt(Instant now, bool hasChanged)
+    {
+        if (now.Micros < _nextLevel && !hasChanged) return _figures.Level;
+        _nextLevel = now.Micros + LevelMicros;
+        return describe(member).Level;
     }
 }

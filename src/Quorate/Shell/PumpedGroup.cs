@@ -81,7 +81,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
 #endif
         };
         var member = new Member(options, _runner.Disk, _runner.Network, new SystemSeed(), _runner.Notes, (IMemberKind)Kind);
-        return new MemberTurn(member, new TurnClock(), this);
+        return new MemberTurn(member, new TurnClock(), this, Describe);
     }
 
     LoopFigures IFigures.Look(Instant now) => Look(_runner.Member!);

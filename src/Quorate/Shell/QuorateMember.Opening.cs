@@ -84,7 +84,7 @@ public sealed partial class QuorateMember : IRunnable
             recording.Name("clock", _clock);
             recording.Of(member, static owner => owner is ZooKeeperConnection or Newcomer, typeof(MemberFaces));
         }
-        return new MemberTurn(member, _clock, new TreeFigures(member, _faces!, _tree!, _recording))
+        return new MemberTurn(member, _clock, new TreeFigures(member, _faces!, _tree!, _recording), Describe)
         {
             Syncs = new SyncPlace(member, _faces!, disk, _signatures), Recording = _recording,
 #if MUTANTS

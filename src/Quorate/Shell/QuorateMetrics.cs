@@ -84,6 +84,7 @@ public sealed class QuorateMetrics : IDisposable
             if (figure.Counts) _meter.CreateObservableCounter(figure.Name, Measure, unit, figure.About);
             else _meter.CreateObservableGauge(figure.Name, Measure, unit, figure.About);
         }
+        _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null, LevelMetric.About);
         AddLinks(member, tag);
         PartitionFigures.AddTo(_meter, member, tag);
         _meter.CreateObservableGauge("quorate.protocol", () => member.Figures.Words.Where(w => w.Text is null)
@@ -113,6 +114,7 @@ public sealed class QuorateMetrics : IDisposable
         var text = new StringBuilder(4096);
         var (figures, id) = (member.Figures, member.Options.Id);
         PrometheusText.Add(text, s_figures, figures, id);
+        LevelMetric.AddTo(text, member);
         figures.Links.AddTo(text, id);
         PartitionFigures.AddTo(text, id, figures.Partitions);
         string protocol = "quorate_" + member.Options.Protocol.Replace('-', '_') + "_";
