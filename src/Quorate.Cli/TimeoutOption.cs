@@ -11,9 +11,11 @@ internal sealed class TimeoutOption
 
     private readonly Option<double?> _seconds;
 
-    public TimeoutOption(Command command, string description = "gives up after so long, with exit code 1; default: waits for ever")
+    /// <summary>Adds the option to a command, and with <paramref name="isRecursive"/> to its subcommands.</summary>
+    public TimeoutOption(
+        Command command, string description = "waits so long for the members, then exits with 1; default: 10", bool isRecursive = false)
     {
-        _seconds = new Option<double?>("--timeout") { Description = description, HelpName = "SECONDS" };
+        _seconds = new Option<double?>("--timeout") { Description = description, HelpName = "SECONDS", Recursive = isRecursive };
         command.Options.Add(_seconds);
     }
 
@@ -23,13 +25,25 @@ internal sealed class TimeoutOption
     /// <param name="parsed">The command line.</param>
     /// <param name="work">The work, which ends when its token is cancelled.</param>
     /// <param name="standing">Says how far the work is and what to do, for the message after a timeout.</param>
-    public int Run(ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> standing) => Interrupt.Run(async interrupted =>
+    public int Run(ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> standing) =>
+        Interrupt.Run(interrupted => RunAsync(parsed, work, standing, interrupted));
+
+    /// <summary>
+    /// Runs a few calls of the client. Without the option their token cannot be cancelled, so they fail when no member has answered for
+    /// the session timeout. With it they wait through an outage until the time is up.
+    /// </summary>
+    public int RunCalls(ParseResult parsed, Func<CancellationToken, Task<int>> work) => RunAsync(
+        parsed, work, static () => "the members did not answer (see: quorate status). A change that was sent may still take effect",
+        CancellationToken.None).GetAwaiter().GetResult();
+
+    private async Task<int> RunAsync(
+        ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> standing, CancellationToken interrupted)
     {
-        double? seconds = parsed.GetValue(_seconds);
-        if (seconds is not (null or (> 0 and <= MaxSeconds)))
+        if (parsed.GetValue(_seconds) is not { } seconds) return await work(interrupted).ConfigureAwait(false);
+        if (seconds is not (> 0 and <= MaxSeconds))
             throw new CommandException("--timeout: must be a number of seconds above 0 and at most 4000000");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
-        if (seconds is { } limit) end.CancelAfter(TimeSpan.FromSeconds(limit));
+        end.CancelAfter(TimeSpan.FromSeconds(seconds));
         try
         {
             return await work(end.Token).ConfigureAwait(false);
@@ -38,5 +52,5 @@ internal sealed class TimeoutOption
         {
             throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"timed out after {seconds} s: {standing()}"), 1);
         }
-    });
+    }
 }

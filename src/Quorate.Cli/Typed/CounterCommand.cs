@@ -15,15 +15,15 @@ internal static class CounterCommand
             name, amount,
         };
         var talking = new Talking(add, hasGroup: true);
-        add.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        talking.SetCalls(add, new TimeoutOption(add), async (parsed, client, cancelled) =>
         {
             var counter = talking.GroupOf(parsed, client).GetCounter(parsed.GetValue(name)!);
             long by = parsed.GetValue(amount);
-            long value = await (by == 0 ? counter.GetAsync() : counter.AddAsync(by)).ConfigureAwait(false);
+            long value = await (by == 0 ? counter.GetAsync(cancelled) : counter.AddAsync(by, cancelled)).ConfigureAwait(false);
             if (talking.IsJson(parsed)) Shown.Line(json => json.WriteNumber("value", value));
             else Console.WriteLine(value.ToString(CultureInfo.InvariantCulture));
             return 0;
-        }).GetAwaiter().GetResult());
+        });
         return new Command("counter", "Counts, for all who use the same name.") { add };
     }
 }

@@ -21,10 +21,11 @@ internal static class GossipCommand
     {
         Argument<string> name = Name("the map"), key = Key(), value = new("VALUE") { Description = "JSON, or else a text" };
         var command = new Command("put", "Gives an entry a value, over all that the member has which answers.") { name, key, value };
-        return Do(command, async (group, parsed, _) =>
+        return Do(command, async (group, parsed, _, cancelled) =>
         {
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
-            await group.GetMap<string, byte[]>(parsed.GetValue(name)!).PutAsync(parsed.GetValue(key)!, given).ConfigureAwait(false);
+            await group.GetMap<string, byte[]>(parsed.GetValue(name)!).PutAsync(parsed.GetValue(key)!, given, null, cancelled)
+                .ConfigureAwait(false);
             return 0;
         });
     }
@@ -37,10 +38,10 @@ internal static class GossipCommand
         {
             name, key,
         };
-        return Do(command, async (group, parsed, json) =>
+        return Do(command, async (group, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
-            var seen = await group.GetMap<string, byte[]>(parsed.GetValue(name)!).SeeAsync(asked).ConfigureAwait(false);
+            var seen = await group.GetMap<string, byte[]>(parsed.GetValue(name)!).SeeAsync(asked, cancelled).ConfigureAwait(false);
             if (seen is null) return Talking.None;
             if (json) Show(asked, seen);
             else
@@ -53,9 +54,10 @@ internal static class GossipCommand
     {
         Argument<string> name = Name("the map"), key = Key();
         var command = new Command("remove", "Removes an entry. What somebody writes at the same time stays.") { name, key };
-        return Do(command, async (group, parsed, _) =>
+        return Do(command, async (group, parsed, _, cancelled) =>
         {
-            await group.GetMap<string, byte[]>(parsed.GetValue(name)!).RemoveAsync(parsed.GetValue(key)!).ConfigureAwait(false);
+            await group.GetMap<string, byte[]>(parsed.GetValue(name)!).RemoveAsync(parsed.GetValue(key)!, null, cancelled)
+                .ConfigureAwait(false);
             return 0;
         });
     }
@@ -64,9 +66,10 @@ internal static class GossipCommand
     {
         var name = Name("the map");
         var command = new Command("list", "Prints all entries that one member has, a line for each value: key, tab, value.") { name };
-        return Do(command, async (group, parsed, json) =>
+        return Do(command, async (group, parsed, json, cancelled) =>
         {
-            await foreach (var (key, seen) in group.GetMap<string, byte[]>(parsed.GetValue(name)!).SeeAllAsync().ConfigureAwait(false))
+            var map = group.GetMap<string, byte[]>(parsed.GetValue(name)!);
+            await foreach (var (key, seen) in map.SeeAllAsync(cancelled).ConfigureAwait(false))
                 if (json) Show(key, seen);
                 else
                     foreach (byte[] one in seen.Values) Console.WriteLine(Shown.Entry(new(key, one, 0)));
@@ -83,8 +86,10 @@ internal static class GossipCommand
         {
             name,
         };
-        return Do(command, async (group, parsed, json) =>
+        var talking = new Talking(command, hasGroup: true);
+        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
         {
+            var (group, json) = (talking.GossipOf(parsed, client), talking.IsJson(parsed));
             using var interrupt = new Interrupt();
             try
             {
@@ -102,7 +107,8 @@ internal static class GossipCommand
                 return 130;
             }
             return 0;
-        });
+        }).GetAwaiter().GetResult());
+        return command;
     }
 
     private static Command Count()
@@ -110,11 +116,11 @@ internal static class GossipCommand
         var name = Name("the counter");
         var amount = new Argument<long>("N") { Description = "how much; 0 only reads", DefaultValueFactory = _ => 1 };
         var command = new Command("count", "Adds to a counter, and prints its sum as one member has it.") { name, amount };
-        return Do(command, async (group, parsed, json) =>
+        return Do(command, async (group, parsed, json, cancelled) =>
         {
             var counter = group.GetCounter(parsed.GetValue(name)!);
-            long sum = await (parsed.GetValue(amount) is not 0 and var added ? counter.AddAsync(added) : counter.SeeAsync())
-                .ConfigureAwait(false);
+            long added = parsed.GetValue(amount);
+            long sum = await (added == 0 ? counter.SeeAsync(cancelled) : counter.AddAsync(added, cancelled)).ConfigureAwait(false);
             if (json) Shown.Line(line => line.WriteNumber("value", sum));
             else Console.WriteLine(sum.ToString(CultureInfo.InvariantCulture));
             return 0;
@@ -129,11 +135,11 @@ internal static class GossipCommand
         line.WriteEndArray();
     });
 
-    private static Command Do(Command command, Func<QuorateGossip, ParseResult, bool, Task<int>> work)
+    private static Command Do(Command command, Func<QuorateGossip, ParseResult, bool, CancellationToken, Task<int>> work)
     {
         var talking = new Talking(command, hasGroup: true);
-        command.SetAction(parsed => talking.RunAsync(parsed,
-            client => work(talking.GossipOf(parsed, client), parsed, talking.IsJson(parsed))).GetAwaiter().GetResult());
+        talking.SetCalls(command, new TimeoutOption(command),
+            (parsed, client, cancelled) => work(talking.GossipOf(parsed, client), parsed, talking.IsJson(parsed), cancelled));
         return command;
     }
 }

@@ -22,19 +22,21 @@ internal static class GroupsCommand
         var command = new Command("groups", "Shows the partition groups of a cluster, makes them and deletes them. "
             + "The group default is not among them: every cluster has it.");
         var talking = new Talking(command, isRecursive: true);
-        command.Subcommands.Add(Create(talking));
-        command.Subcommands.Add(GroupsSetCommand.Make(talking, Name()));
-        command.Subcommands.Add(Delete(talking));
-        command.Subcommands.Add(Balance(talking));
-        command.Subcommands.Add(Promote(talking));
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        var timeout = new TimeoutOption(
+            command, "gives up after so long, with exit code 1; default: none for create and set, otherwise 10", isRecursive: true);
+        command.Subcommands.Add(Create(talking, timeout));
+        command.Subcommands.Add(GroupsSetCommand.Make(talking, timeout, Name()));
+        command.Subcommands.Add(Delete(talking, timeout));
+        command.Subcommands.Add(Balance(talking, timeout));
+        command.Subcommands.Add(Promote(talking, timeout));
+        talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
         {
-            var groups = await Task.WhenAll((await client.Groups.ListAsync().ConfigureAwait(false)).Select(g => LookAsync(client, g)))
-                .ConfigureAwait(false);
+            var listed = await client.Groups.ListAsync(cancelled).ConfigureAwait(false);
+            var groups = await Task.WhenAll(listed.Select(g => LookAsync(client, g))).WaitAsync(cancelled).ConfigureAwait(false);
             if (!talking.IsJson(parsed)) Show(groups);
             else foreach (var group in groups) Shown.Line(json => GroupJson.Write(json, group));
             return 0;
-        }).GetAwaiter().GetResult());
+        });
         return command;
     }
 
@@ -53,7 +55,7 @@ internal static class GroupsCommand
     private static Argument<string> Name() =>
         new("NAME") { Description = "the group", CustomParser = static given => given.Tokens[0].Value.Trim() };
 
-    private static Command Create(Talking talking)
+    private static Command Create(Talking talking, TimeoutOption timeout)
     {
         var name = Name();
         var usual = new QuorateGroupOptions();
@@ -90,7 +92,6 @@ internal static class GroupsCommand
         {
             name, partitions, replicas, protocol, storage, label, replication,
         };
-        var timeout = new TimeoutOption(command);
         command.SetAction(parsed => timeout.Run(parsed, cancelled => talking.RunAsync(parsed, async client =>
         {
             string wanted = parsed.GetValue(name)!;
@@ -168,7 +169,7 @@ internal static class GroupsCommand
         };
     }
 
-    private static Command Delete(Talking talking)
+    private static Command Delete(Talking talking, TimeoutOption timeout)
     {
         var name = Name();
         var yes = new Option<bool>("--yes") { Description = "do not ask" };
@@ -177,36 +178,36 @@ internal static class GroupsCommand
             Description = "also when a partition has lost most of its members for good: else the name stays taken",
         };
         var command = new Command("delete", "Deletes a group and all that is in it. Exit code 3: there is none.") { name, force, yes };
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
         {
             string given = parsed.GetValue(name)!;
-            var group = (await client.Groups.ListAsync().ConfigureAwait(false)).FirstOrDefault(g => g.Name == given);
+            var group = (await client.Groups.ListAsync(cancelled).ConfigureAwait(false)).FirstOrDefault(g => g.Name == given);
             bool isForced = parsed.GetValue(force);
             if (group is not null && !parsed.GetValue(yes) && !IsAgreed(group, isForced)) throw new CommandException("nothing was deleted");
-            bool isDone = await client.Groups.DeleteAsync(given, isForced).ConfigureAwait(false);
+            bool isDone = await client.Groups.DeleteAsync(given, isForced, cancelled).ConfigureAwait(false);
             if (!isDone) return Program.Fail($"there is no group {given}", Talking.None);
             if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("deleted", true));
             else Console.WriteLine($"the group {given} is deleted; its name is free when quorate groups does not show it any more");
             return 0;
-        }).GetAwaiter().GetResult());
+        });
         return command;
     }
 
-    private static Command Balance(Talking talking)
+    private static Command Balance(Talking talking, TimeoutOption timeout)
     {
         var command = new Command("balance", "Lets replicas move apart, and until all members have about as many: after "
             + "members were added, or their labels changed.");
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
         {
-            await client.Groups.BalanceAsync().ConfigureAwait(false);
+            await client.Groups.BalanceAsync(cancelled).ConfigureAwait(false);
             if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("balances", true));
             else Console.WriteLine("replicas move where that makes members more even; quorate groups shows where they are");
             return 0;
-        }).GetAwaiter().GetResult());
+        });
         return command;
     }
 
-    private static Command Promote(Talking talking)
+    private static Command Promote(Talking talking, TimeoutOption timeout)
     {
         var name = Name();
         var partition = new Option<int>("--partition")
@@ -220,7 +221,7 @@ internal static class GroupsCommand
         {
             name, partition, member, yes,
         };
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
         {
             string group = parsed.GetValue(name)!;
             int number = parsed.GetValue(partition), next = parsed.GetValue(member);
@@ -230,12 +231,12 @@ internal static class GroupsCommand
                 + "they come back";
             if (!parsed.GetValue(yes) && !IsAgreed(lost, "nothing was changed"))
                 throw new CommandException("nothing was changed");
-            await client.Groups.PromoteAsync(group, number, next).ConfigureAwait(false);
+            await client.Groups.PromoteAsync(group, number, next, cancelled).ConfigureAwait(false);
             if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("promoted", true));
             else Console.WriteLine($"member {next} is the primary of partition {number}. It lets clients in when all that was held there "
                 + "has timed out");
             return 0;
-        }).GetAwaiter().GetResult());
+        });
         return command;
     }
 

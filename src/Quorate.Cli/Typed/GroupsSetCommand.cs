@@ -8,7 +8,7 @@ internal static class GroupsSetCommand
 {
     private const string Default = "default";
 
-    public static Command Make(Talking talking, Argument<string> name)
+    public static Command Make(Talking talking, TimeoutOption timeout, Argument<string> name)
     {
         var replicas = new Option<string>("--replicas")
         {
@@ -19,7 +19,6 @@ internal static class GroupsSetCommand
         {
             name, replicas,
         };
-        var timeout = new TimeoutOption(command);
         command.SetAction(parsed => timeout.Run(parsed, cancelled => talking.RunAsync(parsed, async client =>
         {
             string group = parsed.GetValue(name)!;

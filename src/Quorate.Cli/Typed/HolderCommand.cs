@@ -12,10 +12,10 @@ internal static class HolderCommand
         var name = new Argument<string>("NAME") { Description = "the lock" };
         var command = new Command("lock", "Shows who holds a lock, by which fencing token, and since when. Exit code 3: nobody.") { name };
         var talking = new Talking(command, hasGroup: true);
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        talking.SetCalls(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             string asked = parsed.GetValue(name)!;
-            if (await talking.GroupOf(parsed, client).GetLock(asked).GetHolderAsync().ConfigureAwait(false) is not { } holder)
+            if (await talking.GroupOf(parsed, client).GetLock(asked).GetHolderAsync(cancelled).ConfigureAwait(false) is not { } holder)
                 return Program.Fail($"nobody holds the lock {asked}", Talking.None);
             string since = holder.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
             if (!talking.IsJson(parsed))
@@ -30,7 +30,7 @@ internal static class HolderCommand
                 json.WriteString("since", since);
             });
             return 0;
-        }).GetAwaiter().GetResult());
+        });
         return new Command("holder", "Shows who holds something.") { command };
     }
 }

@@ -26,12 +26,12 @@ internal static class MapCommand
         {
             name, key, value, life,
         };
-        return Do(command, name, async (map, parsed, json) =>
+        return Do(command, name, async (map, parsed, json, cancelled) =>
         {
             string entry = parsed.GetValue(key)!;
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
-            string version = EntryJson.VersionOf(await (parsed.GetValue(life) is { } text ? map.SetAsync(entry, given, LifeOf(text))
-                : map.SetAsync(entry, given)).ConfigureAwait(false));
+            string version = EntryJson.VersionOf(await (parsed.GetValue(life) is { } text
+                ? map.SetAsync(entry, given, LifeOf(text), cancelled) : map.SetAsync(entry, given, cancelled)).ConfigureAwait(false));
             if (json) Shown.Line(line => line.WriteString("version", version));
             else Console.WriteLine(version);
             return 0;
@@ -48,10 +48,10 @@ internal static class MapCommand
         {
             name, key,
         };
-        return Do(command, name, async (map, parsed, json) =>
+        return Do(command, name, async (map, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
-            if (await map.GetAsync(asked).ConfigureAwait(false) is not { } entry) return Missing(map, asked);
+            if (await map.GetAsync(asked, cancelled).ConfigureAwait(false) is not { } entry) return Missing(map, asked);
             if (json) Shown.Line(line => EntryJson.Write(line, entry));
             else Shown.Value(entry.Value);
             return 0;
@@ -62,9 +62,9 @@ internal static class MapCommand
     {
         Argument<string> name = Name(), key = Key();
         var command = new Command("remove", "Removes an entry. Exit code 3: there was none.") { name, key };
-        return Do(command, name, async (map, parsed, json) =>
+        return Do(command, name, async (map, parsed, json, cancelled) =>
         {
-            bool removed = await map.RemoveAsync(parsed.GetValue(key)!).ConfigureAwait(false);
+            bool removed = await map.RemoveAsync(parsed.GetValue(key)!, cancelled).ConfigureAwait(false);
             if (json) Shown.Line(line => line.WriteBoolean("removed", removed));
             return removed ? 0 : Missing(map, parsed.GetValue(key)!);
         });
@@ -75,9 +75,9 @@ internal static class MapCommand
         var name = Name();
         var prefix = Prefix();
         var command = new Command("list", "Prints all entries, a line each: key, tab, value.") { name, prefix };
-        return Do(command, name, async (map, parsed, json) =>
+        return Do(command, name, async (map, parsed, json, cancelled) =>
         {
-            await foreach (var entry in map.StartingWith(parsed.GetValue(prefix)!).ReadAllAsync().ConfigureAwait(false))
+            await foreach (var entry in map.StartingWith(parsed.GetValue(prefix)!).ReadAllAsync(cancelled).ConfigureAwait(false))
                 if (json) Shown.Line(line => EntryJson.Write(line, entry));
                 else Console.WriteLine(Shown.Entry(entry));
             return 0;
@@ -94,7 +94,14 @@ internal static class MapCommand
         {
             name, prefix,
         };
-        return Do(command, name, (map, parsed, json) => WatchAsync(map.StartingWith(parsed.GetValue(prefix)!), json), isPatient: true);
+        var talking = new Talking(command, hasGroup: true);
+        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        {
+            await client.ConnectAsync().ConfigureAwait(false); // a watch waits through outages, so an unreachable cluster is reported first
+            var map = talking.GroupOf(parsed, client).GetMap<string, byte[]>(parsed.GetValue(name)!);
+            return await WatchAsync(map.StartingWith(parsed.GetValue(prefix)!), talking.IsJson(parsed)).ConfigureAwait(false);
+        }).GetAwaiter().GetResult());
+        return command;
     }
 
     private static async Task<int> WatchAsync(QuorateMap<string, byte[]> map, bool json)
@@ -117,17 +124,12 @@ internal static class MapCommand
     /// <param name="command">Gets the options and what it does.</param>
     /// <param name="name">Which map.</param>
     /// <param name="work">Answers with the exit code.</param>
-    /// <param name="isPatient">It waits for members; that there is none at all is said at once.</param>
     private static Command Do(
-        Command command, Argument<string> name, Func<QuorateMap<string, byte[]>, ParseResult, bool, Task<int>> work, bool isPatient = false)
+        Command command, Argument<string> name, Func<QuorateMap<string, byte[]>, ParseResult, bool, CancellationToken, Task<int>> work)
     {
         var talking = new Talking(command, hasGroup: true);
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
-        {
-            if (isPatient) await client.ConnectAsync().ConfigureAwait(false);
-            var map = talking.GroupOf(parsed, client).GetMap<string, byte[]>(parsed.GetValue(name)!);
-            return await work(map, parsed, talking.IsJson(parsed)).ConfigureAwait(false);
-        }).GetAwaiter().GetResult());
+        talking.SetCalls(command, new TimeoutOption(command), (parsed, client, cancelled) => work(
+            talking.GroupOf(parsed, client).GetMap<string, byte[]>(parsed.GetValue(name)!), parsed, talking.IsJson(parsed), cancelled));
         return command;
     }
 

@@ -21,15 +21,15 @@ internal static class MessageCommands
             topic, message, one, to,
         };
         var talking = new Talking(command, hasJson: false);
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        talking.SetCalls(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             string name = parsed.GetValue(topic)!;
             byte[] value = JsonText.Of(parsed.GetValue(message)!);
             string? whom = parsed.GetValue(to);
-            await (parsed.GetValue(one) || whom is not null ? client.Messages.SendAsync(name, value, whom)
-                : client.Messages.PublishAsync(name, value)).ConfigureAwait(false);
+            await (parsed.GetValue(one) || whom is not null ? client.Messages.SendAsync(name, value, whom, cancelled)
+                : client.Messages.PublishAsync(name, value, cancelled)).ConfigureAwait(false);
             return 0;
-        }).GetAwaiter().GetResult());
+        });
         return command;
     }
 

@@ -49,6 +49,10 @@ internal sealed class Talking
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
+    /// <summary>Sets the action of a command that makes a few calls, which take the token of <c>--timeout</c>.</summary>
+    public void SetCalls(Command command, TimeoutOption timeout, Func<ParseResult, QuorateClient, CancellationToken, Task<int>> calls) =>
+        command.SetAction(parsed => timeout.RunCalls(parsed, cancelled => RunAsync(parsed, client => calls(parsed, client, cancelled))));
+
     /// <summary>Throws a <see cref="CommandException"/> with one line for whatever the client or the members refuse.</summary>
     /// <param name="parsed">The command line.</param>
     /// <param name="work">What the command does. With no token of its own a call ends when no member answers.</param>
