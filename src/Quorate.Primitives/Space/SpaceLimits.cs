@@ -11,6 +11,9 @@ internal sealed record SpaceLimits
     /// <summary>Gets the number of rows that one client request may read, where a change counts as ten.</summary>
     public int RowBudget { get; init; } = 100_000;
 
+    /// <summary>Gets the bytes of one page of a listing. A page has at least one row, however large it is.</summary>
+    public int PageBytes { get; init; } = 256 * 1024;
+
     /// <summary>Gets the number of fence marks that a partition keeps (primitives.md §4). The default takes about ten megabytes.</summary>
     public int FenceMarks { get; init; } = 100_000;
 

@@ -8,12 +8,6 @@ namespace Quorate.Runtime.Sessions;
 /// </summary>
 internal sealed partial class SessionHost
 {
-    /// <summary>Bytes of one frame of numbers; one larger number goes alone.</summary>
-    private const int MaxStreamFrameBytes = 256 * 1024;
-
-    /// <summary>Touches of one frame of a report: 1 MiB.</summary>
-    private const int MaxReportFrameTouches = 64 * 1024;
-
     private long _frame;          // frames sent on the channel to leaders, counted over the run
     private long _channelBegan;   // frames up to here went to another leader, term or link
     private long _echo;           // the newest of them that the leader echoed
@@ -98,7 +92,8 @@ internal sealed partial class SessionHost
         w.Int64(_nextToSend);
         int countAt = w.Length, count = 0, begin = w.Length;
         w.Int32(0);
-        while (_nextToSend < _window.NextNumber && (count == 0 || w.Length - begin + _window[_nextToSend].Length <= MaxStreamFrameBytes))
+        while (_nextToSend < _window.NextNumber
+            && (count == 0 || w.Length - begin + _window[_nextToSend].Length <= _options.StreamFrameBytes))
         {
             ref var slot = ref _window[_nextToSend++];
             MakeEmptyWhenGone(ref slot);
@@ -147,7 +142,7 @@ internal sealed partial class SessionHost
 
     private int WriteReportPart(ByteWriter w, int part, int at)
     {
-        int count = Math.Min(_touched.Count - at, MaxReportFrameTouches), end = at + count;
+        int count = Math.Min(_touched.Count - at, _options.ReportFrameTouches), end = at + count;
         new Report
         {
             Frame = ++_frame, Term = _standing.Term, Run = _origin.Run, Number = _reportNumber, Applied = AppliedIndex, ServeMicros = _options.ServeWithoutLeaderMicros, LowSpace = LowSpace,

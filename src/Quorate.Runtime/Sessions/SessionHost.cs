@@ -12,6 +12,12 @@ internal sealed record SessionOptions
     public long MaxApplyLagMicros { get; init; } = Limits.MaxApplyLagMicros;
     public long BeatMicros { get; init; } = Limits.HeartbeatMicros;
 
+    /// <summary>Gets the bytes of requests in one frame to the leader. A larger request is sent alone.</summary>
+    public int StreamFrameBytes { get; init; } = 256 * 1024;
+
+    /// <summary>Gets the number of keep-alives in one frame of a report. The default takes 1 MiB.</summary>
+    public int ReportFrameTouches { get; init; } = 64 * 1024;
+
     /// <summary>The longest session time-out that a client of this member may get.</summary>
     public int LongestTimeoutMillis { get; init; }
 

@@ -5,9 +5,6 @@ namespace Quorate.Primitives.Space.Data;
 /// <summary>Reads of data: what was applied here.</summary>
 internal sealed partial class KeyedData
 {
-    /// <summary>Bytes of a page, but for its last row.</summary>
-    private const int PageBytes = 256 * 1024;
-
     /// <summary>Rows that one answer counts: about a millisecond.</summary>
     private const int MostCounted = 50_000;
 
@@ -48,7 +45,8 @@ internal sealed partial class KeyedData
             if (more) break;
             var value = values ? row.Value : default;
             int bytes = sizeof(int) + row.Key.Length + sizeof(long) + sizeof(int) + value.Length;
-            more = count == most || (count > 0 && answer.Length - start + bytes > PageBytes - 1); // one byte says whether there are more
+            bool fits = answer.Length - start + bytes < rows.SpaceLimits.PageBytes; // one more byte says whether there are more
+            more = count == most || (count > 0 && !fits);
             if (more) break;
             answer.Sized(row.Key);
             answer.Int64(row.Version);
