@@ -13,15 +13,18 @@ internal sealed partial class TypedConnection
 
     private long _lastNumber;
 
-    private bool TakeCommand(ref ByteReader r, ReadOnlySpan<byte> frame)
+    private bool TakeCommand(ref ByteReader r)
     {
         var request = _face.Request;
         request.Clear();
         request.Int32(SpaceRequest.MarkerOf(_face.Cluster.Rules.Level));
-        request.Bytes(frame[1..]);
         long number = r.Int64(), confirmed = r.Int64();
         if (r.Failed || _isParting || number <= _lastNumber || confirmed >= number) return false;
         _lastNumber = number;
+        _responses.Confirm(confirmed);
+        request.Int64(number);
+        request.Int64(_responses.Confirmed); // the replicas have not seen what a refused or postponed command confirmed
+        request.Bytes(r.Bytes(r.Remaining));
         if (!SpaceRequest.TryRead(request.Written, out var command))
         {
             RefuseFrame(ClientFrame.Command, number, AnswerCode.Invalid,
@@ -29,7 +32,8 @@ internal sealed partial class TypedConnection
             return true;
         }
         var asked = ClientRequest.Of(command);
-        if ((_access.Authorize(asked) ?? WhyNot(command, asked, request.Length)) is { } refusal)
+        int cost = UnconfirmedResponses.CostOf(asked);
+        if ((_access.Authorize(asked) ?? WhyNot(command, asked, request.Length, cost)) is { } refusal)
         {
             _access.AuditRefused(asked, refusal);
             RefuseFrame(ClientFrame.Command, number, refusal.Code, refusal.Reason);
@@ -37,13 +41,14 @@ internal sealed partial class TypedConnection
         }
         _access.AuditAccepted(asked);
         NoteIfWriteOnly(number, asked);
+        _responses.Add(number, cost);
         Spend(request.Length);
         _sessions.Write(this, request.Written);
         return true;
     }
 
     /// <summary>Checks an authorized command against the limits of this member.</summary>
-    private Refusal? WhyNot(in SpaceRequest command, in ClientRequest asked, int bytes)
+    private Refusal? WhyNot(in SpaceRequest command, in ClientRequest asked, int bytes, int responseCost)
     {
         if (WhyNoGroup(command) is { } outdated) return new(AnswerCode.Invalid, outdated);
         int most = _sessions.MaxRequestBytes;
@@ -51,6 +56,9 @@ internal sealed partial class TypedConnection
         if (command.Number - command.Confirmed > MostUnconfirmed)
             return new(AnswerCode.Busy, $"{MostUnconfirmed} answers wait to be confirmed");
         if (RoomRules.Check(asked, _sessions) is { } full) return full;
+        bool hasReserve = _sessions.HasReserve;
+        if (!hasReserve && AbortRecords.Check(asked, _face.Space, _sessions) is { } noRecord) return noRecord;
+        if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;
         return _sessions.WindowOpen ? null : new(AnswerCode.Busy, "this member has as many commands under way as it can hold");
     }
 
@@ -80,12 +88,12 @@ internal sealed partial class TypedConnection
         if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) _access.AuditLater(number);
         else _access.AuditOutcome((AnswerCode)answer[0], zxid);
         if ((AnswerCode)answer[0] == AnswerCode.Locked) WaitForLock(answer[1..], number, default, _sessions.Now.Micros);
-        else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) UnconfirmedFences.Add(ClientFrame.Command, number, answer[1..]);
+        else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) WaitForFence(ClientFrame.Command, number, answer[1..]);
         else if ((AnswerCode)answer[0] == AnswerCode.Busy)
         {
             RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy, "the leader judged it over a state that did not come to be");
         }
-        else
+        else if (AdmitResponse(number, answer.Length))
         {
             int start = TypedFrames.Begin(Out, (byte)MemberFrame.Answer);
             Out.Int64(number);

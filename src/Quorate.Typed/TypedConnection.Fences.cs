@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Memory;
 using Quorate.Typed.Fencing;
 
 namespace Quorate.Typed;
@@ -6,7 +7,11 @@ namespace Quorate.Typed;
 /// <summary>Connects <see cref="FenceWaits"/> to this connection.</summary>
 internal sealed partial class TypedConnection : IFencedClient
 {
+    /// <summary>The memory of a request that waits for a fence of its own with the longest name.</summary>
+    private const int FenceWaitBytes = 3 * 1024;
+
     private FenceWaits? _fenceWaits;
+    private int _fenceBytes;
 
     private FenceWaits UnconfirmedFences => _fenceWaits ??= new FenceWaits(this, _sessions, _face.Cluster);
 
@@ -19,6 +24,7 @@ internal sealed partial class TypedConnection : IFencedClient
     void IFencedClient.Answer(long number, long version, AnswerCode code)
     {
         _access.AuditPostponed(number, code, version);
+        EndFenceWait();
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Answer);
         Out.Int64(number);
         Out.Int64(version);
@@ -30,8 +36,23 @@ internal sealed partial class TypedConnection : IFencedClient
     void IFencedClient.Refuse(ClientFrame frame, long id, AnswerCode code, string reason)
     {
         if (frame == ClientFrame.Command) _access.AuditPostponed(id, code, 0, reason);
+        EndFenceWait();
         BeginTurn();
         RefuseFrame(frame, id, code, reason);
         Flush();
+    }
+
+    /// <summary>Charges the request until it is answered or refused.</summary>
+    private void WaitForFence(ClientFrame frame, long id, ReadOnlySpan<byte> answer)
+    {
+        _fenceBytes += FenceWaitBytes;
+        if (ChargeWaiting()) UnconfirmedFences.Add(frame, id, answer);
+        else ((IFencedClient)this).Refuse(frame, id, AnswerCode.Busy, ClientMemory.InputFull);
+    }
+
+    private void EndFenceWait()
+    {
+        _fenceBytes -= FenceWaitBytes;
+        ChargeWaiting();
     }
 }

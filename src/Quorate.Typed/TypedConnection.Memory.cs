@@ -3,10 +3,16 @@ using Quorate.Runtime.Memory;
 
 namespace Quorate.Typed;
 
-/// <summary>Charges the watches, follows and subscriptions of this connection to the member's client memory.</summary>
+/// <summary>Charges the watches, follows, subscriptions and waiting requests of this connection to client memory.</summary>
 internal sealed partial class TypedConnection
 {
     private long _charged;
+    private int _waitingCharged;
+
+    /// <summary>Charges the requests that wait for a read index, a lock or a fence, and so many more bytes.</summary>
+    /// <returns><see langword="false"/> if the additional bytes do not fit.</returns>
+    private bool ChargeWaiting(int more = 0) =>
+        _stage != Stage.Gone && _shares.Memory.HoldInput(ref _waitingCharged, _reads.Capacity + _lockedBytes + _fenceBytes + more);
 
     /// <summary>Charges a new watch, follow or subscription, or refuses its frame.</summary>
     private bool TryCharge(ClientFrame frame, long id, PrimitiveKind kind, long bytes)

@@ -1,5 +1,6 @@
 using Quorate.Kernel.Typed;
 using Quorate.Runtime.Faces;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.Typed;
 
@@ -27,7 +28,9 @@ internal sealed partial class TypedConnection
         if (!waits) return Answer(frame);
         if (_reads.Bytes + frame.Length > _shares.Limits.MaxParkedBytes && !_reads.IsEmpty && kind != ClientFrame.Unwatch)
             RefuseFrame(kind, id, AnswerCode.Busy, "too many reads of this client wait already");
-        else _reads.Add(Token(), frame);
+        else if (ChargeWaiting(_reads.GrowthFor(frame.Length))) _reads.Add(Token(), frame);
+        else if (kind == ClientFrame.Unwatch) HangUp(2, ClientMemory.InputFull); // it has no refusal
+        else RefuseFrame(kind, id, AnswerCode.Busy, ClientMemory.InputFull);
         return true;
     }
 
@@ -59,7 +62,8 @@ internal sealed partial class TypedConnection
         {
             _turnRequests++;
             if (!Answer(_reads.Frame)) Reject(ClosingReasons.Undecodable, "");
-            _reads.RemoveFirst();
+            _reads.RemoveFirst(keepsBuffer: !_shares.Memory.IsInputScarce);
+            if (_reads.IsEmpty) ChargeWaiting();
         }
     }
 
@@ -94,13 +98,14 @@ internal sealed partial class TypedConnection
         {
             byte[] unconfirmed = Out.Written[(code + 1)..].ToArray();
             Out.Length = start;
-            UnconfirmedFences.Add(ClientFrame.Ask, id, unconfirmed);
+            WaitForFence(ClientFrame.Ask, id, unconfirmed);
             return true;
         }
         if (Out.Array[code] == (byte)AnswerCode.Locked)
         {
-            WaitForLock(Out.Written[(code + 1)..], 0, frame, since != 0 ? since : _sessions.Now.Micros);
+            byte[] key = Out.Written[(code + 1)..].ToArray();
             Out.Length = start;
+            WaitForLock(key, 0, frame, since != 0 ? since : _sessions.Now.Micros);
             return true;
         }
         EndFrame(start);

@@ -34,6 +34,8 @@ internal sealed partial class TypedConnection
         else if (session == 0 && !_sessions.TakesClients) Turn(Verdict.NotServing, 2, ClosingReasons.NoRoom);
         else if (_access.Authenticate() is { } nobody) Turn(Verdict.NotAllowed, 2, ClosingReasons.NoUser, nobody);
         else if (WhyNotYet is { } why) Turn(Verdict.NotYet, 2, ClosingReasons.NotYet, ": " + why);
+        else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
+            Turn(Verdict.NotServing, 2, full);
         if (_stage == Stage.Gone) return true;
         _stage = Stage.Handshaking;
         _timeout = _shares.Limits.Negotiate(timeout);
@@ -41,6 +43,8 @@ internal sealed partial class TypedConnection
         else _sessions.Attach(this, session, password, KeepsTimeout); // its client counts the one that it was given first
         return true;
     }
+
+    private bool IsOperator => ClientAddress.IsLocal(Address) || _access.ManagesEverything;
 
 #if MUTANTS
     private int KeepsTimeout => Mutants.On(Mutant.TypedTimeoutOfMember) ? _timeout : 0;
@@ -91,6 +95,7 @@ internal sealed partial class TypedConnection
 #if MUTANTS
         if (Mutants.On(Mutant.TypedNumberUnknown)) _lastNumber = 0;
 #endif
+        ChargeKeptResponses();
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
         Out.Byte((byte)Verdict.Welcome);
         Out.Text("");
@@ -100,7 +105,7 @@ internal sealed partial class TypedConnection
         Out.Int64(result.Zxid);
         Out.Int64(_lastNumber);
         WriteUnconfirmed();
-        Out.Text(_face.Cluster.ClientAddresses(_isSecure));
+        Out.Text(_face.Cluster.ClientAddresses(IsSecure));
         EndFrame(start);
         Flush();
         if (_hold != Hold.None) Release(Hold.Handshake);

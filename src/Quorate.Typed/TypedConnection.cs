@@ -14,12 +14,10 @@ internal sealed partial class TypedConnection : PacedConnection
 {
     private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
     private readonly TypedFace _face;
-    private readonly bool _isSecure;
 
     internal TypedConnection(TypedFace face, Connection connection, ISessions sessions) : base(face.Shares, connection, sessions)
     {
         _face = face;
-        _isSecure = connection.IsSecure;
         Address = ClientAddress.Whole(ClientAddress.HostOf(connection.RemoteAddress));
     }
 
@@ -44,7 +42,7 @@ internal sealed partial class TypedConnection : PacedConnection
     public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         if (_stage >= Stage.Ending) return bytes.Length;
-        if (MustWait()) return 0;
+        if (MustWait(bytes.Length)) return 0;
         try
         {
             return Read(bytes);
@@ -109,7 +107,7 @@ internal sealed partial class TypedConnection : PacedConnection
         {
             ClientFrame.Hello => TakeHello(ref r),
             ClientFrame.Login => TakeLogin(ref r),
-            ClientFrame.Command => TakeCommand(ref r, frame),
+            ClientFrame.Command => TakeCommand(ref r),
             ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Unwatch or ClientFrame.Follow => TakeRead(frame),
             ClientFrame.Ping => TakePing(ref r),
             ClientFrame.Bye => TakeBye(ref r),
@@ -169,6 +167,7 @@ internal sealed partial class TypedConnection : PacedConnection
         LeaveMessages();
         LeaveLocks();
         Charge(-_charged);
+        _shares.Memory.HoldInput(ref _waitingCharged, 0);
         _face.Tally.Watches -= _watches.Count + _follows.Count;
         _face.Forget(this, _watches.Values, _follows.Values);
     }

@@ -12,6 +12,16 @@ internal sealed class WaitingReads
     public int Bytes => _bytes.Length - _begin;
     public bool IsEmpty => Bytes == 0;
 
+    /// <summary>Gets the size of the buffer.</summary>
+    public int Capacity => _bytes.Capacity;
+
+    /// <summary>Gets an upper bound of the bytes by which adding a frame enlarges the buffer.</summary>
+    public int GrowthFor(int frameBytes)
+    {
+        int needed = _bytes.Length + HeaderBytes + frameBytes;
+        return needed <= Capacity ? 0 : Math.Max(needed, 2 * Capacity + 64) - Capacity;
+    }
+
     /// <summary>What the first of them waits for.</summary>
     public long Token => BinaryPrimitives.ReadInt64LittleEndian(_bytes.Written[_begin..]);
 
@@ -30,12 +40,13 @@ internal sealed class WaitingReads
         _bytes.Sized(frame);
     }
 
-    public void RemoveFirst()
+    /// <param name="keepsBuffer">Whether a small buffer is kept for later frames when it becomes empty.</param>
+    public void RemoveFirst(bool keepsBuffer)
     {
         _begin += HeaderBytes + FrameLength;
         if (!IsEmpty) return;
         _begin = 0;
-        if (_bytes.Capacity > 64 * 1024) _bytes.Release();
+        if (!keepsBuffer || Capacity > 64 * 1024) _bytes.Release();
         _bytes.Clear();
     }
 }

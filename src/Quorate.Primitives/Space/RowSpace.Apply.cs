@@ -22,14 +22,14 @@ internal sealed partial class RowSpace
         long version = r.Int64(), number = r.Int64(), confirmed = r.Int64();
         var answer = r.Sized();
         var scope = r.Sized();
-        bool counts = version == context.Zxid, waits = version == Waits;
+        bool counts = version == context.Zxid, waits = version == Waits, changes = !r.AtEnd;
         Mutants.Swap(Mutant.SpaceVersionUnchecked, ref counts, true);
         if (counts && !WasUsed) Insert(SpaceKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowMarks.None);
         while (counts && !r.AtEnd && r.Ok) ApplyChange(context.Zxid, scope, ref r);
         if (r.Failed)
             throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are no transaction");
         if (!counts && !waits) Skip();
-        else if (counts && context.Session != 0) Keep(context, number, confirmed, answer);
+        else if (counts && context.Session != 0) Keep(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
         if (!context.WantsResult) return;
         result.Int64(number);
         if ((counts || waits) && answer.Length > 0) result.Bytes(answer);
@@ -173,6 +173,9 @@ internal sealed partial class RowSpace
         return kept != 0 && _rows.Key(kept).StartsWith(key) ? kept : 0;
     }
 
+    /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>
+    private bool IsKeptUnchanged(ReadOnlySpan<byte> answer) => answer.Length <= LargeAnswers.KeptBytes || Level < RulesLevel.V1;
+
     private void Keep(in ApplyContext context, long number, long confirmed, ReadOnlySpan<byte> answer)
     {
         Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
@@ -186,7 +189,7 @@ internal sealed partial class RowSpace
         int session = _rows.Find(key[..SpaceKeys.SessionBytes]);
         if (session == 0) Insert(key[..SpaceKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowMarks.None);
         else Change(session, RowChanges.Value, last, context.Zxid, 0, RowMarks.None);
-        bool isKept = !answer.IsEmpty; // else it only confirmed
+        bool isKept = !answer.IsEmpty; // otherwise it only confirmed, or can be repeated
         Mutants.Swap(Mutant.SpaceAnswerNotKept, ref isKept, false);
         if (!isKept) return;
         SpaceKeys.WriteAnswer(key, context.Session, number);

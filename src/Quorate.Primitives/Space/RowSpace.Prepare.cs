@@ -31,6 +31,7 @@ internal sealed partial class RowSpace
     private readonly Dictionary<long, (long Number, long Sequence)> _numbers = []; // of the sessions that have commands under way
     private readonly Queue<(long Sequence, long Session)> _numbered = new();
     private readonly ByteWriter _answer = new(256), _dueTaken = new(64);
+    private readonly LargeAnswers _largeAnswers = new();
 
     internal void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
     {
@@ -63,6 +64,9 @@ internal sealed partial class RowSpace
     private void PrepareCommand(in PrepareContext context, in SpaceRequest command)
     {
         Run(context, command);
+        // No transaction locks this row, so the client's member tells it at once to send the command again.
+        if (!_waits && _view.IsLed && _pending.RequestBytes == 0 && !_largeAnswers.TryAdd(context.Sequence, _answer.Length))
+            Postpone([(byte)AnswerCode.Locked, .. SpaceKeys.WasUsed]);
         if (!_waits) Take(context, command.Number);
     }
 
@@ -186,6 +190,7 @@ internal sealed partial class RowSpace
     internal void ReleasePending(long sequence)
     {
         _pending.Release(sequence);
+        _largeAnswers.Release(sequence);
         ReleaseTime(sequence);
         while (_numbered.Count > 0 && _numbered.Peek().Sequence <= sequence)
         {
@@ -197,6 +202,7 @@ internal sealed partial class RowSpace
     internal void ResetPending()
     {
         _pending.Clear();
+        _largeAnswers.Release(long.MaxValue);
         ResetTime();
         _numbers.Clear();
         _numbered.Clear();

@@ -163,6 +163,16 @@ internal sealed partial class RowSpace
         into.PatchInt32(at, count);
     }
 
+    /// <summary>Finds the first answer that is kept for a session's command with this number or a higher one.</summary>
+    public bool TryFindAnswer(long session, long from, out long number, out int bytes)
+    {
+        Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
+        SpaceKeys.WriteAnswer(key, session, from);
+        int row = _rows.At(_rows.Seek(key));
+        (number, bytes) = (0, row == 0 ? 0 : _rows[row].ValueLength);
+        return row != 0 && SpaceKeys.IsAnswerOf(_rows.Key(row), session, out number);
+    }
+
     /// <summary>Gets the rows of one primitive as applied here, for the member's own work: without a budget, and ignoring locks.</summary>
     internal Rows RowsOf(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {

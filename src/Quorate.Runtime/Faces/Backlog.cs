@@ -20,7 +20,7 @@ internal sealed class Backlog(ServingLimits options)
 
     private readonly List<PacedConnection> _clients = [];
     private readonly long _most = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
-    private long _nextLook;
+    private long _nextLook, _written;
 
     /// <summary>Bytes that one connection may have unread while answers are made for it.</summary>
     public long Room { get; private set; } = options.MaxAheadBytes;
@@ -29,7 +29,21 @@ internal sealed class Backlog(ServingLimits options)
     public long Bytes { get; private set; }
 
     /// <summary>When somebody who waits for room must be looked at again.</summary>
-    public long NextWake => _clients.Count > ManyClients ? _nextLook : Instant.Never;
+    public long NextWake => IsFlooded ? 0 : _clients.Count > ManyClients ? _nextLook : Instant.Never;
+
+    /// <summary>
+    /// Gets a value indicating whether this turn has written as much as all clients together may leave unread. One change can be due to
+    /// thousands of connections, each of which has room for it; what can wait is then written in later turns.
+    /// </summary>
+    public bool IsFlooded => _written > FloodBytes;
+
+    /// <summary>Gets a value indicating whether this turn has no memory left even for events that cannot wait.</summary>
+    public bool IsOverrun => _written > 2 * FloodBytes;
+
+    private long FloodBytes => Math.Max(_most, 2L * Limits.TurnBytes);
+
+    /// <summary>Counts bytes that this turn has written for any client.</summary>
+    public void Wrote(int bytes) => _written += bytes;
 
     /// <summary>It has output.</summary>
     public void Add(PacedConnection client)
@@ -41,6 +55,7 @@ internal sealed class Backlog(ServingLimits options)
 
     public void Pump(Instant now)
     {
+        _written = 0;
         if (_clients.Count == 0 || (_clients.Count > ManyClients && now.Micros < _nextLook)) return;
         _nextLook = now.Micros + ((long)_clients.Count * MicrosEach);
         long total = 0;

@@ -30,6 +30,9 @@ internal static class ClientAddress
         return text.ToString();
     }
 
+    /// <summary>Checks whether a result of <see cref="Whole"/> is localhost. Other loopback addresses are typically proxies.</summary>
+    public static bool IsLocal(string address) => address is "127.0.0.1" or "0:0:0:0:0:0:0:1";
+
     /// <summary>The address with its port.</summary>
     public static string Written(string address, string remote)
     {

@@ -24,7 +24,7 @@ internal sealed class ClientShares
         Closings = new ClosingNotes(notes);
     }
 
-    /// <summary>Connections refused at the door since the start: too many of one address.</summary>
+    /// <summary>Connections refused at the door since the start: too many of one address, or too many in all.</summary>
     public long Rejected { get; private set; }
 
     internal ServingLimits Limits { get; }
@@ -52,21 +52,24 @@ internal sealed class ClientShares
     /// <summary>Connections whose next write or handshake waits for the stream's window.</summary>
     internal int AwaitingWindow => _awaitingWindow.Count;
 
-    /// <summary>A client connected. False: one too many of its address.</summary>
+    /// <summary>A client connected. Returns false if its address has too many connections, or the member has no memory for it.</summary>
     internal bool Admit(IAdmittedClient client)
     {
-        if (Limits.MaxClientCnxns > 0)
+        int others = _byAddress.GetValueOrDefault(client.Address);
+        if (Limits.MaxClientCnxns > 0 && others >= Limits.MaxClientCnxns)
         {
-            _byAddress.TryGetValue(client.Address, out int others);
-            if (others >= Limits.MaxClientCnxns)
-            {
-                Rejected++;
-                _notes.Note(NoteKind.ConnectionRefused, 2,
-                    $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)");
-                return false;
-            }
-            _byAddress[client.Address] = others + 1;
+            Rejected++;
+            _notes.Note(NoteKind.ConnectionRefused, 2,
+                $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)");
+            return false;
         }
+        if (!Memory.TryAddConnection(client.IsSecure, ClientAddress.IsLocal(client.Address)))
+        {
+            Rejected++;
+            Closings.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
+            return false;
+        }
+        if (Limits.MaxClientCnxns > 0) _byAddress[client.Address] = others + 1;
         _newest.Add(client);
         return true;
     }
@@ -74,6 +77,7 @@ internal sealed class ClientShares
     internal void Forget(IAdmittedClient client)
     {
         if (client is PacedConnection { Awaiting: >= 0 } paced) StopAwaiting(paced);
+        Memory.RemoveConnection(client.IsSecure);
         if (Limits.MaxClientCnxns <= 0) return;
         _byAddress.TryGetValue(client.Address, out int left);
         if (left > 1) _byAddress[client.Address] = left - 1;
@@ -94,7 +98,15 @@ internal sealed class ClientShares
             var (client, deadline) = _fresh.Dequeue();
             if (client.IsFresh && deadline <= now.Micros) client.EndHandshake();
         }
+        if (_fresh.Count > 1024 + 2 * Memory.Connections / ClientMemory.ConnectionBytes) DropGreeted();
         Closings.Pump(now);
+    }
+
+    /// <summary>One silent connection at the head of the queue would keep every closed one behind it in memory until its deadline.</summary>
+    private void DropGreeted()
+    {
+        for (int left = _fresh.Count; left > 0; left--)
+            if (_fresh.Dequeue() is { Client.IsFresh: true } waiting) _fresh.Enqueue(waiting);
     }
 
     /// <summary>The stream's window or the log has room again.</summary>

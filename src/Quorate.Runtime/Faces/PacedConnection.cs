@@ -80,6 +80,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     internal long SessionId => _sessionId;
     public bool IsFresh => _stage == Stage.Fresh;
+    public bool IsSecure => _connection.IsSecure;
 
     /// <summary>Its place among those who wait for the window; -1 for none.</summary>
     internal int Awaiting { get; set; } = -1;
@@ -106,6 +107,9 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     /// <summary>Bytes of memory that are held for it beside these.</summary>
     private protected virtual long KeptBytes => 0;
+
+    /// <summary>Bytes of requests that were taken from the input and are still held.</summary>
+    private protected virtual int ParkedBytes => 0;
 
     private protected virtual void CatchUp()
     {
@@ -172,13 +176,14 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     // ---- Its turns
 
-    /// <summary>Bytes of unhandled input that are charged to the member's client memory.</summary>
-    private int _input;
+    /// <summary>Bytes of unhandled and parked requests that are charged to the member's client memory, and the unhandled ones.</summary>
+    private int _input, _unhandled;
 
     /// <summary>Charges the input that stays unhandled after this turn, and closes the connection if it does not fit.</summary>
     private protected void HoldInput(int bytes)
     {
-        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes)) HangUp(2, Memory.ClientMemory.InputFull);
+        _unhandled = bytes;
+        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes)) HangUp(2, Memory.ClientMemory.InputFull);
     }
 
     /// <summary>The member calls it out of the line. Returns about what it will cost.</summary>
@@ -216,6 +221,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     private protected void Spend(int bytes)
     {
         _turnBytes += bytes;
+        _shares.Backlog.Wrote(bytes);
         _shares.Turns.Spend(bytes + TurnShare.RequestBytes);
     }
 
@@ -254,17 +260,17 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         _connection.Again();
     }
 
-    /// <summary>No request may be looked at now.</summary>
-    private protected bool MustWait()
+    /// <summary>Checks whether no request may be looked at now, and if so charges the input that stays unhandled.</summary>
+    private protected bool MustWait(int inputBytes)
     {
         if (_sessions.IsSilent)
         {
             Holding(Hold.Proof);
             WaitForProof();
-            return true;
         }
-        if (!_sessions.IsApplying) return false;
-        _connection.Again();
+        else if (_sessions.IsApplying) _connection.Again();
+        else return false;
+        HoldInput(inputBytes);
         return true;
     }
 
@@ -298,7 +304,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     // ---- What its client has not read
 
-    private protected bool HasRoom => _connection.Unsent <= _shares.Backlog.Room;
+    private protected bool HasRoom => _connection.Unsent <= _shares.Backlog.Room && !_shares.Backlog.IsFlooded;
 
     /// <summary>It has read half of what it may leave unread, so that it goes on in large steps.</summary>
     private bool HasRead => _connection.Unsent <= _shares.Backlog.Room / 2;
@@ -351,6 +357,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     private protected void Flush()
     {
+        if (_input > 0 && _unhandled + ParkedBytes < _input) HoldInput(_unhandled); // parked requests were answered
         if (_stage == Stage.Gone || _connection.Output.Length == 0) return;
         if (_unread == 0) ReadAt = _shares.Now;
         _unread = _connection.Unsent;

@@ -121,6 +121,13 @@ internal interface ISessions
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
     string? RefuseForMemory(Kernel.Typed.RoomNeed need) => null;
 
+    /// <summary>Gets a value indicating whether every reachable replica has memory left in its reserve.</summary>
+    bool HasReserve => true;
+
+    /// <summary>Checks the memory of all replicas for a new session, before <see cref="Open"/> (sessions.md §4.6).</summary>
+    /// <returns>The error message, or <see langword="null"/> if the connection may open a session.</returns>
+    string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator) => null;
+
     /// <summary>False while not even a session can be opened for lack of room. Else clients may come, to delete something at
     /// least.</summary>
     bool TakesClients => HasRoom;

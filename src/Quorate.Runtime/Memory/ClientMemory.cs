@@ -12,19 +12,35 @@ internal sealed class ClientMemory(MemoryLimits limits)
     /// <summary>A connection that holds less than this is not the cause of a shortage, and is the last to suffer from one.</summary>
     public const int ModestBytes = 64 * 1024;
 
-    /// <summary>Input counts from this size on. Ordinary pipelining stays below it; only a large request exceeds it.</summary>
-    public const int LargeInputBytes = 512 * 1024;
+    /// <summary>The charge for a connection without and with TLS.</summary>
+    public const int ConnectionBytes = 4 * 1024, SecureConnectionBytes = 32 * 1024;
+
+    /// <summary>Input up to this size is part of the connection's charge, so that small requests work in any shortage.</summary>
+    public const int PrepaidInputBytes = 1024;
+
+    /// <summary>The number of connections from the member's own machine that are accepted beyond the limit.</summary>
+    public const int LocalConnections = 64;
 
     public const string WatchesFull =
         "this member's memory for watches, follows and subscriptions is used up: close some, or raise clientMemoryBudget";
 
     public const string InputFull = "this member's memory for incoming requests is used up: send less at once, or raise clientMemoryBudget";
 
+    public const string EventsFull = "this member's memory for watch events is used up: watch less, or raise clientMemoryBudget";
+
+    public const string ConnectionsFull = "this member's memory for connections is used up: close some, or raise clientMemoryBudget";
+
     /// <summary>Bytes of watches, follows and subscriptions.</summary>
     public long Watches { get; private set; }
 
-    /// <summary>Bytes of large requests that are incomplete or waiting.</summary>
+    /// <summary>Bytes of requests that are incomplete or waiting.</summary>
     public long Input { get; private set; }
+
+    /// <summary>Gets a value indicating whether connections should release the empty buffers that they keep for later requests.</summary>
+    public bool IsInputScarce => Input > limits.Input / 4;
+
+    /// <summary>Bytes that are charged for open connections.</summary>
+    public long Connections { get; private set; }
 
     /// <summary>The number of watches, follows and subscriptions that were refused since the start.</summary>
     public long Refused { get; private set; }
@@ -51,16 +67,30 @@ internal sealed class ClientMemory(MemoryLimits limits)
     /// <summary>Adds bytes of watches, follows or subscriptions. A negative number releases them.</summary>
     public void AddWatches(long bytes) => Watches += bytes;
 
-    /// <summary>Records how much unhandled input a connection has now.</summary>
-    /// <param name="held">What the connection had before; it is updated.</param>
-    /// <param name="bytes">What it has now; 0 when it closes.</param>
-    /// <returns><see langword="false"/> if the connection must be closed: its large request has grown past the limit.</returns>
+    /// <summary>Changes how many bytes of unhandled or waiting requests are charged to one holder.</summary>
+    /// <param name="held">What the holder was charged before; it is updated.</param>
+    /// <param name="bytes">What it needs now; 0 when its connection closes.</param>
+    /// <returns><see langword="false"/> if it may not grow that much. The charge is then unchanged.</returns>
     public bool HoldInput(ref int held, int bytes)
     {
-        if (bytes <= LargeInputBytes) bytes = 0;
-        bool grows = bytes > held;
+        if (bytes <= PrepaidInputBytes) bytes = 0;
+        long limit = bytes <= ModestBytes ? limits.Input + limits.Input / 4 : limits.Input;
+        if (bytes > held && Input + bytes - held > limit) return false;
         Input += bytes - held;
         held = bytes;
-        return !grows || Input <= limits.Input;
+        return true;
     }
+
+    /// <summary>Charges a new connection. Returns <see langword="false"/> if it must be closed.</summary>
+    public bool TryAddConnection(bool isSecure, bool isLocal)
+    {
+        int bytes = CostOf(isSecure);
+        if (Connections + bytes > limits.Connections + (isLocal ? (long)LocalConnections * bytes : 0)) return false;
+        Connections += bytes;
+        return true;
+    }
+
+    public void RemoveConnection(bool isSecure) => Connections -= CostOf(isSecure);
+
+    private static int CostOf(bool isSecure) => isSecure ? SecureConnectionBytes : ConnectionBytes;
 }

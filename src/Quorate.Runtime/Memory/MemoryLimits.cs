@@ -13,6 +13,12 @@ internal sealed record MemoryLimits(long Data, long Clients)
     /// <summary>The largest budget. It leaves room for sums and percentages in 64 bits.</summary>
     public const long Most = 1L << 50;
 
+    /// <summary>Bytes of unconfirmed responses that a session may add even after the reserve is used up: four small ones.</summary>
+    public const int ResponseAllowance = 1024;
+
+    /// <summary>What a session is charged when it opens: its entry, and every row that it can add after the reserve is used up.</summary>
+    public const int SessionBytes = 512 + ResponseAllowance;
+
     /// <summary>What a busy member needs without any data: the journal's cache, queues to other members, snapshot buffers.</summary>
     private const long WorkingBytes = 96 * Mebibyte;
 
@@ -40,8 +46,11 @@ internal sealed record MemoryLimits(long Data, long Clients)
     /// <summary>Bytes for responses and events that clients have not read.</summary>
     public long Output => Clients / 4;
 
-    /// <summary>Bytes for large requests that are incomplete or waiting. Several of the largest size always fit.</summary>
+    /// <summary>Bytes for requests that are incomplete or waiting. Several of the largest size always fit.</summary>
     public long Input => Math.Max(Clients / 4, 4L * Limits.MaxEntryBytes);
+
+    /// <summary>Bytes for the connections themselves.</summary>
+    public long Connections => Clients / 2;
 
     /// <summary>Bytes for the recent changes from which follows resume, in all partitions together.</summary>
     public long RecentChanges => Clients / 8;

@@ -13,8 +13,6 @@ internal sealed class MemoryWatch(Member member)
     /// <summary>The pause between two measurements, for each partition that a measurement visits besides the root.</summary>
     private const long MicrosPerPartition = 20;
 
-    private const int SessionBytes = 256;
-
     /// <summary>At storage level memory, the log and up to two snapshots of a state are in the heap as well.</summary>
     private const int CopiesInMemory = 3;
 
@@ -123,7 +121,8 @@ internal sealed class MemoryWatch(Member member)
     private MemoryUse Measure(SessionHost sessions, bool isInMemory)
     {
         sessions.Memory = this;
-        long table = (long)sessions.SessionCount * SessionBytes, files = isInMemory ? CopiesInMemory * sessions.Machine.EncodedBytes : 0;
+        long table = (long)sessions.SessionCount * MemoryLimits.SessionBytes;
+        long files = isInMemory ? CopiesInMemory * sessions.Machine.EncodedBytes : 0;
         var use = new MemoryUse(table + files, table + files, table);
         return sessions.Machine is IMeasuredState state ? use + state.Memory : use;
     }

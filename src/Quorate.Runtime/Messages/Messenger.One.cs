@@ -204,7 +204,7 @@ internal sealed partial class Messenger
         _errands.Remove(errand.Number);
         _ends.Remove((errand.Until, errand.Number));
         client.Questions--;
-        client.Bytes -= errand.Value.Length;
+        Release(client, errand.Value.Length);
         if (client.IsGone) return;
         var w = client.Line.Begin(errand.Question, AnswerCode.Done);
         w.Byte((byte)end);

@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.Runtime.Messages;
 
@@ -16,6 +17,9 @@ internal sealed partial class Messenger
     /// <summary>What waits for all listeners of a member; beyond it a message is lost to those who have others waiting.</summary>
     private const long MostQueuedBytes = 256L * 1024 * 1024;
 
+    /// <summary>The memory of a message that is being sent, without its value and with the longest topic.</summary>
+    private const int SendingBytes = 1536;
+
     /// <summary>Bytes for listeners that one turn writes, so that heartbeats leave in time.</summary>
     private const long TurnBytes = 8L * 1024 * 1024;
 
@@ -29,6 +33,9 @@ internal sealed partial class Messenger
     private readonly List<Listener> _news = [];
     private Instant _now;
     private long _queued, _written;
+
+    /// <summary>The memory of the messages and questions that clients have sent and that are not passed on or answered yet.</summary>
+    private long _sending;
 
     /// <param name="now">When.</param>
     /// <param name="routes">The other members.</param>
@@ -115,12 +122,21 @@ internal sealed partial class Messenger
         if (bytes > MessageLimits.MostBytes)
             client.Refuse(question, $"a message has at most {MessageLimits.MostBytes} bytes, and not {bytes}");
         else if (client.Bytes > MostClientBytes) client.Refuse(question, "too many messages of this client wait already");
+        else if (_sending + bytes > Math.Max(QueueBudget, MostClientBytes) * (bytes + client.Bytes <= ClientMemory.ModestBytes ? 2 : 1))
+            client.Refuse(question, "this member's memory for messages is used up: send less at once, or raise clientMemoryBudget");
         else
         {
             client.Bytes += bytes;
+            _sending += bytes + SendingBytes;
             return true;
         }
         return false;
+    }
+
+    private void Release(MessageClient client, int bytes)
+    {
+        client.Bytes -= bytes;
+        _sending -= bytes + SendingBytes;
     }
 
     /// <summary>Every member reads what it is sent, or had its time.</summary>
@@ -140,7 +156,7 @@ internal sealed partial class Messenger
 
     private void PassOn(in Leaving message)
     {
-        message.Client.Bytes -= message.Value.Length;
+        Release(message.Client, message.Value.Length);
         var topic = _topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic));
         var name = IsWantedElsewhere(topic) ? Spread(topic, message.Message, message.Start) : default;
         if (topic is not null) Deliver(topic, new QueuedMessage(message.Value, _now.WallMillis, Name: name));
@@ -155,19 +171,24 @@ internal sealed partial class Messenger
     private void Add(Listener listener, in QueuedMessage message)
     {
         int bytes = message.Value.Length;
-        while (!listener.HasRoomFor(bytes) || (_queued + bytes > Math.Min(QueueBudget, MostQueuedBytes) && listener.HasQueue))
-        {
-            var lost = listener.Drop();
-            _queued -= lost.Value.Length;
-            Lost++;
-            if (lost.Ticket != 0) EndAsked(lost.Ticket, MessageEnd.Crowded, default);
-        }
+        long budget = Math.Min(QueueBudget, MostQueuedBytes);
+        while (!listener.HasRoomFor(bytes) || (_queued + bytes > budget && listener.HasQueue)) DropOldest(listener);
         listener.Add(message);
         _queued += bytes;
         _written += bytes;
+        // One message for each of thousands of listeners that take none would exceed any budget.
+        if (_queued > 2 * budget && listener.Asked == 0) DropOldest(listener);
         if (listener.HasNews) return;
         listener.HasNews = true;
         _news.Add(listener);
+    }
+
+    private void DropOldest(Listener listener)
+    {
+        var lost = listener.Drop();
+        _queued -= lost.Value.Length;
+        Lost++;
+        if (lost.Ticket != 0) EndAsked(lost.Ticket, MessageEnd.Crowded, default);
     }
 
     private void Tell(Listener listener)

@@ -1,5 +1,6 @@
 using Quorate.Kernel.Typed;
 using Quorate.Protocols.Quorums;
+using Quorate.Runtime.Faces;
 using Quorate.Runtime.Memory;
 
 namespace Quorate.Runtime.Sessions;
@@ -18,6 +19,16 @@ internal sealed partial class SessionHost
     public bool HasMemory => Memory is not { IsAnyFull: true };
 
     public string? RefuseForMemory(RoomNeed need) => Memory?.Refuse(need, Configuration);
+
+    public bool HasReserve => Memory is null || Memory.FullReplica(RoomNeed.Reserve, Configuration).IsNone;
+
+    public string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator)
+    {
+        if (HasReserve || (_spareSessions ??= new SpareSessions(this)).TryTake(connection, timeoutMillis, isOperator)) return null;
+        return $"no new sessions: {RefuseForMemory(RoomNeed.Reserve)}. To do that, connect from a member's machine to 127.0.0.1";
+    }
+
+    private SpareSessions? _spareSessions;
 
     /// <summary>Set by the leader's beat.</summary>
     private bool _beatClosed;

@@ -13,7 +13,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
 
     private readonly SocketNetwork _network = network;
     private ByteWriter? _held;
-    private int _sent, _peak, _tapped;
+    private int _sent, _peak, _tapped, _spare;
     private bool _dirty, _active, _begun, _reading = true;
 
     public bool Connecting, Closing, Closed, AgainAsked, WantsWrite, InterestMarked;
@@ -157,14 +157,42 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         int consumed = Owner?.OnBytes(this, held.Written) ?? held.Length;
         _begun |= consumed > 0;
         if (ReferenceEquals(held, _held)) held.Consume(consumed);
+        LimitSpare();
     }
 
     private void Deliver(ReadOnlySpan<byte> bytes)
     {
         int consumed = Owner?.OnBytes(this, bytes) ?? bytes.Length;
         _begun |= consumed > 0;
-        if (consumed == bytes.Length || Closed || Closing) return;
-        (_held ??= new ByteWriter()).Bytes(bytes[consumed..]);
+        if (consumed < bytes.Length && !Closed && !Closing) (_held ??= new ByteWriter()).Bytes(bytes[consumed..]);
+        LimitSpare();
+    }
+
+    /// <summary>Releases unused capacity while all connections together hold too much of it.</summary>
+    private void LimitSpare()
+    {
+        CountSpare();
+        if (_spare == 0 || _network.SpareBytes <= _network.MostSpareBytes) return;
+        if (_held is { } held) Shrink(held);
+        Shrink(Output);
+        CountSpare();
+        if (Closing && WantsWrite) GiveUp(); // the other end does not read its last responses
+    }
+
+    private void CountSpare()
+    {
+        int spare = Urgent ? 0 : Output.Capacity - (Closing ? 0 : Output.Length) + (_held is { } held ? held.Capacity - held.Length : 0);
+        _network.SpareBytes += spare - _spare;
+        _spare = spare;
+    }
+
+    /// <summary>A buffer that has just doubled is left alone, so that a growing one is not copied again and again.</summary>
+    private static void Shrink(ByteWriter buffer)
+    {
+        if (buffer.Capacity <= 3L * buffer.Length + 512) return;
+        var content = buffer.Written;
+        buffer.Release();
+        buffer.Bytes(content);
     }
 
     /// <summary>The turn's send.</summary>
@@ -172,6 +200,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     {
         _dirty = false;
         SendNow();
+        LimitSpare();
     }
 
     /// <summary>The same, with a tap beside it.</summary>
@@ -182,6 +211,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         SendNow();
         _tapped = Output.Length;
         if (Unsent > 0) tap.Left(this, Output.Length, Unsent);
+        LimitSpare();
     }
 
     /// <summary>One send; what is left waits until the socket takes more.</summary>
@@ -232,6 +262,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
             tap.Took(this, Output.Length, Unsent);
         }
         else SendNow();
+        LimitSpare();
     }
 
     /// <summary>A dial succeeded.</summary>
@@ -275,6 +306,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         int capacity = Output.Capacity;
         if (capacity > 0 && Output.Length == 0 && (!_active || (capacity > 65_536 && capacity / 4 > _peak))) Output.Release();
         if (_held is { Length: 0 } && (!_active || _held.Capacity > 65_536)) _held = null;
+        CountSpare();
         _active = false;
         _peak = 0;
         return Output.Capacity > 0 || _held != null || Closing;
@@ -286,6 +318,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         _held = null;
         Output.Release();
         _sent = _tapped = 0;
+        CountSpare();
         CloseSocket(orderly);
         _network.Gone(this);
     }

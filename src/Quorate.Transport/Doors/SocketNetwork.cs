@@ -52,6 +52,12 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     /// <summary>Its connections behind TLS (<see cref="SecureDoors"/>).</summary>
     internal SecureSide Secure => _secure ??= new SecureSide(this);
 
+    /// <summary>Bytes of clients' buffers that no owner accounts for: unused capacity, and the output of closing connections.</summary>
+    internal long SpareBytes { get; set; }
+
+    /// <summary>Above this, connections release such buffers at once instead of keeping them until a sweep.</summary>
+    internal long MostSpareBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
+
     /// <summary>Open connections.</summary>
     public int Count { get; private set; }
 

@@ -24,6 +24,9 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <summary>Whether some answers to this user must not contain stored values (<see cref="MayRead"/>).</summary>
     public bool WritesUnreadNames => _user is { Rights.WritesUnreadNames: true };
 
+    /// <summary>Whether the client has logged in as a user who may manage every group.</summary>
+    public bool ManagesEverything => _user?.Rights.Allows(Right.Manage, []) == true;
+
     internal LinkedListNode<ClientAccess>? Node { get; set; }
 
     /// <summary>Starts a login with a password. <paramref name="completed"/> is called in a later turn, unless the client leaves.</summary>
@@ -85,7 +88,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <summary>Records a refused write, unless the client will simply send it again.</summary>
     public void AuditRefused(in ClientRequest request, Refusal refusal)
     {
-        if (refusal.Code != AnswerCode.Busy && AccessGate.IsAudited(request, isRefused: true))
+        if (refusal.Code != AnswerCode.Busy && refusal != Refusal.SendAgain && AccessGate.IsAudited(request, isRefused: true))
             _audited?.Refuse(_who, request.What, request.AuditedName(), IAudit.Refused + refusal.Reason);
     }
 

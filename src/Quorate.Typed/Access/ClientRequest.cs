@@ -4,7 +4,11 @@ using Quorate.Kernel.Typed;
 namespace Quorate.Typed;
 
 /// <summary>Why a request was not accepted. It had no effect.</summary>
-internal readonly record struct Refusal(AnswerCode Code, string Reason);
+internal readonly record struct Refusal(AnswerCode Code, string Reason)
+{
+    /// <summary>Gets the refusal that makes a client send its command again, without the pause that follows Busy.</summary>
+    public static Refusal SendAgain => new(AnswerCode.Locked, "");
+}
 
 /// <summary>A request as the gate sees it: its row of the operation table, and what it addresses.</summary>
 internal readonly ref struct ClientRequest

@@ -23,12 +23,15 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     private ClientAccess _access = null!;
     private string _group = "";
     private bool _isWelcome, _isGone;
-    private int _watches, _buffered;
+    private int _watches, _buffered, _unhandled;
+    private bool _isMetered;
 
     /// <summary>Bytes of the entries that this turn has changed. A small request can rewrite a large entry.</summary>
     private int _rewritten;
 
     public string Address { get; } = ClientAddress.Whole(ClientAddress.HostOf(own.RemoteAddress));
+
+    public bool IsSecure => own.IsSecure;
 
     public bool IsFresh => !_isWelcome && !_isGone;
 
@@ -67,17 +70,35 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
             used += 4 + frame.Length;
             if (broken || !Take(connection, frame)) Close();
         }
-        // Its unread answers count here too: unlike other clients, it is not in the backlog.
-        if (!_isGone && !shares.Memory.HoldInput(ref _buffered, bytes.Length - used + connection.Unsent))
-        {
-            Close(2, ClientMemory.InputFull);
-            connection.Abort();
-        }
+        _unhandled = bytes.Length - used;
+        if (ChargeBuffers()) Meter();
         if (_isGone) return bytes.Length;
         if (_access.MustPause(bytes.Length - used)) connection.Reading = false;
         connection.Flush();
         return used;
     }
+
+    /// <summary>
+    /// Charges the unhandled input and the unread answers, and closes the connection if they do not fit. The answers count here because,
+    /// unlike other clients, it is not in the backlog.
+    /// </summary>
+    /// <returns><see langword="true"/> if anything is charged.</returns>
+    private bool ChargeBuffers()
+    {
+        if (_isGone || shares.Memory.HoldInput(ref _buffered, _unhandled + own.Unsent)) return _buffered > 0;
+        Close(2, ClientMemory.InputFull);
+        own.Abort();
+        return false;
+    }
+
+    private void Meter()
+    {
+        if (!_isMetered) port.Meter(this);
+        _isMetered = true;
+    }
+
+    /// <summary>Updates the charge after the client may have read. Returns whether the port must call this again.</summary>
+    internal bool Recharge() => _isMetered = ChargeBuffers();
 
     /// <summary>Answers one frame. Returns false if the connection must be closed.</summary>
     private bool Take(Connection connection, ReadOnlySpan<byte> frame)
@@ -128,7 +149,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     }
 
     /// <summary>It reads slower than it is told: what it watches waits.</summary>
-    internal bool IsBehind => own.Unsent > MostUnsent;
+    internal bool IsBehind => own.Unsent > MostUnsent || shares.Backlog.IsFlooded;
 
     /// <summary>Of a watch.</summary>
     internal void Answer(long id, Action<ByteWriter> write)
@@ -137,6 +158,8 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         int start = Begin(own.Output, GossipFrame.Watch, id);
         own.Output.Byte((byte)AnswerCode.Done);
         write(own.Output);
+        shares.Backlog.Wrote(own.Output.Length - start);
+        Meter();
         TypedFrames.End(own.Output, start);
         own.Flush();
     }

@@ -7,6 +7,7 @@ namespace Quorate.Typed.Gossip;
 internal sealed class GossipPort(Member member, AccessGate gate, ClientShares shares) : IFace
 {
     private readonly List<GossipWatch> _watches = [];
+    private readonly List<GossipConnection> _metered = [];
     private long _changes;
 
     public IConnectionOwner? Accept(Connection connection)
@@ -34,9 +35,13 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
 
     public void Forget(GossipConnection client) => _watches.RemoveAll(w => w.Client == client);
 
+    /// <summary>Updates the memory charge of a connection in each turn, until its buffers are empty.</summary>
+    public void Meter(GossipConnection client) => _metered.Add(client);
+
     /// <summary>All other requests are answered in the turn that reads them.</summary>
     public void Pump(Instant now)
     {
+        _metered.RemoveAll(static client => !client.Recharge());
         if (_watches.Count == 0 || Groups is not { } groups || (groups.Changes == _changes && now.Micros < NextWake)) return;
         _changes = groups.Changes;
         long next = Instant.Never;

@@ -84,8 +84,9 @@ internal sealed partial class ZooKeeperConnection
 
     private void Ask(long session, ReadOnlySpan<byte> password)
     {
-        if (session == 0) _sessions.Open(this, _timeout);
-        else _sessions.Attach(this, session, password, _timeout);
+        if (session != 0) _sessions.Attach(this, session, password, _timeout);
+        else if (_sessions.RefuseSession(this, _timeout, ClientAddress.IsLocal(Address)) is { } full) Refuse(2, full);
+        else _sessions.Open(this, _timeout);
     }
 
     /// <summary>

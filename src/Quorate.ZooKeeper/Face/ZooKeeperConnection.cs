@@ -28,6 +28,8 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
     /// <summary>The small number by which the watch table knows it.</summary>
     internal int Slot { get; }
 
+    private protected override int ParkedBytes => (_queue?.WaitingBytes ?? 0) + _identities.Length;
+
     public override void OnClosed(Connection connection, string reason)
     {
         if (_stage == Stage.Open && !_noMore) _shares.Closings.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
@@ -37,7 +39,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
     public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         if (_stage >= Stage.Ending) return bytes.Length;
-        if (MustWait()) return 0;
+        if (MustWait(bytes.Length)) return 0;
         BeginTurn();
         Drain();
         int used = 0;

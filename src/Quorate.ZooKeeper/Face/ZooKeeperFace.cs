@@ -1,5 +1,6 @@
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Faces;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.ZooKeeper;
 
@@ -18,6 +19,7 @@ internal sealed class ZooKeeperFace : IFace
     private readonly ISessions _sessions;
     private readonly IEnsemble? _ensemble;
     private readonly List<ZooKeeperConnection?> _slots = [];
+    private readonly List<ZooKeeperConnection> _overrun = [];
     private readonly List<int> _freeSlots = [];
     private readonly Queue<int> _leaving = new();
     private int _removable = RemovedATurn;
@@ -99,7 +101,15 @@ internal sealed class ZooKeeperFace : IFace
         _event.Clear();
         WriteEvent(_event, type, path, zxid);
         foreach (int slot in listeners)
-            if (_slots[slot] is { } client && client.MayHear(access)) client.SendEvent(_event.Written);
+        {
+            if (_slots[slot] is not { } client || !client.MayHear(access)) continue;
+            if (Shares.Backlog.IsOverrun) _overrun.Add(client);
+            else client.SendEvent(_event.Written);
+            Shares.Backlog.Wrote(_event.Length);
+        }
+        // An event cannot wait. Disconnecting changes the watch table, so it follows the loop.
+        foreach (var client in _overrun) client.HangUp(2, ClientMemory.EventsFull);
+        _overrun.Clear();
     }
 
     /// <summary>

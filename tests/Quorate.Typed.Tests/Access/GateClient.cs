@@ -10,10 +10,10 @@ internal sealed class GateStage
     public const string Group = "loose", Admin = "admin";
     private int _port;
 
-    public GateStage(ServingLimits? limits = null)
+    public GateStage(ServingLimits? limits = null, string release = "")
     {
         Users.With(Admin, Proof.Password, ("", Right.Read | Right.Write | Right.Hold));
-        Stage = new TypedStage(limits: limits, gate: new AccessGate(Users, Audit));
+        Stage = new TypedStage(limits: limits, gate: new AccessGate(Users, Audit), release: release);
         var admin = Typed(Admin, host: "setup");
         Assert.Equal(AnswerCode.Done, admin.Command(PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)GroupOperation.Create, w =>
         {

@@ -28,7 +28,9 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
     private readonly bool _isWhole;
     private Prng _chance;
 
-    public TypedMember(Street street, byte id, int members, ServingLimits limits, bool knowsTyped, int recentBytes, AccessGate? gate)
+    // Only a member that names its release passes messages on.
+    public TypedMember(
+        Street street, byte id, int members, ServingLimits limits, bool knowsTyped, int recentBytes, AccessGate? gate, string release = "")
     {
         _gate = gate ?? new AccessGate();
         _isWhole = gate is not null;
@@ -49,7 +51,7 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
                 DataDirectory = "nowhere", Self = new ReplicaId(id), Level = StorageLevel.Memory, SegmentBytes = 2 * 1024 * 1024,
                 MaxEntryBytes = EntryBytes, SnapshotDueBytes = 2 * 1024 * 1024, RecentBytes = 1024 * 1024,
             },
-            Memory = limits.Memory,
+            Memory = limits.Memory, Release = release,
             Protocol = GroupProtocol.Raft(new RaftOptions { MaxEntryBytes = EntryBytes }),
             Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
         }, new SimDisk(id), this, this, this, this);
@@ -147,10 +149,11 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
 /// <summary>A cluster on one street.</summary>
 internal sealed class TypedStage
 {
-    public TypedStage(int members = 1, ServingLimits? limits = null, byte old = 0, int recentBytes = 64 * 1024, AccessGate? gate = null)
+    public TypedStage(
+        int members = 1, ServingLimits? limits = null, byte old = 0, int recentBytes = 64 * 1024, AccessGate? gate = null, string release = "")
     {
         for (byte id = 1; id <= members; id++)
-            Members.Add(new TypedMember(Street, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate));
+            Members.Add(new TypedMember(Street, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate, release));
         Street.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
     }
 

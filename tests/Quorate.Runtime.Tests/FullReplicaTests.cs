@@ -1,0 +1,25 @@
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Memory;
+using Quorate.Runtime.Tests.Harness;
+
+namespace Quorate.Runtime.Tests;
+
+/// <summary>Where members may lie, the memory reports of the faulty ones alone stop nothing (sessions.md §4.5).</summary>
+public sealed class FullReplicaTests
+{
+    [Theory, InlineData(4, 1), InlineData(7, 2)]
+    public void More_members_must_report_full_memory_than_may_lie(int members, int faulty)
+    {
+        var member = new KeyedStage(members: members)[1].Member;
+        var sessions = member.Sessions;
+        for (int i = 0; i < faulty; i++) member.Memory.OnReport(new ReplicaId((byte)(2 + i)), MemoryLevel.Exhausted);
+        Assert.Null(sessions.RefuseForMemory(RoomNeed.Data));
+
+        var honest = new ReplicaId((byte)members);
+        member.Memory.OnReport(honest, MemoryLevel.Full);
+        Assert.NotNull(sessions.RefuseForMemory(RoomNeed.Data));
+        Assert.True(sessions.HasReserve);
+        member.Memory.OnReport(honest, MemoryLevel.Exhausted);
+        Assert.False(sessions.HasReserve);
+    }
+}

@@ -1,0 +1,98 @@
+using Quorate.Runtime.Memory;
+using Quorate.ZooKeeper.Tests.Ground;
+
+namespace Quorate.ZooKeeper.Tests;
+
+/// <summary>What ZooKeeper clients can make a member hold (sessions.md §4.6).</summary>
+public sealed class MemoryTests
+{
+    private const int Mebibyte = 1024 * 1024, Share = 16 * Mebibyte;
+
+    /// <summary>A watch on a path of this length is charged 4 KiB.</summary>
+    private const int PathBytes = 2_000;
+
+    private static FaceWorld World(bool atOnce = true) =>
+        new(new FaceOptions { Memory = new MemoryLimits(MemoryLimits.Most, MemoryLimits.LeastClients) }, atOnce: atOnce);
+
+    private static string PathOf(int number) => $"/{number}".PadRight(PathBytes, 'p');
+
+    [Fact]
+    public void Watches_stop_at_their_budget_also_when_a_client_sets_them_again_after_a_reconnect()
+    {
+        const int Fitting = 1536 / 4;
+        var world = World();
+        var greedy = world.Connect();
+        for (int i = 0; i < Fitting; i++) Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(i), watch: true).Error);
+        Assert.Equal(ErrorCode.SystemError, greedy.Exists(PathOf(Fitting), watch: true).Error);
+        Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(Fitting)).Error);
+        Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(0), watch: true).Error);
+        Assert.Equal(Fitting, world.Face.WatchCount);
+
+        Assert.True(SetWatches(world.Connect(), 16).Over);
+        Assert.False(SetWatches(world.Connect(), 15).Over); // less than 64 KiB
+
+        static RawClient SetWatches(RawClient client, int count)
+        {
+            client.Post(OpCode.SetWatches, w =>
+            {
+                w.JuteLong(0);
+                w.JuteInt(0);
+                w.JuteInt(count);
+                for (int i = 0; i < count; i++) w.JuteString(PathOf(1_000 + i));
+                w.JuteInt(0);
+            });
+            client.Turn();
+            return client;
+        }
+    }
+
+    [Fact]
+    public void Parked_requests_of_all_connections_share_one_limit()
+    {
+        var world = World(atOnce: false);
+        var clients = Enumerable.Range(0, 33).Select(_ => world.Connect()).ToList();
+        foreach (var client in clients)
+        {
+            client.PostCreate("/n");
+            client.Post(OpCode.Exists, RawClient.PathFlag("/".PadRight(Share / 32 - 100, 'p')));
+            client.Turn();
+        }
+        Assert.Same(clients[^1], Assert.Single(clients, static client => client.Over));
+        world.Sessions.ApplyAll();
+        Assert.Equal(0, world.Face.Shares.Memory.Input);
+    }
+
+    [Fact]
+    public void Identities_are_charged_like_parked_requests()
+    {
+        var world = World();
+        int held = 0;
+        Assert.True(world.Face.Shares.Memory.HoldInput(ref held, Share - 100_000));
+        var client = world.Connect();
+        foreach (char user in "ab")
+        {
+            Assert.False(client.Over);
+            client.Post(OpCode.Auth, w =>
+            {
+                w.JuteInt(0);
+                w.JuteString("digest");
+                w.JuteString(new string(user, 55_000) + ":password");
+            });
+            client.Turn();
+        }
+        Assert.True(client.Over);
+    }
+
+    [Fact]
+    public void An_event_that_cannot_be_written_for_all_watchers_disconnects_the_rest()
+    {
+        const int Watchers = 40, NameBytes = 500_000;
+        var world = World();
+        var watchers = Enumerable.Range(0, Watchers).Select(_ => world.Connect()).ToList();
+        foreach (var watcher in watchers) Assert.Equal(ErrorCode.Ok, watcher.Ask(OpCode.AddWatch, RawClient.PathInt("/", 1)).Error);
+        world.Connect().PostCreate("/".PadRight(NameBytes, 'n'));
+        world.Turn();
+        Assert.InRange(watchers.Count(static watcher => !watcher.Over), 1, Share / NameBytes + 1);
+        Assert.All(watchers, static watcher => Assert.True(watcher.Over || watcher.Connection.Output.Length > NameBytes));
+    }
+}
