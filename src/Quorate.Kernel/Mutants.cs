@@ -111,7 +111,7 @@ enum Mutant
     LockedRowEnds, LockedLifeEnds, FenceUnlocked, FinishedByAnybody, GivenUpUnasked,
     LocksUncountedAfterRestart, DecisionNamesFirstOnly, DecisionEndsWithSession, DecisionForgottenUnfinished, FinishedTwice,
     AskedOutcomeDropped, ForgottenIsNever, FinishBudgeted, QueueItemUnlocked, ReservationIgnored, RetiredDeciderReturns,
-    DecisionScanRestarts, DecisionNamesAnyPartition,
+    DecisionScanRestarts, DecisionNamesAnyPartition, AbandonedInSmallBatches, ReleasedLocksUncounted,
 
     // Convergent data (src/Quorate.Primitives/Convergent)
     AbsentIsRemoved, ContextOvertakesData, DotsOfOldRun, RemovalUnseen,
@@ -166,7 +166,7 @@ enum Mutant
 
     // Fences across partitions (primitives.md §4)
     FenceJudgedByOtherLog, FenceTokenTrusted, FenceFloorUnsynced, FenceFloorOutdated, FenceUnreachableIsLost, FenceSpellingKept,
-    FenceSpellingsUnmerged,
+    FenceSpellingsUnmerged, BareFenceIsDefault,
 
     // Who is there (src/Quorate.Protocols/Gossip/README.md, by its rules)
     SwimStartForgotten, SwimRefutesAtSame, SwimRefutesByOne, SwimOldWordRevives, SwimAnswersForOthers, SwimUnsentForgiven,
