@@ -26,10 +26,13 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
     /// <summary>By the hash of a primitive, or of a row: behind which place nothing of it was changed.</summary>
     private const int LastPlaces = 64 * 1024;
 
+    /// <summary>The smallest segment that a limit leads to. A segment takes a quarter of a limit, the last places an eighth.</summary>
+    private const int LeastSegmentBytes = 16 * 1024;
+
     private readonly Queue<Segment> _free = new();
     private Segment[] _segments = [];
     private long[] _lastPlaces = [];
-    private long _first, _next, _bytes, _limit = long.MaxValue;
+    private long _first, _next, _bytes, _limit = long.MaxValue, _newestPlace = -1;
 
     private sealed class Segment(int capacity)
     {
@@ -46,6 +49,11 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
     /// <summary>Behind the last change.</summary>
     public long End => _next == _first ? _next << OffsetBits : ((_next - 1) << OffsetBits) + Newest.Bytes.Length;
 
+    /// <summary>Gets the bytes that it holds.</summary>
+    public long Bytes => _bytes + _lastPlaces.Length * sizeof(long);
+
+    private int SegmentBytes => (int)Math.Min(segmentBytes, Math.Max(LeastSegmentBytes, _limit / 4));
+
     private Segment Newest => Of(_next - 1);
 
     /// <summary>From now on changes are kept.</summary>
@@ -55,8 +63,16 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         (IsOn, Since) = (true, version);
         if (_segments.Length > 0) return;
         _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(mostBytes / segmentBytes) + 1)];
-        _lastPlaces = new long[LastPlaces];
-        Array.Fill(_lastPlaces, -1);
+        SizeLastPlaces();
+    }
+
+    /// <summary>A new table assumes that the newest change may have touched any row.</summary>
+    private void SizeLastPlaces()
+    {
+        int places = 1 << BitOperations.Log2((ulong)Math.Clamp(_limit / 8 / sizeof(long), 1_024, LastPlaces));
+        if (places == _lastPlaces.Length) return;
+        _lastPlaces = new long[places];
+        Array.Fill(_lastPlaces, _newestPlace);
     }
 
     /// <summary>The state will be another one: what is here does not lead to it.</summary>
@@ -66,19 +82,24 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         IsOn = false;
     }
 
-    /// <summary>Keeps at most the specified number of bytes from now on, but always the newest segment.</summary>
+    /// <summary>Keeps at most the specified number of bytes from now on, but always one segment of the usual size.</summary>
     public void Limit(long bytes)
     {
-        _limit = bytes;
+        if (bytes != _limit)
+        {
+            _limit = bytes;
+            _free.Clear();
+            if (_lastPlaces.Length > 0) SizeLastPlaces();
+        }
         if (_bytes <= bytes) return;
-        while (_first < _next - 1 && _bytes > bytes) Drop();
+        while (_bytes > Math.Max(bytes, SegmentBytes)) Drop();
         _free.Clear();
     }
 
     public long Add(in RowChange change)
     {
         int length = HeaderBytes + 1 + change.Name.Length + KeyAt + 4 + change.Key.Length + 1 + 4 + change.Value.Length;
-        if (_next == _first || Newest.Bytes.Length + length > segmentBytes) AddSegment(length, change.Version);
+        if (_next == _first || Newest.Bytes.Length + length > Newest.Bytes.Capacity) AddSegment(length, change.Version);
         var segment = Newest;
         segment.LastVersion = change.Version;
         var w = segment.Bytes;
@@ -97,14 +118,15 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         w.Bool(change.IsThere);
         w.Sized(change.Value);
         TypedFrames.End(w, frame);
-        LastOf(hash) = LastOf(Hash64.Of(change.Key, hash)) = place;
+        LastOf(hash) = LastOf(Hash64.Of(change.Key, hash)) = _newestPlace = place;
         return place;
     }
 
     private void AddSegment(int length, long version)
     {
-        while (_first < _next && _bytes + Math.Max(length, segmentBytes) > Math.Min(mostBytes, _limit)) Drop();
-        if (length > segmentBytes || !_free.TryDequeue(out var segment)) segment = new Segment(Math.Max(length, segmentBytes));
+        int bytes = Math.Max(length, SegmentBytes);
+        while (_first < _next && (_bytes + bytes > Math.Min(mostBytes, _limit) || _next - _first == _segments.Length)) Drop();
+        if (bytes > SegmentBytes || !_free.TryDequeue(out var segment)) segment = new Segment(bytes);
         segment.FirstVersion = version;
         _bytes += segment.Bytes.Capacity;
         _segments[_next++ & (_segments.Length - 1)] = segment;
@@ -117,7 +139,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         _bytes -= segment.Bytes.Capacity;
         Since = segment.LastVersion; // of which there may be more in the next one, but no longer all
         segment.Bytes.Clear();
-        if (segment.Bytes.Capacity == segmentBytes && _free.Count == 0) _free.Enqueue(segment);
+        if (segment.Bytes.Capacity == SegmentBytes && _free.Count == 0) _free.Enqueue(segment);
     }
 
     // ---- Reading
@@ -199,5 +221,5 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
 
     private Segment Of(long number) => _segments[number & (_segments.Length - 1)];
 
-    private ref long LastOf(ulong hash) => ref _lastPlaces[hash & (LastPlaces - 1)];
+    private ref long LastOf(ulong hash) => ref _lastPlaces[hash & (ulong)(_lastPlaces.Length - 1)];
 }

@@ -9,13 +9,13 @@ internal sealed class RowFollow(TypedConnection client, long id, FollowedRange r
 {
     public readonly TypedConnection Client = client;
     public readonly long Id = id;
-    public readonly FollowedRange Range = range;
+    public FollowedRange Range = range;
 
-    /// <summary>Its place among those who follow the same.</summary>
-    public int Place;
+    /// <summary>Its place among those who follow the same; -1 while it is suspended.</summary>
+    public int Place = -1;
 
-    /// <summary>Where the first change is that it was not told, among the recent ones; -1: it was told all.</summary>
-    public long Next = -1;
+    /// <summary>While it is late: where the first change is that it was not told, among the recent ones.</summary>
+    public long Next;
 
     public bool IsOver;
 }
@@ -56,26 +56,15 @@ internal sealed class RowFollows
     private sealed class Primitive
     {
         public readonly Dictionary<byte[], FollowedRange> Keys = new(KeyBytes.Instance);
-        public readonly List<FollowedRange> Ranges = [];
+        public readonly RangeTree Ranges = new();
     }
 
     public int Count { get; private set; }
 
     public RowFollow Add(TypedConnection client, long id, PrimitiveKind kind, ReadOnlySpan<byte> name, byte[] from, byte[] to)
     {
-        var scope = Scope(kind, name);
-        if (!_find.TryGetValue(scope, out var primitive)) _primitives.Add(scope.ToArray(), primitive = new Primitive());
-        var wanted = new FollowedRange(scope.ToArray(), from, to);
-        var range = wanted.IsKey ? primitive.Keys.GetValueOrDefault(from)
-            : primitive.Ranges.Find(r => r.From.AsSpan().SequenceEqual(from) && r.To.AsSpan().SequenceEqual(to));
-        if (range is null)
-        {
-            range = wanted;
-            if (range.IsKey) primitive.Keys.Add(from, range);
-            else primitive.Ranges.Add(range);
-        }
-        var follow = new RowFollow(client, id, range) { Place = range.Follows.Count };
-        range.Follows.Add(follow);
+        var follow = new RowFollow(client, id, new FollowedRange(Scope(kind, name).ToArray(), from, to));
+        Resume(follow);
         Count++;
         return follow;
     }
@@ -85,10 +74,34 @@ internal sealed class RowFollows
         if (follow.IsOver) return;
         follow.IsOver = true;
         Count--;
+        Suspend(follow);
+    }
+
+    /// <summary>Lets changes find a follow that is new or has caught up.</summary>
+    public void Resume(RowFollow follow)
+    {
+        var wanted = follow.Range;
+        if (!_primitives.TryGetValue(wanted.Scope, out var primitive)) _primitives.Add(wanted.Scope, primitive = new Primitive());
+        var range = wanted.IsKey ? primitive.Keys.GetValueOrDefault(wanted.From) : primitive.Ranges.FindEqual(wanted);
+        if (range is null)
+        {
+            range = wanted;
+            if (range.IsKey) primitive.Keys.Add(range.From, range);
+            else primitive.Ranges.Add(range);
+        }
+        (follow.Range, follow.Place) = (range, range.Follows.Count);
+        range.Follows.Add(follow);
+    }
+
+    /// <summary>Hides a follow from changes. A late follow reads the recent changes instead, so it costs a change nothing.</summary>
+    public void Suspend(RowFollow follow)
+    {
+        if (follow.Place < 0) return;
         var range = follow.Range;
         var last = range.Follows[^1];
         range.Follows[follow.Place] = last;
         last.Place = follow.Place;
+        follow.Place = -1;
         range.Follows.RemoveAt(range.Follows.Count - 1);
         if (range.Follows.Count > 0) return;
         var primitive = _primitives[range.Scope];
@@ -103,8 +116,7 @@ internal sealed class RowFollows
         if (Count == 0 || !_find.TryGetValue(Scope(change.Kind, change.Name), out var primitive)) return;
         if (primitive.Keys.Count > 0
             && primitive.Keys.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(change.Key, out var row)) into.Add(row);
-        foreach (var range in primitive.Ranges)
-            if (range.Holds(change.Key)) into.Add(range);
+        primitive.Ranges.FindHolding(change.Key, into);
     }
 
     private ReadOnlySpan<byte> Scope(PrimitiveKind kind, ReadOnlySpan<byte> name)

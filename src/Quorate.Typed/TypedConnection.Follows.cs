@@ -34,7 +34,7 @@ internal sealed partial class TypedConnection
         else if (TryCharge(ClientFrame.Follow, id, kind, FollowCost(name.Length, from.Length, to.Length)))
         {
             long applied = _sessions.LastZxid;
-            _face.Recent.Begin(applied);
+            _face.KeepChanges(applied);
             var follow = _face.Follows.Add(this, id, kind, name, from.ToArray(), to.ToArray());
             _follows.Add(id, follow);
             _face.Tally.Watches++;
@@ -64,7 +64,7 @@ internal sealed partial class TypedConnection
     /// <param name="isLast">No other change of its version follows for this one.</param>
     internal void Tell(RowFollow follow, long place, ReadOnlySpan<byte> frame, bool isLast)
     {
-        if (_stage != Stage.Open || follow.Next >= 0) return;
+        if (_stage != Stage.Open) return;
         BeginTurn();
         if (frame.IsEmpty || !HasRoom || (frame.Length > LargeEvent && _shares.Turns.IsOver))
         {
@@ -97,6 +97,7 @@ internal sealed partial class TypedConnection
     private void BeLate(RowFollow follow, long next)
     {
         follow.Next = next;
+        _face.Follows.Suspend(follow);
         _lateFollows.Enqueue(follow);
         _shares.Backlog.Add(this);
     }
@@ -108,6 +109,7 @@ internal sealed partial class TypedConnection
         {
             if (!follow.IsOver && !TellLate(follow)) return false;
             _lateFollows.Dequeue();
+            if (!follow.IsOver) _face.Follows.Resume(follow);
         }
         return true;
     }
@@ -119,7 +121,6 @@ internal sealed partial class TypedConnection
         {
             if (!recent.Has(follow.Next))
             {
-                follow.Next = -1;
                 WriteFollowing(follow.Id, _sessions.LastZxid, false);
                 return true;
             }
@@ -127,11 +128,7 @@ internal sealed partial class TypedConnection
             follow.Next = recent.Find(follow.Range, follow.Next, ref looks);
             _shares.Turns.Spend((LooksATime - looks) * LookBytes);
             if (looks == 0) continue;
-            if (follow.Next == recent.End)
-            {
-                follow.Next = -1;
-                return true;
-            }
+            if (follow.Next == recent.End) return true;
             Write(follow, recent.FrameAt(follow.Next), recent.EndsVersion(follow.Range, follow.Next));
             follow.Next = recent.After(follow.Next);
         }

@@ -44,7 +44,12 @@ internal sealed partial class TypedFace
     {
         // One version may change more rows than the run holds: who follows them finds that this one is gone.
         var frame = Recent.Has(range.Held) ? Recent.FrameAt(range.Held) : default;
-        foreach (var follow in range.Follows) follow.Client.Tell(follow, range.Held, frame, isLast);
+        for (int i = 0; i < range.Follows.Count;)
+        {
+            var follow = range.Follows[i];
+            follow.Client.Tell(follow, range.Held, frame, isLast);
+            if (follow.Place == i) i++; // otherwise it is late now, and another one has its place
+        }
     }
 
     /// <summary>
@@ -56,6 +61,13 @@ internal sealed partial class TypedFace
         if (_isHungUp) Recent.Forget();
         _isHungUp = true;
         ShareMemory(false);
+    }
+
+    /// <summary>Keeps changes from the specified version on, unless it does so already.</summary>
+    internal void KeepChanges(long version)
+    {
+        if (!Recent.IsOn) ShareMemory(true);
+        Recent.Begin(version);
     }
 
     /// <summary>The partitions that keep recent changes divide the memory for them evenly.</summary>

@@ -1,0 +1,101 @@
+using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space;
+using Quorate.Typed.Tests.Ground;
+
+namespace Quorate.Typed.Tests;
+
+/// <summary>The cost of a change, and the memory of recent changes, with many follows and partitions.</summary>
+public class ManyFollowsTests
+{
+    private static byte[] KeyOf(long number) => [(byte)(number >> 16), (byte)(number >> 8), (byte)number];
+
+    [Theory, InlineData(1UL), InlineData(2UL)]
+    public void The_tree_finds_exactly_the_ranges_that_hold_a_key(ulong seed)
+    {
+        var (tree, all, found, chance) = (new RangeTree(), new List<FollowedRange>(), new List<FollowedRange>(), new Prng(seed));
+        for (int step = 0; step < 4_000; step++)
+        {
+            var range = new FollowedRange([], Bound(), Bound());
+            var equal = all.Find(r => r.From.AsSpan().SequenceEqual(range.From) && r.To.AsSpan().SequenceEqual(range.To));
+            Assert.Same(equal, tree.FindEqual(range));
+            if (equal is null)
+            {
+                tree.Add(range);
+                all.Add(range);
+            }
+            else
+            {
+                tree.Remove(equal);
+                all.Remove(equal);
+            }
+            byte[] key = Bound();
+            found.Clear();
+            tree.FindHolding(key, found);
+            Assert.Equal(all.Count(r => r.Holds(key)), found.Count);
+            Assert.True(found.TrueForAll(r => r.Holds(key)));
+            Assert.Equal(all.Count, tree.Count);
+        }
+
+        byte[] Bound() => chance.Below(30) is not 0 and var number ? KeyOf(number) : [];
+    }
+
+    [Fact]
+    public void A_change_visits_few_of_many_ranges_that_were_added_in_order()
+    {
+        var (tree, found) = (new RangeTree(), new List<FollowedRange>());
+        for (int i = 0; i < 65_536; i++) tree.Add(new FollowedRange([], KeyOf(4 * i), KeyOf(4 * i + 2)));
+        for (int i = 0; i < 1_000; i++) tree.FindHolding(KeyOf(261 * i), found);
+        Assert.Equal(500, found.Count);
+        Assert.InRange(tree.Visited, 1_000, 1_000 * 24);
+    }
+
+    [Fact]
+    public void Changes_do_not_find_a_late_follow_until_it_has_caught_up()
+    {
+        var (follows, found) = (new RowFollows(), new List<FollowedRange>());
+        var late = follows.Add(null!, 1, PrimitiveKind.Map, "M"u8, [], []);
+        follows.Suspend(late);
+        follows.Find(Change(1, 0), found);
+        Assert.Empty(found);
+        var other = follows.Add(null!, 2, PrimitiveKind.Map, "M"u8, [], []);
+        follows.Resume(late);
+        follows.Find(Change(2, 0), found);
+        Assert.Equal([other, late], Assert.Single(found).Follows);
+    }
+
+    [Fact]
+    public void Every_one_of_many_follows_of_one_range_gets_each_change_once()
+    {
+        const int Follows = 600;
+        var stage = new TypedStage();
+        var (writer, follower) = (stage.Connect(), stage.Connect());
+        for (int id = 1; id <= Follows; id++) follower.Follow(id);
+        for (int id = 1; id <= Follows; id++) follower.AwaitFollowing(id);
+        string value = new('x', 5_000); // more than one turn writes, so that most follows become late
+        for (int number = 1; number <= 3; number++)
+        {
+            long version = writer.Changed(number, "M", ("a", value));
+            for (int id = 1; id <= Follows; id++) Assert.Equal($"{version} a={value}.", follower.AwaitEvent(id));
+        }
+        stage.Street.Run(20);
+        Assert.Empty(follower.Heard);
+    }
+
+    [Theory, InlineData(100), InlineData(900_000)]
+    public void Recent_changes_keep_a_small_share_whatever_their_size(int valueBytes)
+    {
+        const int Share = 96 * 1024;
+        var recent = new RecentChanges();
+        recent.Limit(Share);
+        recent.Begin(0);
+        for (int version = 1; version <= 2_000_000 / valueBytes; version++)
+        {
+            Assert.True(recent.Has(recent.Add(Change(version, valueBytes))));
+            recent.Limit(Share);
+            Assert.InRange(recent.Bytes, 0, Share + Share / 8);
+        }
+    }
+
+    private static RowChange Change(long version, int valueBytes) =>
+        new() { Kind = PrimitiveKind.Map, Name = "M"u8, Key = "k"u8, Value = new byte[valueBytes], Version = version, IsThere = true };
+}
