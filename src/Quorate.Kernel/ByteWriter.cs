@@ -26,6 +26,12 @@ internal sealed class ByteWriter
         Length = 0;
     }
 
+    /// <summary>Releases a scratch buffer, with its content, if it has grown beyond the specified size.</summary>
+    public void Trim(int most)
+    {
+        if (_buffer.Length > most) Release();
+    }
+
     /// <summary>Drops the first <paramref name="count"/> bytes.</summary>
     public void Consume(int count)
     {

@@ -91,7 +91,7 @@ internal sealed class LogBytes
     {
         // What is dropped may lie above the cut end, where no page is any more.
         if (_pageCount == 0) return;
-        if (_free.Count < 512) _free.Push(_pages[_firstPage]);
+        if (_free.Count < 8) _free.Push(_pages[_firstPage]);
         _pages[_firstPage++] = null!;
         if (--_pageCount == 0) _firstPage = 0;
     }

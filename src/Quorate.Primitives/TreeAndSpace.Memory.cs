@@ -5,4 +5,6 @@ internal sealed partial class TreeAndSpace : IMeasuredState
     public MemoryUse Memory => tree.Memory + Space.Memory;
 
     public bool Compact() => tree.Compact() || Space.Compact();
+
+    public void TrimBuffers(int most) => Space.TrimBuffers(most);
 }

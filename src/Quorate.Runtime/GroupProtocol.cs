@@ -49,6 +49,11 @@ internal sealed record AgreementOptions
     public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
     public long TrailingBytes { get; init; } = Limits.TrailingBytes;
 
+    /// <summary>Gets the bytes of entries that a leader sends to one follower before that has stored any of them.</summary>
+    public long InflightBytes { get; init; } = Limits.MaxInflightBytes;
+
+    internal int AppendBytes => (int)Math.Min(Limits.MaxAppendBytes, InflightBytes / 4);
+
     /// <summary>PBFT: slots from one checkpoint to the next; the same at every member, for ever.</summary>
     public int CheckpointEvery { get; init; } = Limits.PbftCheckpointEvery;
 
@@ -80,12 +85,14 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
     [
         o => Raft(new RaftOptions
         {
+            MaxInflightBytes = o.InflightBytes, MaxAppendBytes = o.AppendBytes,
             HeartbeatMicros = o.HeartbeatMicros, ElectionTimeoutMicros = o.ElectionTimeoutMicros,
             ElectionSpreadMicros = o.ElectionSpreadMicros, Rotation = o.Rotation,
             ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
         }),
         o => MultiPaxos(new MultiPaxosOptions
         {
+            MaxInflightBytes = o.InflightBytes, MaxAppendBytes = o.AppendBytes,
             HeartbeatMicros = o.HeartbeatMicros, ElectionTimeoutMicros = o.ElectionTimeoutMicros,
             ElectionSpreadMicros = o.ElectionSpreadMicros, Rotation = o.Rotation,
             FetchMicros = o.ElectionTimeoutMicros,
@@ -93,6 +100,7 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         }),
         o => Zab(new ZabOptions
         {
+            MaxInflightBytes = o.InflightBytes, MaxProposeBytes = o.AppendBytes,
             HeartbeatMicros = o.HeartbeatMicros, SilenceMicros = o.ElectionTimeoutMicros,
             ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
             Election = o.Election, Elections = new ElectionOptions { WaitMicros = o.ElectionWaitMicros },
@@ -124,6 +132,7 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         {
             ServeWithoutLeaderMicros = options.ServeWithoutLeaderMicros, MaxEntryBytes = options.MaxEntryBytes,
             TrailingBytes = options.TrailingBytes, Keeps = options.Keeps,
+            MaxInflightBytes = options.InflightBytes, MaxAppendBytes = options.AppendBytes,
         }), () => new PrimaryBackupCodec());
 
     public static GroupProtocol Raft(RaftOptions options) =>

@@ -10,6 +10,8 @@ internal sealed partial class Member
     /// <summary>Gets the memory budget of this member, and which members have used up theirs.</summary>
     public MemoryWatch Memory => _memory!;
 
+    public PartitionLimits PartitionLimits => new(_options.Memory.Data);
+
     private void StartMemory()
     {
         if (_kind is not SessionMember root) return;

@@ -91,7 +91,8 @@ internal sealed partial class Member : IFormationStore, IDisposable
     {
         _now = now;
         if (_kind.Refusal(_options) is { } wrong) throw new StorageRefusal(wrong);
-        _store = MemberStore.Open(Disk, _options.Storage with { EntriesAreVotes = _options.Protocol.EntriesAreVotes }, Seed, Notes);
+        var storage = PartitionLimits.Fit(_options.Storage) with { EntriesAreVotes = _options.Protocol.EntriesAreVotes };
+        _store = MemberStore.Open(Disk, storage, Seed, Notes);
         var identity = _store.Identity;
         var stored = FormedList.Decode(identity.Formation.Span);
         _remembers = identity.Formed;

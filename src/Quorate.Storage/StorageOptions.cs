@@ -39,6 +39,15 @@ internal sealed record StorageOptions
     /// <summary>Bytes of the newest batches that stay in memory; older entries are read from their segments.</summary>
     public long RecentBytes { get; init; } = 32L * 1024 * 1024;
 
+    /// <summary>Gets the bytes that all logs together may take at level memory, in addition to the size of their states (§3.4).</summary>
+    public long MemoryLogBytes { get; init; } = long.MaxValue / 8;
+
+    /// <summary>Gets the number of entries that all logs together may have. Each needs heap, above all during recovery (§3.4).</summary>
+    public long MostEntries { get; init; } = long.MaxValue / 8;
+
+    /// <summary>Gets the bytes that one read of old entries may take ahead of the entry that is needed.</summary>
+    public int ReadAheadBytes { get; init; } = 1024 * 1024;
+
     /// <summary>Bytes of snapshot handed to the disk in a second (§4.2: a limited rate, so that the journal's syncs on the same disk stay short).</summary>
     public long SnapshotBytesPerSecond { get; init; } = 400L * 1024 * 1024;
 

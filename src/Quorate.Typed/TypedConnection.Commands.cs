@@ -59,7 +59,7 @@ internal sealed partial class TypedConnection
         bool hasReserve = _sessions.HasReserve;
         if (!hasReserve && AbortRecords.Check(asked, _face.Space, _sessions) is { } noRecord) return noRecord;
         if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;
-        return _sessions.WindowOpen ? null : new(AnswerCode.Busy, "this member has as many commands under way as it can hold");
+        return _sessions.HasWindowFor(bytes) ? null : new(AnswerCode.Busy, "this member has as many commands under way as it can hold");
     }
 
     /// <summary>Nothing stands in front of a command: reads have a read index of their own.</summary>

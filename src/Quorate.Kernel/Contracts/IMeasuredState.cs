@@ -18,4 +18,9 @@ internal interface IMeasuredState
     /// <summary>Runs one short step of compaction, which changes no content. Call it only while no span of the state is in use.</summary>
     /// <returns><see langword="false"/> if there was nothing to do.</returns>
     bool Compact();
+
+    /// <summary>Releases the scratch buffers that have grown beyond the specified size. Call it only between two requests.</summary>
+    void TrimBuffers(int most)
+    {
+    }
 }

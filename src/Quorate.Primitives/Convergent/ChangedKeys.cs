@@ -10,6 +10,12 @@ internal sealed class ChangedKeys(long first)
     /// <summary>So many changes back.</summary>
     public const int Most = 8 * 1024;
 
+    /// <summary>The most bytes of long keys that are kept. Beyond it, fewer changes are kept.</summary>
+    public const int MostLongBytes = 1024 * 1024;
+
+    private const int ShortKeyBytes = 128;
+
+    private int _longBytes;
     private (byte[] Bytes, int Length)[] _keys = [];
     private long _first = first;
 
@@ -25,11 +31,21 @@ internal sealed class ChangedKeys(long first)
     public void Add(ReadOnlySpan<byte> key)
     {
         if (_keys.Length == 0) return;
-        ref var slot = ref _keys[End % Most];
+        if (End - _first == Most) DropOldest();
+        ref var slot = ref _keys[End++ % Most];
         if (slot.Bytes is null || slot.Bytes.Length < key.Length) slot.Bytes = new byte[Math.Max(key.Length, 32)];
         key.CopyTo(slot.Bytes);
         slot.Length = key.Length;
-        if (++End - _first > Most) _first++;
+        if (key.Length > ShortKeyBytes) _longBytes += key.Length;
+        while (_longBytes > MostLongBytes) DropOldest();
+    }
+
+    private void DropOldest()
+    {
+        ref var slot = ref _keys[_first++ % Most];
+        if (slot.Length <= ShortKeyBytes) return;
+        _longBytes -= slot.Length;
+        slot = default;
     }
 
     /// <summary>All changes from this position on are here.</summary>

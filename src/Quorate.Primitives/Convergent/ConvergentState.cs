@@ -41,6 +41,12 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     public long Bytes => _rows.Bytes;
 
+    /// <summary>Gets the memory that deleted entries and values have left unused.</summary>
+    public long UnusedBytes => Math.Max(0, _rows.Memory.Held - _rows.Memory.Live);
+
+    /// <summary>Runs one short step of releasing that memory. Returns false if there was nothing to do.</summary>
+    public bool Compact() => _rows.Compact() || _rows.Shrink();
+
     private static RowTable MakeRows()
     {
         var rows = new RowTable(findsEnds: false);

@@ -23,4 +23,9 @@ internal interface IPrimitive
     /// <see cref="Rows.Continue"/> asked for it.
     /// </summary>
     void Ended(in Row row, Rows rows);
+
+    /// <summary>Releases its scratch buffers that have grown beyond the specified size.</summary>
+    void TrimBuffers(int most)
+    {
+    }
 }

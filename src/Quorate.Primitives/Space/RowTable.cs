@@ -15,6 +15,9 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>The slots that one step of shrinking releases, and the most rows whose indexes it rebuilds.</summary>
     private const int SlotsPerStep = 2_048, MostReindexed = 8_192;
 
+    /// <summary>The bytes that a table takes for its first row.</summary>
+    private const int FirstBytes = 128 * 1024;
+
     private readonly StructPool<SpaceRow> _rows = new();
     private readonly ByteSlabs _bytes = new();
     private readonly HashIndex<SpaceRow> _index;
@@ -83,6 +86,12 @@ internal sealed class RowTable : IMeasuredState
         _isShrinking = FreeSlots > 0;
         if (!_isShrinking && Count <= MostReindexed && _indexed > 2 * Limit + SlotsPerStep) Reindex();
         return true;
+    }
+
+    /// <summary>Releases the memory of an empty table that has grown by more than the specified bytes.</summary>
+    public void Trim(int most)
+    {
+        if (Count == 0 && _bytes.Reserved + (long)Limit * RowMemory - FirstBytes > most) Clear();
     }
 
     private void RemoveLastSlot()

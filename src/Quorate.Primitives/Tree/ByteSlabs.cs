@@ -14,6 +14,7 @@ internal sealed partial class ByteSlabs
 
     private const int SlabBits = 20;
     private const int FirstSlabBits = 16;
+    private const int SmallSlabBytes = 128 * 1024;
     private const int UnitBits = 3;
     private const int Classes = 52;
     private readonly uint[] _free = new uint[Classes];
@@ -32,8 +33,8 @@ internal sealed partial class ByteSlabs
     /// <summary>Bytes of the pieces in use, each rounded up to its class.</summary>
     public long Live => _pieceBytes + _ownBytes;
 
-    /// <summary>Bytes that count against the memory budget. The newest slab's free part does not: no delete could release it.</summary>
-    public long Held => _current < 0 ? _ownBytes : Reserved - _slabs[_current].Length + _states[_current].Live;
+    /// <summary>Bytes that count against the memory budget: all but a small free part of the newest slab, which always stays.</summary>
+    public long Held => _current < 0 ? _ownBytes : Reserved - Math.Min(_slabs[_current].Length - _states[_current].Live, SmallSlabBytes);
 
     private struct SlabState
     {
@@ -142,8 +143,8 @@ internal sealed partial class ByteSlabs
             Array.Resize(ref _states, _slabs.Length);
         }
 
-        // Small trees stay small: 64 KiB, 128 KiB, ... up to 1 MiB.
-        int bytes = 1 << Math.Min(SlabBits, FirstSlabBits + _slabCount);
+        // A member has many tables, so a new slab has at most half the size of what this one holds: 64 KiB to 1 MiB.
+        int bytes = 1 << Math.Clamp(BitOperations.Log2((ulong)_pieceBytes) - 1, FirstSlabBits, SlabBits);
         _current = _released.Count > 0 ? _released.Pop() : _slabCount++;
         _slabs[_current] = GC.AllocateArray<byte>(bytes, pinned: true);
         _slabBytes += bytes;

@@ -1,10 +1,10 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Reports the memory of the tree and compacts its names and data.</summary>
+/// <summary>Reports the memory of the tree and compacts its names, data and rows.</summary>
 internal sealed partial class DataTree : IMeasuredState
 {
-    /// <summary>Bytes of a row with its share of the index, of a side, and of a typical ephemeral node in all.</summary>
-    private const int RowMemory = 80, SideMemory = 64, EphemeralMemory = 512;
+    /// <summary>Bytes of a row, of its share of the index, of a side, and of a typical ephemeral node in all.</summary>
+    private const int SlotMemory = 64, IndexMemory = 16, SideMemory = 64, EphemeralMemory = 512;
 
     /// <summary>An access list is kept encoded, decoded and in an index.</summary>
     private const int AccessListCopies = 4;
@@ -14,14 +14,15 @@ internal sealed partial class DataTree : IMeasuredState
         get
         {
             long lists = AccessListCopies * (long)_access.Bytes;
-            return new MemoryUse((long)_nodes * RowMemory + (long)_sideCount * SideMemory + _slabs.Live + lists,
-                (long)_rows.Limit * RowMemory + (long)_sides.Limit * SideMemory + _slabs.Held + lists, _ephemerals * EphemeralMemory);
+            long rows = (long)_rows.Limit * SlotMemory + (long)Math.Max(_rows.Limit, _indexed) * IndexMemory;
+            return new MemoryUse((long)_nodes * (SlotMemory + IndexMemory) + (long)_sideCount * SideMemory + _slabs.Live + lists,
+                rows + (long)_sides.Limit * SideMemory + _slabs.Held + lists, _ephemerals * EphemeralMemory);
         }
     }
 
     public bool Compact()
     {
-        if (!_slabs.BeginStep()) return false;
+        if (!_slabs.BeginStep()) return Shrink(); // never within a round, which visits rows by number
         while (_slabs.NextRow(_rows.Limit) is not 0 and var node)
         {
             if (!_rows.IsCovered(node)) continue;

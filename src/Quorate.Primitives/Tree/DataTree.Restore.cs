@@ -3,7 +3,7 @@ namespace Quorate.Primitives.Tree;
 /// <summary>Restoring: rows come in any order under their own numbers; at the end siblings, hashes, index, owners and digest are made of them, and the digest must be the one that the first slice named.</summary>
 internal sealed partial class DataTree
 {
-    private bool _restoreBegun, _restoreBad;
+    private bool _restoreBegun, _restoreBad, _isRestoring;
     private ulong _restoreDigest;
     private int _restoreNodes, _restoreLimit;
 
@@ -20,10 +20,11 @@ internal sealed partial class DataTree
         _index.Clear();
         _access.Clear();
         _owned.Clear();
-        _freeRow = _freeSide = _nodes = _sideCount = 0;
+        _freeRow = _freeSide = _nodes = _sideCount = _indexed = 0;
         _ephemerals = _pathAndDataBytes = _nameAndDataBytes = 0;
         _digest = 0;
         _restoreBegun = _restoreBad = false;
+        _isRestoring = true;
     }
 
     public bool RestoreSlice(ReadOnlySpan<byte> slice)
@@ -42,6 +43,7 @@ internal sealed partial class DataTree
     {
         if (!(_restored.Count > 0 ? EndBuckets() : EndRows())) return false;
         FindShown();
+        _isRestoring = false;
         return true;
     }
 
@@ -51,9 +53,7 @@ internal sealed partial class DataTree
         for (int node = _rows.Limit - 1; node >= Root; node--)
         {
             // Downwards, so that low numbers are given again first. A chunk that no row lies in is not made.
-            if (!_rows.IsCovered(node) || !IsFree(node)) continue;
-            _rows[node] = new NodeRow { Access = NodeRow.FreeMark, Next = _freeRow };
-            _freeRow = node;
+            if (_rows.IsCovered(node) && IsFree(node)) FreeRow(node);
         }
         for (int node = Root + 1; node < _rows.Limit; node++)
         {

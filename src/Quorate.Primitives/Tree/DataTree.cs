@@ -156,7 +156,13 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         }
         _slabs.Free(row.Name, row.NameLength);
         _slabs.Free(row.Data, row.StoredLength);
-        row = new NodeRow { Access = NodeRow.FreeMark, Next = _freeRow };
+        FreeRow(node);
+    }
+
+    private void FreeRow(int node)
+    {
+        _rows[node] = new NodeRow { Access = NodeRow.FreeMark, Next = _freeRow };
+        if (_freeRow != 0) _rows[_freeRow].Previous = node;
         _freeRow = node;
     }
 
@@ -190,18 +196,19 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         ref var row = ref _rows[node];
         if (row.Side != 0) return ref _sides[row.Side];
         int side = _freeSide;
-        if (side != 0) _freeSide = _sides[side].FirstChild;
+        if (side != 0) _freeSide = _sides[side].OwnedNext;
         else side = _sides.Extend();
         row.Side = side;
         _sideCount++;
         ref var s = ref _sides[side];
-        s = new NodeSide { Mzxid = row.Czxid, Pzxid = row.Czxid, Mtime = row.Ctime };
+        s = new NodeSide { Mzxid = row.Czxid, Pzxid = row.Czxid, Mtime = row.Ctime, Node = node };
         return ref s;
     }
 
     private void DropSide(int side)
     {
-        _sides[side] = new NodeSide { FirstChild = _freeSide };
+        _sides[side] = new NodeSide { OwnedNext = _freeSide };
+        if (_freeSide != 0) _sides[_freeSide].OwnedPrevious = side;
         _freeSide = side;
         _sideCount--;
     }

@@ -28,7 +28,7 @@ internal struct NodeRow : IHashed
     /// <summary>The next sibling, 0 behind the last. In a free row: the next free one.</summary>
     public int Next;
 
-    /// <summary>The sibling before; the first one's is the last of all.</summary>
+    /// <summary>The sibling before; the first one's is the last of all. In a free row: the free one before.</summary>
     public int Previous;
     public uint Name, Data;
     public int NameLength;
@@ -58,10 +58,12 @@ internal struct NodeSide
     public int Cversion;
     public int Aversion;
 
-    /// <summary>In a free side: the next free one.</summary>
     public int FirstChild;
     public int Children;
 
-    /// <summary>The list of what one owner has.</summary>
+    /// <summary>The row that has this side; 0 in a free side.</summary>
+    public int Node;
+
+    /// <summary>The list of what one owner has. In a free side: the list of free sides.</summary>
     public int OwnedNext, OwnedPrevious;
 }

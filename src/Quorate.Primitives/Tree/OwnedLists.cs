@@ -44,6 +44,18 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
         Set(owner, ends);
     }
 
+    /// <summary>Links a node that got another row number, at the same place in its list.</summary>
+    public void Renumber(long owner, int node)
+    {
+        var ends = EndsOf(owner);
+        ref var side = ref sides[rows[node].Side];
+        if (side.OwnedPrevious != 0) sides[rows[side.OwnedPrevious].Side].OwnedNext = node;
+        else ends.First = node;
+        if (side.OwnedNext != 0) sides[rows[side.OwnedNext].Side].OwnedPrevious = node;
+        else ends.Last = node;
+        Set(owner, ends);
+    }
+
     public void Clear()
     {
         _sessions.Clear();

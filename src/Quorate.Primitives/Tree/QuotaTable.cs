@@ -95,6 +95,13 @@ internal sealed class QuotaTable
         return isStats;
     }
 
+    /// <summary>Records that a node has another row number.</summary>
+    public void Renumber(ReadOnlySpan<byte> path, int from, int to)
+    {
+        _byStats.Remove(from);
+        Made(path, to);
+    }
+
     public void Gone(ReadOnlySpan<byte> path)
     {
         if (!TryTarget(path, out var target, out bool isStats)) return;

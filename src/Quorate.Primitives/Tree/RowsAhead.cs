@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed class RowsAhead
 {
-    private const int ChunkBytes = 256 * 1024;
+    private const int ChunkBytes = 256 * 1024, KeptBytes = 16 * 1024;
     private readonly Queue<byte[]> _sealed = new();
     private readonly ByteWriter _open = new();
     private long _sealedBytes;
@@ -35,6 +35,7 @@ internal sealed class RowsAhead
         }
         slice.Bytes(_open.Written);
         _open.Clear();
+        _open.Trim(KeptBytes);
         return true;
     }
 
@@ -42,6 +43,6 @@ internal sealed class RowsAhead
     {
         _sealed.Clear();
         _sealedBytes = 0;
-        _open.Clear();
+        _open.Release();
     }
 }

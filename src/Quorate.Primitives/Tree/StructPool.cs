@@ -4,6 +4,8 @@ namespace Quorate.Primitives.Tree;
 internal sealed class StructPool<T>
     where T : unmanaged
 {
+    public const int ChunkSlots = 1 << ChunkBits;
+
     private const int ChunkBits = 10;
     private const int ChunkMask = (1 << ChunkBits) - 1;
     private T[]?[] _chunks = new T[4][];
@@ -34,7 +36,8 @@ internal sealed class StructPool<T>
     /// <summary>Removes the highest slot, and releases its chunk if that was the chunk's only slot.</summary>
     public void RemoveLast()
     {
-        this[--Limit] = default;
+        if (IsCovered(Limit - 1)) this[Limit - 1] = default;
+        Limit--;
         if ((Limit & ChunkMask) == 0) _chunks[Limit >> ChunkBits] = null;
     }
 

@@ -16,8 +16,14 @@ internal sealed class TreeBuckets(StructPool<NodeRow> rows, IBucketWatcher watch
 
     public void Add(int node)
     {
+        Changing(node);
+        Link(node);
+    }
+
+    /// <summary>Adds a row without changing the content of its bucket: the node had another row number before.</summary>
+    public void Link(int node)
+    {
         int bucket = Of(node);
-        watcher.Changing(bucket);
         _next.Cover(node);
         _next[node] = _first[bucket];
         _first[bucket] = node;

@@ -135,6 +135,9 @@ internal interface ISessions
     /// <summary>False while the stream's window is full: a write that is next stays unread (sessions.md §7.2).</summary>
     bool WindowOpen { get; }
 
+    /// <summary>Returns whether a write of this size may be numbered now. A large one also waits for other partitions.</summary>
+    bool HasWindowFor(int bytes) => WindowOpen;
+
     /// <summary>
     /// The state is between two positions, because the end of a session takes several turns: no request is looked at before that is done.
     /// </summary>

@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.Runtime.Groups;
 
@@ -57,9 +58,20 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
         var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
         var staying = catalogue.Groups.Where(static g => g.State != GroupState.Leaving).ToList();
         var plan = Placement.Of(wanted, started, static _ => true, staying, catalogue.Next, Members.Sites);
-        if (plan.Missing.Length == 0) return null;
+        if (plan.Missing.Length == 0) return WhyNoMemory(wanted.Name, plan, staying);
         string drained = wanted.Drained.Count > 0 ? $". Member {wanted.Drained[0]} is being drained, and does not count" : "";
         return $"cannot create group \"{wanted.Name}\": {plan.Missing}{drained}";
+    }
+
+    /// <summary>Assumes that the other members have the same budget as this one.</summary>
+    private string? WhyNoMemory(string name, Plan plan, List<GroupRow> others)
+    {
+        int most = member.PartitionLimits.MostPartitions;
+        var all = others.SelectMany(static g => g.Partitions).Select(static p => p.Wanted).Concat(plan.Partitions).ToList();
+        int held = plan.Partitions.SelectMany(static p => p.Members).Max(m => all.Count(p => p.Find(m.Id) is not null));
+        if (held <= most) return null;
+        return $"cannot create group \"{name}\": a member would hold {held} partitions, and a memory budget of "
+            + $"{MemoryLimits.Text(member.Options.Memory.Data)} allows {most}. Use fewer partitions, add members, or raise memoryBudget";
     }
 
     private string? WhyNotResized(string name, int replicas)

@@ -25,7 +25,7 @@ internal sealed partial class GroupHost
     private readonly GroupPlanner _planner;
     private readonly TransactionWatch _transactions;
     private readonly WindowShare _window = new();
-    private readonly LinkTurns _links = new();
+    private readonly LinkTurns _links;
     private Instant _now;
     private readonly SortedDictionary<int, Partition> _partitions = [];
     private readonly List<Partition> _all = [];
@@ -34,6 +34,7 @@ internal sealed partial class GroupHost
     {
         (_member, _catalogue, _copies, _doors) = (member, catalogue, copies, doors);
         _levels = new GroupLevels(member, linked, doors);
+        _links = new LinkTurns(member.PartitionLimits.FetchedMessages);
         _client = new OwnClient(member.Sessions, member.Rules);
         Gossip = doors.Faces.GossipOf(member, catalogue);
         Losses = new LossWatch(member, catalogue, _client, _levels);
@@ -126,9 +127,15 @@ internal sealed partial class GroupHost
         bool isNew = _member.Sessions.Share is null;
         if (!isNew && _window.Used == 0) return; // who adds a request adds to it
         _member.Sessions.Share = _window;
-        long used = _member.Sessions.WindowBytes;
-        foreach (var partition in _all) used += partition.Sessions.WindowBytes;
-        _window.Used = used;
+        _window.Used = _window.Stalled = 0;
+        CountWindow(_member.Sessions);
+        foreach (var partition in _all) CountWindow(partition.Sessions);
+    }
+
+    private void CountWindow(SessionHost sessions)
+    {
+        _window.Used += sessions.WindowBytes;
+        if (!sessions.Serving) _window.Stalled += sessions.WindowBytes;
     }
 
     public void Pump(Instant now)
@@ -290,6 +297,7 @@ internal sealed partial class GroupHost
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * BeatMicros),
                 HeartbeatMicros = BeatMicros / 2, // one at each line of the grid, however late the last one left
                 Keeps = options.Agreement.Keeps && _levels.Keeps(store), Rotation = seat.Partition,
+                InflightBytes = _member.PartitionLimits.InflightBytes,
             }) is not { } protocol)
         {
             CloseUnread(seat, $"it needs the protocol {seat.Protocol}, which this release does not know: install a newer one", null);
@@ -334,6 +342,7 @@ internal sealed partial class GroupHost
             CheckInvariants = options.CheckInvariants, Held = isHeld, SharesTurn = true,
             Asks = question => Primaries.Ask(_now, seat.Partition, question),
         };
+        host.Sends.MayRead = _links.MayRead;
         var room = new WindowRoom(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);
         var membership = new Membership.Membership(sessions, notes, room, store, "")
         {
@@ -351,5 +360,6 @@ internal sealed partial class GroupHost
         _partitions.Add(seat.Partition, partition);
         _all.Clear();
         _all.AddRange(_partitions.Values);
+        foreach (var each in _all) each.Host!.BufferBytes = _member.PartitionLimits.BufferBytes(_all.Count);
     }
 }

@@ -28,6 +28,8 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
     /// <summary>Some partition lies where it may be forgotten.</summary>
     public bool HasForgetful => Mapped is not null || _memory is not null;
 
+    public MemberStore? Memory => _memory;
+
     private MemberStore? Mapped => member.Store.Mapped;
 
     private IdentityFile Own => member.Store.Identity;
@@ -104,7 +106,7 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
     };
 
     private MemberStore OpenMemory() =>
-        MemberStore.Open(member.Disk, member.Options.Storage with
+        MemberStore.Open(member.Disk, member.Store.Journal.Options with
         {
             Level = StorageLevel.Memory, Beside = (DirectoryIds.InMemory(Own.Directory, Own.Run), Own.Run), Prepared = false,
             OwnRecords = false,

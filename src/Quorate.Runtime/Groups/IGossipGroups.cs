@@ -1,12 +1,9 @@
 namespace Quorate.Runtime.Groups;
 
 /// <summary>Groups of protocol `gossip`: they have no log and no leader, and every member has all of each.</summary>
-internal interface IGossipGroups
+internal interface IGossipGroups : IMeasuredState
 {
     long NextWake { get; }
-
-    /// <summary>Gets an estimate of the heap bytes that all gossip groups use at this member.</summary>
-    long MemoryBytes { get; }
 
     /// <summary>Gets a value indicating whether, after <see cref="Retire"/>, no other member still needs data from this one.</summary>
     bool IsHandedOver { get; }

@@ -1,10 +1,13 @@
+using Quorate.Runtime.Replica;
+
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
 /// Partitions whose entries wait for a full link send in turns, and those with clients first (partitions.md §5). In the order of their
 /// numbers the first one would fill the link until it has caught up, and a member would hang up on the clients of the last one.
 /// </summary>
-internal sealed class LinkTurns
+/// <param name="mostFetched">The most messages to one peer, of all partitions, whose entries are read ahead from the disk.</param>
+internal sealed class LinkTurns(int mostFetched)
 {
     private readonly List<Partition> _line = [], _sent = [];
     private int _passed; // so often those without clients came last
@@ -16,6 +19,15 @@ internal sealed class LinkTurns
     }
 
     public void Leave(Partition partition) => _line.Remove(partition);
+
+    /// <summary>Decides whether a partition may read the entries of one more message to a peer.</summary>
+    public bool MayRead(DelayedSends sends, ReplicaId to)
+    {
+        int fetched = sends.FetchedFor(to);
+        foreach (var partition in _line)
+            if (partition.Broken is null && partition.Host!.Sends != sends) fetched += partition.Host.Sends.FetchedFor(to);
+        return fetched < mostFetched;
+    }
 
     /// <summary>Before any partition has its turn: so the room that a link has again is not the first one's.</summary>
     public void Pump()

@@ -1,6 +1,6 @@
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
-using Quorate.Storage;
 
 namespace Quorate.Runtime.Memory;
 
@@ -16,10 +16,14 @@ internal sealed class MemoryWatch(Member member)
     /// <summary>At storage level memory, the log and up to two snapshots of a state are in the heap as well.</summary>
     private const int CopiesInMemory = 3;
 
+    /// <summary>Above the budget, each turn runs one more step of compaction for so many bytes of growth, up to a limit.</summary>
+    private const int GrowthPerStep = 64 * 1024, MostSteps = 32;
+
+    private readonly ReplayLimit _replay = new(member);
     private readonly MemoryGauge _gauge = new(member.Options.Memory);
     private readonly MemoryLevel[] _reported = new MemoryLevel[256];
     private int _fullPeers;
-    private long _measureAt;
+    private long _measureAt, _held;
     private bool _isCompacting;
 
     public MemoryLimits Limits => member.Options.Memory;
@@ -103,7 +107,10 @@ internal sealed class MemoryWatch(Member member)
         if (now.Micros < _measureAt) return;
         _measureAt = now.Micros + (member.Groups?.All.Count ?? 0) * MicrosPerPartition;
         var use = Measure();
-        _isCompacting = (_isCompacting || use.Held > Limits.Data / 2) && Compact();
+        _isCompacting |= use.Held > Limits.Data / 2;
+        long steps = use.Held > Limits.Data ? Math.Clamp((use.Held - _held) / GrowthPerStep, 1, MostSteps) : 1;
+        for (_held = use.Held; steps > 0 && _isCompacting; steps--) _isCompacting = Compact();
+        use = _replay.Check(use);
         var before = Level;
         if (!_gauge.Update(use)) return;
         Log(before);
@@ -112,19 +119,23 @@ internal sealed class MemoryWatch(Member member)
 
     private MemoryUse Measure()
     {
-        var use = Measure(member.Sessions, member.Options.Storage.Level == StorageLevel.Memory);
+        long logs = member.Store.Journal.ExcessBytes + (member.Groups?.ExcessLogBytes ?? 0);
+        var use = Measure(member.Sessions, member.Host!, member.Store.Journal.IsInMemory) + new MemoryUse(logs, logs, 0);
         if (member.Groups is not { } groups) return use;
-        for (int i = 0; i < groups.All.Count; i++) use += Measure(groups.All[i].Sessions, groups.IsInMemory(groups.All[i]));
-        return groups.Gossip is { MemoryBytes: var bytes } ? use + new MemoryUse(bytes, bytes, 0) : use;
+        for (int i = 0; i < groups.All.Count; i++)
+            use += Measure(groups.All[i].Sessions, groups.All[i].Host!, groups.IsInMemory(groups.All[i]));
+        return groups.Gossip is { } gossip ? use + gossip.Memory : use;
     }
 
-    private MemoryUse Measure(SessionHost sessions, bool isInMemory)
+    private MemoryUse Measure(SessionHost sessions, ReplicaHost host, bool isInMemory)
     {
         sessions.Memory = this;
         long table = (long)sessions.SessionCount * MemoryLimits.SessionBytes;
         long files = isInMemory ? CopiesInMemory * sessions.Machine.EncodedBytes : 0;
         var use = new MemoryUse(table + files, table + files, table);
-        return sessions.Machine is IMeasuredState state ? use + state.Memory : use;
+        if (sessions.Machine is IMeasuredState state) use += state.Memory;
+        host.Peak.Observe(use.Live);
+        return use;
     }
 
     /// <summary>Runs one step in the first state that needs one.</summary>
@@ -137,7 +148,7 @@ internal sealed class MemoryWatch(Member member)
         if (member.Groups is not { } groups) return false;
         for (int i = 0; i < groups.All.Count; i++)
             if (groups.All[i].Within(0, static (partition, _) => Compact(partition.Sessions), false)) return true;
-        return false; // gossip groups are not compacted
+        return groups.Gossip?.Compact() == true;
     }
 
     private static bool Compact(SessionHost sessions) => sessions.Machine is IMeasuredState state && state.Compact();

@@ -39,6 +39,23 @@ internal sealed class DelayedSends
     /// <summary>Whether a peer has still to read what it was sent before; by default none has.</summary>
     public Func<ReplicaId, bool> IsBusy { get; init; } = static _ => false;
 
+    /// <summary>Gets or sets the function that decides whether more entries may be read for a peer.</summary>
+    public Func<DelayedSends, ReplicaId, bool> MayRead { get; set; } = static (_, _) => true;
+
+    /// <summary>Counts the messages to a peer whose entries are being read, or have been read and wait in memory.</summary>
+    public int FetchedFor(ReplicaId to)
+    {
+        int count = 0;
+        foreach (var owner in _owners) count += owner?.To == to ? 1 : 0;
+        return count;
+    }
+
+    public void TrimBuffers(int most)
+    {
+        for (int i = 0; i < FetchesAtOnce; i++)
+            if (_owners[i] is null) _fetches[i].Trim(most);
+    }
+
     /// <summary>Nothing waits, and nothing is to be said about what did.</summary>
     public bool IsIdle => _waiting.Count + _news.Count + _told.Count == 0;
 
@@ -128,6 +145,7 @@ internal sealed class DelayedSends
             int free = 0;
             while (free < FetchesAtOnce && (_owners[free] is not null || _fetches[free].IsReading)) free++;
             if (free == FetchesAtOnce) return;
+            if (!MayRead(this, w.To)) continue;
             _owners[free] = w;
             _fetches[free].Begin(w.Message.Range.First, w.Message.Range.Last);
         }

@@ -62,6 +62,11 @@ internal interface IReplicaState
     /// <summary>A turn's end, after apply.</summary>
     void EndTurn();
 
+    /// <summary>Releases the unused buffers that have grown beyond the specified size.</summary>
+    void TrimBuffers(int most)
+    {
+    }
+
     /// <summary>The core's answer to a proposal of this state (<see cref="ProposalIds.IsOfState"/>).</summary>
     void OnAnswer(long proposal, AnswerKind answer, long position, in Payload result);
 

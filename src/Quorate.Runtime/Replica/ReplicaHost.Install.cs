@@ -59,6 +59,8 @@ internal partial class ReplicaHost
     private void EndInstall(in BodyHandle body, ConfigurationAt configuration)
     {
         _state.EndInstall(body.Snapshot, configuration);
+        Peak.Reset();
+        _keepFrom = _coverTo = 0;
         _observer?.OnInstalled(body.Snapshot);
     }
 

@@ -20,6 +20,9 @@ internal partial class ReplicaHost
     /// <summary>Entries wait for the disk, or for a member that has not read what it was sent.</summary>
     public bool HasDelayed => _delayed.Any;
 
+    /// <summary>Gets the messages that wait. The partitions of a member share the memory for their entries.</summary>
+    public DelayedSends Sends => _delayed;
+
     /// <summary>Clients wait until its followers have caught up. For the root all do.</summary>
     public bool IsPressing => Partition == 0 || _state.HasClients;
 
@@ -41,10 +44,10 @@ internal partial class ReplicaHost
     {
         long index = _state.AppliedIndex + 1;
         var read = _applying.Read(index, out entry);
-        if (read == EntryRead.Later && !_applying.IsReading)
+        if (read == EntryRead.Later && !_applying.IsReading && _log.MayRead)
         {
             long most = Math.Min(_deliverTo, index + ApplyFetchEntries - 1);
-            _applying.Begin(index, Math.Min(most, _log.Map.LastWithin(index, ApplyFetchBytes)));
+            _applying.Begin(index, Math.Min(most, _log.Map.LastWithin(index, Math.Min(ApplyFetchBytes, _log.ReadAheadBytes))));
             read = _applying.Read(index, out entry);
         }
         if (read == EntryRead.Gone)

@@ -29,6 +29,41 @@ internal partial class ReplicaHost
 
     private Action<string>? _snapshotAnswer;
 
+    /// <summary>Slices per turn while memory waits for the snapshot: more bytes than a turn applies.</summary>
+    private const int UrgentSlices = 8;
+
+    private long _keepFrom, _coverTo; // to save memory: where the log should begin, and the index that a snapshot should reach
+    private bool _shortens, _awaitsWriter;
+
+    /// <summary>Gets the most memory that the state has needed since the newest snapshot.</summary>
+    public ReplayPeak Peak { get; } = new();
+
+    private bool IsSnapshotUrgent => _coverTo > Math.Max(_log.NewestSnapshot.Index, _log.Map.BeginIndex);
+
+    /// <summary>Takes a snapshot of the present state and shortens the log, so that no replay passes through the earlier states.</summary>
+    /// <param name="trailingBytes">The bytes of journal to keep for followers that lag.</param>
+    public void ForgetPast(long trailingBytes)
+    {
+        if (_writer is not null || IsBusy || IsSnapshotUrgent) return;
+        Shorten(_log.FirstWithin(trailingBytes));
+        _coverTo = _state.AppliedIndex;
+        if (IsSnapshotUrgent) IsCalled = true;
+        else Peak.Reset();
+    }
+
+    private void TakeWantedFirst()
+    {
+        if (_log.WantedFirst > 0) Shorten(_log.WantedFirst);
+        _log.WantedFirst = 0;
+    }
+
+    private void Shorten(long first)
+    {
+        _keepFrom = Math.Max(_keepFrom, Math.Min(first, _state.AppliedIndex + 1));
+        _coverTo = Math.Max(_coverTo, _keepFrom - 1);
+        _shortens = true;
+    }
+
     private sealed class Incoming(byte[] header, Sender from, SnapshotReceiver receiver, SnapshotIdentity identity)
     {
         public readonly byte[] Header = header;
@@ -54,19 +89,28 @@ internal partial class ReplicaHost
     {
         JudgeDelivered();
         TellUnstored();
-        if (_log.LetsTrailingGo) LetTrailingGo();
-        if (_writer is null)
+        if (_log.LetsTrailingGo || (_shortens && _keepFrom > _log.Map.First)) LetTrailingGo();
+        _shortens = _awaitsWriter = false;
+        if (_writer is not null)
         {
-            if (IsBusy) return; // between two positions
-            if (_snapshotAsked || (_now.Micros >= _retrySnapshotAt && _state.AppliedIndex > _log.Map.BeginIndex && (Standing.WantsSnapshot || _log.SnapshotDue(_state.EncodedBytes)))) BeginSnapshot();
+            for (int left = IsSnapshotUrgent ? UrgentSlices : 1; left > 0 && SnapshotWantsTurn; left--) WriteSlice(_writer);
             return;
         }
-        if (!SnapshotWantsTurn) return;
+        if (IsBusy || !(_snapshotAsked || IsSnapshotDue())) return; // busy: between two positions
+        _awaitsWriter = !_store.Snapshots.MayBeginWrite;
+        if (!_awaitsWriter) BeginSnapshot();
+    }
+
+    private bool IsSnapshotDue() => _now.Micros >= _retrySnapshotAt && _state.AppliedIndex > _log.Map.BeginIndex
+        && (Standing.WantsSnapshot || _log.SnapshotDue(_state.EncodedBytes) || IsSnapshotUrgent);
+
+    private void WriteSlice(SnapshotWriter writer)
+    {
         bool last = _state.WriteSnapshotSlice(SliceBytes, _slice);
-        if (_slice.Length > 1) _writer.Append(_slice.Written);
+        if (_slice.Length > 1) writer.Append(_slice.Written);
         if (!last) return;
         _finished = true;
-        _writer.Finish(_state.RowCount);
+        writer.Finish(_state.RowCount);
     }
 
     private void BeginSnapshot()
@@ -80,18 +124,20 @@ internal partial class ReplicaHost
         _writing = new SnapshotIdentity(_state.AppliedIndex, _state.AppliedTerm, _state.Digest);
         _writer = _store.Snapshots.BeginWrite(Partition, _writing);
         _finished = false;
+        Peak.OnSnapshotBegun();
         _state.BeginSnapshot(_slice, _machineSlice);
         _writer.Append(_slice.Written);
         _writer.Append(_machineSlice.Written);
         _notes.Note(NoteKind.Snapshot, 1, $"snapshot at index {_writing.Index} begins");
     }
 
-    /// <summary>The log begins at the newest snapshot from now on, without a new one: nothing may have been applied since.</summary>
+    /// <summary>Drops log before the newest snapshot, without a new one: nothing may have been applied since.</summary>
     private void LetTrailingGo()
     {
-        _log.LetsTrailingGo = false;
         var newest = _store.Snapshots.Newest(Partition).Snapshot;
-        if (newest.Index > _log.Map.BeginIndex) Tell(_now, new SnapshotStored(newest, newest.Index + 1));
+        long keepFrom = _log.LetsTrailingGo ? newest.Index + 1 : _keepFrom;
+        _log.LetsTrailingGo = false;
+        if (newest.Index > _log.Map.BeginIndex) Tell(_now, new SnapshotStored(newest, keepFrom));
     }
 
     private void AnswerSnapshot(string text)
@@ -108,6 +154,7 @@ internal partial class ReplicaHost
             {
                 case SnapshotEventKind.Stored:
                     _writer = null;
+                    Peak.OnSnapshotStored();
                     (_snapshotPause, _snapshotFailure) = (RetrySnapshotMicros, "");
                     _notes.Note(NoteKind.Snapshot, 1, $"snapshot at index {e.Identity.Index} stored");
                     AnswerSnapshot($"snapshot at index {e.Identity.Index} stored");
@@ -134,7 +181,8 @@ internal partial class ReplicaHost
     }
 
     /// <summary>Without room nothing is kept behind a snapshot for those that lag.</summary>
-    private protected long KeepFrom(in SnapshotIdentity snapshot) => _lowSpace ? snapshot.Index + 1 : _log.FirstWithin(Limits.TrailingJournalBytes);
+    private protected long KeepFrom(in SnapshotIdentity snapshot) =>
+        _lowSpace ? snapshot.Index + 1 : Math.Max(_keepFrom, _log.FirstWithin(Limits.TrailingJournalBytes));
 
     /// <summary>Whoever sent it hears of it, a little later: what kept it from being stored (a full disk) seldom passes at once, and its bytes would come again as fast as they failed.</summary>
     private void NoteUnstored(in SnapshotIdentity identity)

@@ -136,7 +136,7 @@ internal partial class ReplicaHost
     /// </summary>
     public bool IsCalled
     {
-        get => _isCalled || _log.Durable > _durable;
+        get => _isCalled || _log.Durable > _durable || _log.WantedFirst != 0;
         set => _isCalled = value;
     }
 
@@ -146,7 +146,7 @@ internal partial class ReplicaHost
     /// <summary>
     /// Something goes on that may need each turn which the member has, though it asks for none. It begins in a turn, or calls.
     /// </summary>
-    public virtual bool Waits => !Begun || ApplyWaits || _delayed.Any || IsBusy || SnapshotUnderWay
+    public virtual bool Waits => !Begun || ApplyWaits || _delayed.Any || IsBusy || SnapshotUnderWay || _awaitsWriter
         || Unapplied > 0 || !_outbox.IsEmpty || _undelivered.Count > 0;
 
     /// <summary>Somebody who sees every entry as it was applied: the simulator.</summary>
@@ -243,6 +243,7 @@ internal partial class ReplicaHost
         TurnParts.Enter(TurnPart.Applying);
         GoOn();
         GoOnInstalling();
+        TakeWantedFirst();
         TurnParts.Enter(TurnPart.Protocol);
         if (!Begun)
         {
@@ -267,6 +268,22 @@ internal partial class ReplicaHost
         _state.NoteStanding(Standing);
         _state.EndTurn();
         Act();
+        if (BufferBytes < int.MaxValue) TrimBuffers(BufferBytes);
+    }
+
+    /// <summary>Gets or sets the size up to which this partition keeps a scratch buffer from one turn to the next.</summary>
+    public int BufferBytes { get; set; } = int.MaxValue;
+
+    private void TrimBuffers(int most)
+    {
+        if (!_applying.Covers(_state.AppliedIndex + 1)) _applying.Trim(most);
+        _delayed.TrimBuffers(most);
+        if (_writer is null)
+        {
+            _slice.Trim(most);
+            _machineSlice.Trim(most);
+        }
+        if (!IsBusy) _state.TrimBuffers(most);
     }
 
     /// <summary>Monotone micros of the next deadline; the past when something is left to do.</summary>

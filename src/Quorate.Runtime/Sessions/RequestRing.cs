@@ -17,8 +17,10 @@ internal struct RequestSlot
 /// <summary>Consecutively numbered requests with their bytes in one circular buffer, so that a request costs no object: a member's window and the leader's queue of a stream (sessions.md §4.3).</summary>
 internal sealed class RequestRing
 {
-    private byte[] _bytes = new byte[16 * 1024];
-    private RequestSlot[] _slots = new RequestSlot[256];
+    private const int FirstBytes = 16 * 1024, FirstSlots = 256, SlotBytes = 32;
+
+    private byte[] _bytes = new byte[FirstBytes];
+    private RequestSlot[] _slots = new RequestSlot[FirstSlots];
     private int _head, _tail;   // of _bytes: live bytes are [head, tail) or, wrapped, [head, end) and [0, tail)
     private int _firstSlot;
 
@@ -78,6 +80,14 @@ internal sealed class RequestRing
         Count--;
         if (Count == 0) _head = _tail = 0;
         else _head = _slots[_firstSlot].Offset;
+    }
+
+    /// <summary>Releases the buffers if they are empty and have grown beyond the specified size.</summary>
+    public void Trim(int most)
+    {
+        if (Count > 0) return;
+        if (_bytes.Length > Math.Max(most, FirstBytes)) _bytes = new byte[FirstBytes];
+        if (_slots.Length > Math.Max(most / SlotBytes, FirstSlots)) (_slots, _firstSlot) = (new RequestSlot[FirstSlots], 0);
     }
 
     private int Room(int length)

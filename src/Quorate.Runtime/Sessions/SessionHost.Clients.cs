@@ -31,6 +31,10 @@ internal sealed partial class SessionHost
     public bool HasRoom => !(_prepare.IsOpen || _standing.OrdersRequests ? ClusterLow : _beatLow);
     public bool WindowOpen => _window.Bytes < (Share is null ? _options.StreamWindowBytes : ShareOfWindow(Share.Used - _window.Bytes));
 
+    /// <summary>An empty window takes any one request. Without this limit, 64 partitions would hold 64 large requests at once.</summary>
+    public bool HasWindowFor(int bytes) => WindowOpen
+        && (Share is null || bytes <= _options.StreamWindowBytes / 64 || Share.Used - Share.Stalled < _options.StreamWindowBytes / 4 * 5);
+
     private long ShareOfWindow(long others)
     {
         long free = _options.StreamWindowBytes - others, share = Math.Max(1, free / 2);

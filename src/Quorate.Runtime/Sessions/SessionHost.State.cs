@@ -20,6 +20,15 @@ internal sealed partial class SessionHost : IReplicaState
 
     bool IReplicaState.HasApplied(ReplicaId member, long index) => ReportOf(member).Applied >= index;
 
+    void IReplicaState.TrimBuffers(int most)
+    {
+        _window.Trim(most);
+        foreach (var stream in KnownStreams) stream?.Queue.Trim(most);
+        _scratch.Trim(most);
+        _result.Trim(most);
+        (Machine as IMeasuredState)?.TrimBuffers(most);
+    }
+
     IReadOnlyList<Payload>? IReplicaState.Records => null;
 
     ulong IReplicaState.Digest => StateSnapshots.DigestOf(this);

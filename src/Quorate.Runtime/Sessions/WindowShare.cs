@@ -8,4 +8,7 @@ internal sealed class WindowShare
 {
     /// <summary>Bytes that wait in all partitions of this member.</summary>
     public long Used { get; set; }
+
+    /// <summary>Gets or sets the part of <see cref="Used"/> that waits in partitions which do not serve.</summary>
+    public long Stalled { get; set; }
 }

@@ -46,7 +46,7 @@ internal sealed class BatchHeader
 
     /// <summary>The oldest batch still needed.</summary>
     public ulong Needed { get; set; }
-    public BatchOp[] Ops { get; private set; } = [];
+    public BatchOp[] Ops { get; set; } = [];
 
     public bool Is(BatchFlags flag) => (Flags & flag) != 0;
 

@@ -3,7 +3,7 @@ namespace Quorate.Storage;
 /// <summary>A piece of the newest batches' bytes, in memory. Reused when its last batch is old enough.</summary>
 internal sealed class Chunk(int size)
 {
-    public byte[] Bytes { get; } = new byte[size];
+    public byte[] Bytes { get; set; } = new byte[size];
     public int Used { get; set; }
     public ulong FirstBatch { get; set; }
     public ulong LastBatch { get; set; }

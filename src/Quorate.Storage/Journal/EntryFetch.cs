@@ -8,7 +8,7 @@ namespace Quorate.Storage;
 internal sealed class EntryFetch : IEntrySource
 {
     private readonly PartitionLog _log;
-    private readonly ReadEntriesWork _work;
+    private ReadEntriesWork _work;
     private readonly bool _staged;
     private (Position Position, int At)[] _entries = [];
     private long _first;
@@ -23,7 +23,7 @@ internal sealed class EntryFetch : IEntrySource
     {
         _log = log;
         _staged = staged;
-        _work = new ReadEntriesWork(this);
+        _work = new ReadEntriesWork(this, log.ReadAheadBytes);
     }
 
     /// <summary>The disk has it; nothing can be begun.</summary>
@@ -60,6 +60,13 @@ internal sealed class EntryFetch : IEntrySource
             return EntryRead.Gone;
         }
         return _staged ? _log.ReadStaged(index, out entry) : _log.Read(index, out entry);
+    }
+
+    /// <summary>Forgets the range if its buffer has grown beyond the specified size and is not being read into.</summary>
+    public void Trim(int most)
+    {
+        if (IsReading || _work.Bytes.Length <= most) return;
+        (_work, _entries, _count) = (new ReadEntriesWork(this, _log.ReadAheadBytes), [], 0);
     }
 
     /// <summary>The read has ended, well or not: each record says by its checksum.</summary>

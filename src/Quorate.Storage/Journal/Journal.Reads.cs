@@ -7,8 +7,11 @@ internal sealed partial class Journal
     private readonly List<PartitionLog> _movers = [];  // whose moved runs wait for a read
     private int _readsUnderWay;
 
+    internal long BytesUnderRead { get; private set; }
+
     internal void Submit(ReadEntriesWork work)
     {
+        BytesUnderRead += work.Length;
         _readsUnderWay++;
         foreach (ref readonly var piece in work.Pieces) piece.Segment.Reads++;
         _disk.Submit(DiskQueue.Reads, work);
@@ -25,6 +28,7 @@ internal sealed partial class Journal
     private void TakeRead(ReadEntriesWork work)
     {
         _readsUnderWay--;
+        BytesUnderRead -= work.Length;
         foreach (ref readonly var piece in work.Pieces)
         {
             if (--piece.Segment.Reads > 0 || !_leaving.Remove(piece.Segment)) continue;

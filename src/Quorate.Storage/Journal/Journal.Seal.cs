@@ -24,7 +24,7 @@ internal sealed partial class Journal
         _write.Segment = segment;
         _write.Bytes = batch.Chunk.Bytes;
         _write.Start = batch.Start;
-        _write.Length = batch.Length;
+        _write.Length = IsInMemory ? 0 : batch.Length;
         _write.Offset = segment.Used - batch.Length;
         _write.Failure = null;
         _emptyAt = Instant.Never;
@@ -67,12 +67,13 @@ internal sealed partial class Journal
         var region = batch.Chunk.Bytes.AsSpan(batch.RegionStart, batch.RegionLength);
         foreach (ref var op in batch.Ops)
         {
-            if (op.HasBytes) op.Checksum = Crc32C.Of(region.Slice(op.Offset, op.Length));
+            if (op.HasBytes && !IsInMemory) op.Checksum = Crc32C.Of(region.Slice(op.Offset, op.Length));
             op.Write(_header);
             _partitions[IndexOf(op.Partition)].Written.Apply(op);
         }
         records += batch.OpCount;
-        Frame(batch, h, records);
+        if (IsInMemory) batch.Length = batch.FrontRoom + batch.RegionLength;
+        else Frame(batch, h, records);
         ref var place = ref _table[batch.Number];
         place.Segment = segment;
         place.RegionAt = h.Offset + h.RegionOffset;

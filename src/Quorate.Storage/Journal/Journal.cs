@@ -18,6 +18,7 @@ internal sealed partial class Journal
     private readonly byte[] _key;
     private readonly JournalWrite _write;
     private readonly RecentBytes _recent;
+    private readonly LogLimit _limit;
     private readonly BatchTable _table = new();
     private readonly List<PartitionLog> _partitions = [];          // by number
     private readonly Queue<Batch> _closed = new();
@@ -44,6 +45,7 @@ internal sealed partial class Journal
         _key = key.ToArray();
         _write = new JournalWrite(options.Level == StorageLevel.Disk);
         _batchLimit = options.SegmentBytes / 4;
+        _limit = new LogLimit(this);
         _recent = new RecentBytes(options.RecentBytes, (int)Math.Min(Math.Min(ChunkBytes, options.SegmentBytes / 4 + 64 * 1024), Math.Max(options.RecentBytes / 2, LeastChunkBytes)));
     }
 
@@ -71,7 +73,16 @@ internal sealed partial class Journal
     /// <summary>Nothing gathers, waits or is being written.</summary>
     public bool IsQuiet => _writing is null && _closed.Count == 0 && _gathering is null;
 
+    /// <summary>Gets the heap bytes that the logs take beyond twice their limit, which count against the memory budget (§3.4).</summary>
+    public long ExcessBytes => IsInMemory ? Math.Max(0, _recent.Bytes - 2 * _limit.Bytes) : 0;
+
+    /// <summary>At level memory the recent bytes are the only copy of the log. Nothing is written, and nothing is ever recovered.</summary>
+    internal bool IsInMemory => _options.Level == StorageLevel.Memory;
+
     internal BatchTable Table => _table;
+
+    /// <summary>Returns the bytes of journal that were written after a batch; 0 if the batch itself has not been written.</summary>
+    internal long BytesSince(ulong batch) => _table.Has(batch) && _table[batch].Segment is not null ? _written - _table[batch].Upto : 0;
 
     /// <summary>The batch that gathers now, if any.</summary>
     internal Batch? Current => _gathering;
@@ -157,6 +168,7 @@ internal sealed partial class Journal
         if (Failed is not null) return;
         _now = now.Micros;
         if (_movers.Count > 0) PumpMoves();
+        _limit.Pump(now);
         if (_emptyAt != Instant.Never && (now.Micros >= _emptyAt || _closing) && IsQuiet) BeginEmptyBatch();
         SubmitNext();
         PumpRoom(now);
@@ -282,8 +294,9 @@ internal sealed partial class Journal
     /// <summary>Moves a batch to a chunk of its own, with room for twice its bytes so that it seldom moves again.</summary>
     private void MoveToLarger(Batch batch, int frontRoom, int bytes)
     {
+        var region = batch.Chunk.Bytes.AsSpan(batch.RegionStart, batch.RegionLength);
         var chunk = _recent.Larger(batch.Number, Math.Max(bytes, Math.Min(bytes * 2, _batchLimit)) + 4 * Limits.BlockBytes);
-        batch.Chunk.Bytes.AsSpan(batch.RegionStart, batch.RegionLength).CopyTo(chunk.Bytes.AsSpan(frontRoom));
+        region.CopyTo(chunk.Bytes.AsSpan(frontRoom));
         if (batch.Chunk.LastBatch == batch.Number) batch.Chunk.Used = batch.Start;
         batch.Chunk = chunk;
         batch.Start = batch.Limit = 0;
@@ -303,7 +316,7 @@ internal sealed partial class Journal
     /// <summary>Of what is durable only the newest <paramref name="most"/> bytes stay in memory, until more come: for who is about to copy all that a member holds. Older entries are read from their segments.</summary>
     public void Lighten(long most)
     {
-        while (_recent.TakeOld(_durableNumber, most) is { } chunk)
+        while (!IsInMemory && _recent.TakeOld(_durableNumber, most) is { } chunk)
         {
             Unplace(chunk);
             _recent.ReuseEmptied(chunk);
@@ -312,7 +325,8 @@ internal sealed partial class Journal
 
     private void LetOldBytesGo()
     {
-        while (_recent.TakeOld(_durableNumber, _recent.Limit) is { } chunk)
+        ulong dispensable = IsInMemory ? _table.Trim(_durableNumber + 1) - 1 : _durableNumber;
+        while (_recent.TakeOld(dispensable, IsInMemory ? 0 : _recent.Limit) is { } chunk)
         {
             Unplace(chunk);
             _recent.Reuse(chunk);

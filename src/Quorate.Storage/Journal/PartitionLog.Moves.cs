@@ -32,8 +32,10 @@ internal sealed partial class PartitionLog
     {
         bool done = MoveLog() && MoveStaged();
         _runBatch = 0; // nothing else grows out of a moved run
-        if (done) _movesUpTo = 0;
-        return done;
+        if (!done) return false;
+        _movesUpTo = 0;
+        _moving?.Trim(ReadAheadBytes);
+        return true;
     }
 
     private bool MoveLog()
@@ -47,7 +49,8 @@ internal sealed partial class PartitionLog
             if (read == EntryRead.Later)
             {
                 _moving ??= new EntryFetch(this);
-                if (!_moving.IsReading) _moving.Begin(i, Math.Min(Map.LastWithin(i, FetchBytes), i + FetchEntries - 1));
+                long last = Math.Min(Map.LastWithin(i, Math.Min(FetchBytes, ReadAheadBytes)), i + FetchEntries - 1);
+                if (!_moving.IsReading) _moving.Begin(i, last);
                 read = _moving.Read(i, out entry);
             }
             if (read == EntryRead.Later) return false;

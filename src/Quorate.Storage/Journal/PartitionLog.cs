@@ -102,6 +102,16 @@ internal sealed partial class PartitionLog : IEntrySource
     /// </summary>
     public bool LetsTrailingGo { get; set; }
 
+    /// <summary>Gets or sets the index at which the log should begin to save memory (§3.4). The host resets it to 0.</summary>
+    public long WantedFirst { get; set; }
+
+    /// <summary>Gets a value indicating whether the journal's reads in progress, of all partitions, leave memory for another.</summary>
+    public bool MayRead => _journal.BytesUnderRead < ReadsAtOnce * (long)ReadAheadBytes;
+
+    public int ReadAheadBytes => _journal.Options.ReadAheadBytes;
+
+    private const int ReadsAtOnce = 128;
+
     private long _askedAt, _beganThen = -1;
 
     /// <summary>

@@ -74,7 +74,7 @@ internal sealed class Positions
 
     private void DropPage()
     {
-        if (_free.Count < 64) _free.Push(_pages[_firstPage]);
+        if (_free.Count < 2) _free.Push(_pages[_firstPage]);
         _pages[_firstPage++] = null!;
         if (--_pageCount == 0) _firstPage = 0;
     }

@@ -6,13 +6,12 @@ namespace Quorate.Storage;
 internal readonly record struct ReadPiece(Segment Segment, long At, int Into, int Length, int FirstRecord, int Records);
 
 /// <summary>Reads records of old batches into one buffer. A stretch that cannot be read whole is read record by record: one bad block spoils what lies in it, not its neighbours (storage.md §1.3).</summary>
-internal sealed class ReadEntriesWork(EntryFetch owner) : DiskWork
+/// <param name="owner">Receives the records.</param>
+/// <param name="mostGaps">The most bytes between records that one read takes along.</param>
+internal sealed class ReadEntriesWork(EntryFetch owner, int mostGaps) : DiskWork
 {
     /// <summary>Bytes between two records that are read along with them: the headers between two small batches.</summary>
     private const int GapBytes = 16 * 1024;
-
-    /// <summary>Bytes of such gaps in one read, at most.</summary>
-    private const int GapsBytes = 1024 * 1024;
 
     private readonly List<ReadPiece> _pieces = [];
     private readonly List<(int Into, int Length)> _records = [];
@@ -48,7 +47,7 @@ internal sealed class ReadEntriesWork(EntryFetch owner) : DiskWork
     /// <summary>A record to be read; returns where it will stand.</summary>
     public int Add(Segment segment, long at, int length)
     {
-        if (_pieces.Count > 0 && _pieces[^1] is var last && last.Segment == segment && last.Into + last.Length == Length && at - (last.At + last.Length) is >= 0 and <= GapBytes and var gap && _gaps + gap <= GapsBytes)
+        if (_pieces.Count > 0 && _pieces[^1] is var last && last.Segment == segment && last.Into + last.Length == Length && at - (last.At + last.Length) is >= 0 and <= GapBytes and var gap && _gaps + gap <= mostGaps)
         {
             _gaps += (int)gap;
             int into = Take((int)gap + length) + (int)gap;

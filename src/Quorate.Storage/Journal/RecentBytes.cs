@@ -8,6 +8,9 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
 {
     public long Limit => limit;
 
+    /// <summary>Gets the bytes of the chunks that hold batches.</summary>
+    public long Bytes => _total;
+
     private readonly Queue<Chunk> _inOrder = new();
     private readonly Stack<Chunk> _free = new();
     private long _total;
@@ -21,9 +24,15 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
         return _current;
     }
 
-    /// <summary>A fresh chunk for a batch that outgrew its place.</summary>
+    /// <summary>A fresh chunk for a batch that outgrew its place. A chunk that held only this batch is released at once.</summary>
     public Chunk Larger(ulong batch, int bytes)
     {
+        if (_current is { } outgrown && outgrown.FirstBatch == batch && outgrown.LastBatch == batch && outgrown.Bytes.Length > chunkBytes)
+        {
+            _total += bytes - outgrown.Bytes.Length;
+            outgrown.Bytes = new byte[bytes];
+            return outgrown;
+        }
         _current = Next(batch, bytes);
         _current.LastBatch = batch;
         return _current;

@@ -31,6 +31,7 @@ internal sealed class JournalWrite(bool sync) : DiskWork
 
     public override void Run(IDisk disk)
     {
+        if (Length == 0) return; // level memory
         Segment.File.Write(Offset, Bytes.AsSpan(Start, Length));
 #if MUTANTS
         if (sync && Mutants.On(Mutant.FailedSyncTriedAgain))

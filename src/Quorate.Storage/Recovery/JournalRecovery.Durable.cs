@@ -23,7 +23,7 @@ internal sealed partial class JournalRecovery
 
     private static void WriteAgain(FoundBatch batch)
     {
-        if (batch.Runs.Length != batch.Header.Ops.Length) JournalScan.Verify(batch);
+        if (!batch.IsVerified) JournalScan.Verify(batch);
         if (!batch.RegionWhole) return; // damage stays as it is: it is the evidence
         var h = batch.Header;
         var bytes = new byte[h.Length];

@@ -16,7 +16,7 @@ internal sealed class RecoveredPartition(int number)
 /// </summary>
 internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options, string folder, byte[] key)
 {
-    private readonly JournalScan _scan = new(key);
+    private readonly JournalScan _scan = new(key, options.MostEntries / 8);
     private readonly List<Segment> _segments = [];
     private readonly List<StorageDamage> _damage = [];
     private readonly List<StorageDamage> _unknown = [];
@@ -126,7 +126,6 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             if (_scan.Found.TryGetValue(number, out var found) && (!checksumKnown || found.Header.Checksum == expected))
             {
                 Rules.Reached(Rule.CutPassedOver, found.Header.Previous + 1 < number);
-                if (found != _top) JournalScan.Verify(found);
                 _live.Add(found);
                 number = found.Header.Previous;
                 expected = found.Header.PreviousChecksum;
@@ -190,6 +189,8 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
 
     private void Replay(FoundBatch batch)
     {
+        bool unloads = batch.IsUnloaded;
+        if (batch != _top) JournalScan.Verify(batch);
         var h = batch.Header;
         for (int i = 0; i < h.Ops.Length; i++)
         {
@@ -201,6 +202,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             p.Facts.Apply(op);
             p.Log.Apply(op, h.Number, op.HasBytes ? batch.Runs[i] : null);
         }
+        if (unloads) batch.Unload();
         if (!batch.FrontWhole || !batch.BackWhole)
             _warnings.Add(Say($"{batch.Segment.Path}: the header {(batch.FrontWhole ? "behind" : "before")} batch {h.Number} at offset {h.Offset} was bad; the other one served"));
     }

@@ -11,6 +11,12 @@ internal sealed class FoundBatch(BatchHeader header, Segment segment)
     /// <summary>Per run of the header: offsets of its records when its bytes are whole, else null.</summary>
     public RunBytes?[] Runs { get; set; } = [];
     public bool RegionWhole { get; set; }
+    public bool IsVerified { get; set; }
+
+    /// <summary>Gets or sets a value indicating whether the header's records were dropped to save memory, and must be read again.</summary>
+    public bool IsUnloaded { get; set; }
+
+    public void Unload() => (Header.Ops, Runs, IsUnloaded) = ([], [], true);
 }
 
 /// <summary>A whole run's records: where each stands in the region, and its payload's length.</summary>
@@ -20,12 +26,15 @@ internal sealed record RunBytes(uint[] Offsets, int[] Lengths);
 /// Reads every block of every segment file, spare and freed ones included, for headers (storage.md §1.3): the log ends only where there is none of a higher number.
 /// An unreadable block counts as a bad one.
 /// </summary>
-internal sealed class JournalScan(byte[] key)
+/// <param name="key">The journal's key.</param>
+/// <param name="mostRecords">The number of header records to keep. <see cref="Verify"/> reads the others again.</param>
+internal sealed class JournalScan(byte[] key, long mostRecords = long.MaxValue)
 {
     private const int PieceBytes = 1024 * 1024;
     private readonly SortedDictionary<ulong, FoundBatch> _found = [];
     private byte[] _piece = [];
     private byte[] _header = [];
+    private long _records;
 
     /// <summary>By number.</summary>
     public SortedDictionary<ulong, FoundBatch> Found => _found;
@@ -71,7 +80,9 @@ internal sealed class JournalScan(byte[] key)
     /// <summary>Checks the bytes of a batch's runs, and finds where each record stands.</summary>
     public static void Verify(FoundBatch batch)
     {
+        if (batch.IsUnloaded) Reload(batch);
         var h = batch.Header;
+        batch.IsVerified = true;
         batch.Runs = new RunBytes?[h.Ops.Length];
         batch.RegionWhole = true;
         if (h.RegionLength == 0) return;
@@ -84,6 +95,21 @@ internal sealed class JournalScan(byte[] key)
             batch.Runs[i] = ReadRun(op, readable ? region : ReadBlocks(batch, op, region));
             if (batch.Runs[i] is null) batch.RegionWhole = false;
         }
+    }
+
+    private static void Reload(FoundBatch batch)
+    {
+        var h = batch.Header;
+        var bytes = new byte[h.HeaderLength];
+        foreach (long at in (ReadOnlySpan<long>)[h.Offset, h.Offset + h.BackOffset])
+        {
+            if (!TryRead(batch.Segment.File, at, bytes) || BatchHeader.Parse(bytes, h.Segment, at) is not { } again) continue;
+            if (again.Checksum != h.Checksum) continue;
+            (h.Ops, batch.IsUnloaded) = (again.Ops, false);
+            return;
+        }
+        throw new StorageRefusal(FormattableString.Invariant(
+            $"{batch.Segment.Path}: the header at offset {h.Offset} became unreadable during recovery. Check the disk, and start again"));
     }
 
     /// <summary>False when a part cannot be read.</summary>
@@ -159,6 +185,7 @@ internal sealed class JournalScan(byte[] key)
         {
             found = new FoundBatch(header, segment);
             _found.Add(header.Number, found);
+            if ((_records += header.Ops.Length) > mostRecords) found.Unload();
         }
         else if (found.Segment != segment || found.Header.Offset != header.Offset || found.Header.Checksum != header.Checksum) return;
         if (pieceAt + block == header.Offset) found.FrontWhole = true;

@@ -18,11 +18,15 @@ internal sealed partial class SnapshotStore
     /// <summary>Bytes that are reserved for the next snapshot now; 0 while one is being written into it.</summary>
     public long ReserveBytes => _reserve is null ? 0 : _reserveBytes;
 
+    /// <summary>Gets the bytes that the states of all partitions would encode to.</summary>
+    internal long StateBytes { get; private set; }
+
     /// <summary>What the largest partition's state would encode to; hosts say it by asking <see cref="PartitionLog.SnapshotDue"/>.</summary>
     internal void StateIs(int partition, long bytes)
     {
         if (_stateBytes.TryGetValue(partition, out long before) && before == bytes) return;
         _stateBytes[partition] = bytes;
+        StateBytes += bytes - before;
         _largestState = 0;
         foreach (long b in _stateBytes.Values) _largestState = Math.Max(_largestState, b);
     }

@@ -22,6 +22,8 @@ internal readonly record struct SnapshotEvent(SnapshotEventKind Kind, int Partit
 /// </summary>
 internal sealed partial class SnapshotStore
 {
+    private const int MostWriters = 4;
+
     private readonly IDisk _disk;
     private readonly StorageOptions _options;
     private readonly INotes _notes;
@@ -94,6 +96,7 @@ internal sealed partial class SnapshotStore
     internal void Forget(int partition)
     {
         Abandon(partition);
+        StateIs(partition, 0);
         foreach (var file in _files.ToArray())
         {
             if (file.Partition != partition || file.Retired) continue;
@@ -128,6 +131,17 @@ internal sealed partial class SnapshotStore
     {
         foreach (var sink in _sinks)
             if (sink.Partition == partition) sink.Abandon();
+    }
+
+    /// <summary>Gets a value indicating whether another snapshot may begin. Each holds several MiB until it is stored.</summary>
+    public bool MayBeginWrite
+    {
+        get
+        {
+            int writers = 0;
+            foreach (var sink in _sinks) writers += sink is SnapshotWriter ? 1 : 0;
+            return writers < MostWriters;
+        }
     }
 
     /// <summary>One of this partition's own is on its way.</summary>

@@ -47,15 +47,32 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         }
     }
 
-    public long MemoryBytes
+    public MemoryUse Memory
     {
         get
         {
-            long bytes = 0;
-            foreach (var group in _all) bytes += group.Core?.MemoryBytes ?? 0;
+            long bytes = 0, unused = 0;
+            foreach (var group in _all)
+                if (group.Core is { } core) (bytes, unused) = (bytes + core.MemoryBytes, unused + core.State.UnusedBytes);
             foreach (var queue in _queues) bytes += queue.Bytes;
-            return bytes;
+            return new MemoryUse(bytes, bytes + unused, 0);
         }
+    }
+
+    public bool Compact()
+    {
+        foreach (var group in _all)
+        {
+            try
+            {
+                if (group.Core?.State.Compact() == true) return true;
+            }
+            catch (Exception failure) when (GossipGroup.Contains(failure))
+            {
+                group.Close(failure);
+            }
+        }
+        return false;
     }
 
     public bool IsHandedOver => Array.TrueForAll(_all, static g => g.Core is not { IsHandedOver: false });

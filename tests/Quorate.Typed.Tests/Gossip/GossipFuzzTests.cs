@@ -41,7 +41,7 @@ public sealed class GossipFuzzTests
                 if (prng.Chance(0.05)) member.Restart();
                 if (step == 55) cluster[1].Groups.Retire();
                 cluster.Run(500_000);
-                Assert.True(cluster.Members.TrueForAll(static m => m.Log.Count == 0 && m.Groups.MemoryBytes < 1_000_000),
+                Assert.True(cluster.Members.TrueForAll(static m => m.Log.Count == 0 && m.Groups.Memory.Live < 1_000_000),
                     $"seed {seed}: {string.Join('\n', cluster.Members.SelectMany(static m => m.Log))}");
             }
             unreadable += cluster.Unreadable;

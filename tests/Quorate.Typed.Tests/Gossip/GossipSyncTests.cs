@@ -136,13 +136,13 @@ public sealed class GossipSyncTests
             cluster.Run();
         }
         var groups = cluster[1].Groups;
-        Assert.InRange(groups.MemoryBytes - groups.Find("a")!.MemoryBytes - groups.Find("b")!.MemoryBytes, 10_000, 12_000);
+        Assert.InRange(groups.Memory.Live - groups.Find("a")!.MemoryBytes - groups.Find("b")!.MemoryBytes, 10_000, 12_000);
         cluster[1].HasFullLinks = false;
         cluster.Run(2 * Second);
         Assert.Equal(500, cluster[2].State.Count);
-        long before = groups.MemoryBytes;
+        long before = groups.Memory.Live;
         for (int i = 0; i < 500; i++) cluster[1].Remove(Entry(i));
-        Assert.InRange(before - groups.MemoryBytes, 500_000, 700_000);
+        Assert.InRange(before - groups.Memory.Live, 500_000, 700_000);
     }
 
     [Fact]

@@ -13,6 +13,8 @@ internal sealed class Records(KeyedData data, bool keepsAll) : IPrimitive
     private const int NumberBytes = sizeof(long);
     private readonly ByteWriter _record = new(256);
 
+    public void TrimBuffers(int most) => _record.Trim(most);
+
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         if ((RecordOperation)operation != RecordOperation.Append) return data.Command(operation, ref arguments, rows, answer);

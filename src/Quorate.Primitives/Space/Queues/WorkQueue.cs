@@ -20,6 +20,8 @@ internal sealed partial class WorkQueue : IPrimitive
 
     private readonly ByteWriter _taken = new(256);
 
+    public void TrimBuffers(int most) => _taken.Trim(most);
+
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         // Whoever gives up or gives back is never too late for that.

@@ -116,6 +116,7 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
         _bytes.Int64(asker.Session);
         _bytes.Bytes(parts);
         own.Put(KeyOf(id), _bytes.Written);
+        _bytes.Trim(SpaceKeys.MaxKeyBytes); // each partition would keep its largest transaction
     }
 
     public bool TryGet(Rows asker, in TransactionId id, out long session, out ReadOnlySpan<byte> parts)

@@ -49,4 +49,6 @@ internal sealed class Transaction : IPrimitive
         throw new FunctionException("a transaction has no reads");
 
     public void Ended(in Row row, Rows rows) => Decisions.Forget(row, rows);
+
+    public void TrimBuffers(int most) => _parts.TrimBuffers(most);
 }

@@ -8,6 +8,12 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
 {
     private readonly ByteWriter _answer = new(256), _arguments = new(256);
 
+    public void TrimBuffers(int most)
+    {
+        _answer.Trim(most);
+        _arguments.Trim(most);
+    }
+
     /// <param name="r">Int32 a count, and so often a <see cref="TransactionPart"/>; optionally Int64 a ticket.</param>
     /// <param name="rows">What they change.</param>
     /// <param name="answer">With No: which part could not be done, and its code.</param>

@@ -1,0 +1,33 @@
+using Quorate.Runtime.Replica;
+
+namespace Quorate.Runtime.Memory;
+
+/// <summary>
+/// Keeps the memory that a restart needs near the budget (sessions.md §4.5). Partitions replay their logs independently, so all may
+/// pass through their peaks at once, although those were never reached together. Snapshots of partitions that have shrunk prevent that.
+/// </summary>
+internal sealed class ReplayLimit(Member member)
+{
+    /// <summary>Requests the snapshots that are needed, after every partition was measured.</summary>
+    /// <returns>The use for the gauge: if the snapshots fall far behind, what a restart would need counts as held.</returns>
+    public MemoryUse Check(in MemoryUse use)
+    {
+        if (member.Groups is not { } groups || use.Live == member.Host!.Peak.Live) return use; // the root alone stayed within the budget
+        var limits = member.Options.Memory;
+        long needed = use.Live + Deleted(member.Host);
+        for (int i = 0; i < groups.All.Count; i++) needed += Deleted(groups.All[i].Host!);
+        if (needed <= limits.Data) return use;
+        long share = limits.Slack / 2 / (groups.All.Count + 1);
+        Shorten(member.Host, share);
+        for (int i = 0; i < groups.All.Count; i++) Shorten(groups.All[i].Host!, share);
+        return needed <= limits.Data + 2 * limits.Slack ? use : use with { Held = Math.Max(use.Held, needed) };
+    }
+
+    private static long Deleted(ReplicaHost host) => host.Peak.Bytes - host.Peak.Live;
+
+    /// <summary>What this leaves is at most an eighth of the data plus half of the slack.</summary>
+    private static void Shorten(ReplicaHost host, long share)
+    {
+        if (Deleted(host) > Math.Max(share, host.Peak.Live / 8)) host.ForgetPast(share);
+    }
+}

@@ -1,0 +1,24 @@
+namespace Quorate.Runtime.Replica;
+
+/// <summary>
+/// Tracks the most memory that a state has needed since its newest snapshot began. A restart restores that snapshot and replays the log, so
+/// it needs this much again, even if the data has been deleted since (sessions.md §4.5).
+/// </summary>
+internal sealed class ReplayPeak
+{
+    private long _sinceBegun;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>Gets the memory of the state when it was last measured.</summary>
+    public long Live { get; private set; }
+
+    public void Observe(long live) => (Live, Bytes, _sinceBegun) = (live, Math.Max(Bytes, live), Math.Max(_sinceBegun, live));
+
+    public void OnSnapshotBegun() => _sinceBegun = Live;
+
+    public void OnSnapshotStored() => Bytes = _sinceBegun;
+
+    /// <summary>Forgets the past, because the newest snapshot holds the present state.</summary>
+    public void Reset() => Bytes = _sinceBegun = 0;
+}

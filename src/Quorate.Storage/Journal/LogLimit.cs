@@ -1,0 +1,59 @@
+namespace Quorate.Storage;
+
+/// <summary>
+/// Keeps the heap that the logs of one journal need within its limits, whatever the number of partitions (storage.md §3.4). It only sets
+/// <see cref="PartitionLog.WantedFirst"/>; the host of each partition then takes a snapshot and shortens its log.
+/// </summary>
+internal sealed class LogLimit(Journal journal)
+{
+    /// <summary>The logs are checked at this interval, and whenever a sixteenth of a limit may have been written.</summary>
+    private const long CheckMicros = 100_000;
+
+    /// <summary>The fewest bytes that an entry takes in the journal.</summary>
+    private const int LeastEntryBytes = 32;
+
+    private long _checkAt, _checkAtBytes;
+
+    /// <summary>Gets the limit at level memory. It grows with the states, so that snapshots take a bounded share of the work.</summary>
+    public long Bytes => journal.Options.MemoryLogBytes + (journal.Snapshots?.StateBytes ?? 0);
+
+    public void Pump(Instant now)
+    {
+        if (now.Micros < _checkAt && journal.WrittenUpTo < _checkAtBytes) return;
+        _checkAt = now.Micros + CheckMicros;
+        _checkAtBytes = journal.WrittenUpTo + Math.Min(Bytes / 16, journal.Options.MostEntries / 16 * LeastEntryBytes);
+        LimitEntries();
+        if (journal.IsInMemory) LimitBytes();
+    }
+
+    /// <summary>Shortens each log that has more than half of an even share, to a quarter of that share.</summary>
+    private void LimitEntries()
+    {
+        var logs = journal.Partitions;
+        long total = 0, most = journal.Options.MostEntries;
+        for (int i = 0; i < logs.Count; i++) total += EntriesOf(logs[i]);
+        if (total <= most) return;
+        long share = most / logs.Count;
+        foreach (var log in logs)
+            if (!log.HoldsRecords && EntriesOf(log) > share / 2) log.WantedFirst = log.Map.Last + 1 - share / 4;
+    }
+
+    /// <summary>Memory is released from the oldest batch on, so each log that reaches far back is shortened, however small it is.</summary>
+    private void LimitBytes()
+    {
+        long limit = Bytes, stuckBytes = 0;
+        if (journal.BytesSince(journal.Table.First) <= limit / 4 * 3) return;
+        foreach (var log in journal.Partitions)
+        {
+            long age = journal.BytesSince(log.OldestBatch());
+            if (age > limit / 4 * 3 && !log.HoldsRecords) log.WantedFirst = Math.Max(log.WantedFirst, log.FirstWithin(limit / 4));
+            if (age > limit) stuckBytes += log.LiveBytes + EntriesOf(log) * LeastEntryBytes;
+        }
+        if (stuckBytes == 0) return;
+        // A log without a quorum cannot be shortened. It is copied to the head when that releases more than it takes.
+        foreach (var log in journal.Partitions)
+            if (journal.BytesSince(log.OldestBatch()) > limit + 2 * stuckBytes) log.Move(journal.DurableNumber);
+    }
+
+    private static long EntriesOf(PartitionLog log) => log.Map.Last - log.Map.BeginIndex;
+}
