@@ -96,6 +96,14 @@ internal sealed partial class ClientCore
         w.Sized(command.Name);
         w.Byte(command.Operation);
         command.Write(w);
+        if (w.Length - frame - sizeof(int) is > TypedFrames.MaxBytes and var bytes)
+        {
+            // A member would close the connection, and every later command would wait behind this one's repetitions.
+            w.Length = frame;
+            Take(command.Number);
+            Refuse(command, AnswerCode.Invalid, $"the request has {bytes} bytes, and a member accepts at most {TypedFrames.MaxBytes}");
+            return;
+        }
         TypedFrames.End(w, frame);
         _connection.Flush();
     }

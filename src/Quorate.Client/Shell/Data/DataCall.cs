@@ -73,11 +73,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     public ValueTask<bool> Start(DataOperation operation, string told, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (Arguments.Length > Limits.LargestRequestBytes)
-        {
-            string what = _rows.Kind == PrimitiveKind.Transaction ? "a transaction has" : "a key and its value have";
-            throw new ArgumentException($"{what} {Arguments.Length} bytes, and {Limits.LargestRequestBytes} are the most");
-        }
+        RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "a transaction has" : "a key and its value have");
         _telling = Telemetry.IsHeard ? Telemetry.Begin(_rows.Told(told), _rows.Name) : null;
         bool isRead = _isReading = Reads(operation);
         if (isRead) _read.Aim(_rows, operation, cancellationToken.CanBeCanceled);

@@ -16,6 +16,9 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
     public async Task<IAsyncDisposable> MakeAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        var arguments = new ByteWriter();
+        WriteMaking(arguments);
+        RequestSize.Check(arguments.Length, "a key and its value have");
         IsPatient = cancellationToken.CanBeCanceled;
         if (!client.TryPost(this, Begin)) _made.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(

@@ -34,6 +34,7 @@ internal sealed class FollowedRows : IDisposable
         PartitionClient client, PrimitiveKind kind, byte[] name, KeyRange range, CancellationToken cancellationToken, bool isListed = true)
     {
         if (range.IsEmpty) range = KeyRange.All with { First = [0], Last = [0] }; // an empty last key means the end of all rows
+        RequestSize.Check(range.First.Length + range.End.Length, "the keys that bound a follow or watch have");
         var hearing = new Hearing(kind, name, range) { IsPatient = cancellationToken.CanBeCanceled, IsListed = isListed };
         var rows = new FollowedRows(client, hearing);
         if (!client.TryPost(hearing, rows.Begin)) rows.End(client.Closed());
