@@ -134,7 +134,8 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
-            return (MessageEnd.Failed, Encoding.UTF8.GetBytes(failure.Message));
+            byte[] reason = Encoding.UTF8.GetBytes(failure.Message); // the member refuses a longer reply, which would end the answering
+            return (MessageEnd.Failed, reason[..Math.Min(reason.Length, MessageLimits.MostBytes)]);
         }
     }
 

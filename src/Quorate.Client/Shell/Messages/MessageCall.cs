@@ -46,8 +46,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
         if (code == AnswerCode.Done) _answer.TrySetResult(rest.Bytes(rest.Remaining).ToArray());
-        else Fail(code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(rest.Text())
-            : new QuorateException($"the member does not pass messages of \"{topic}\" on: {rest.Text()}"));
+        else Fail(RefusalOf(code, rest.Text()));
         Window?.Ended(this);
     }
 
@@ -62,6 +61,13 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
         Fail(new QuorateOutcomeUnknownException(
             $"the connection broke before the member answered, and a message to \"{topic}\" arrived or not: {reason}"));
         Window?.Ended(this);
+    }
+
+    private Exception RefusalOf(AnswerCode code, string reason)
+    {
+        if (code == AnswerCode.NotAllowed) return new QuorateNotAllowedException(reason);
+        string message = $"the member does not pass messages of \"{topic}\" on: {reason}";
+        return code == AnswerCode.Invalid ? new InvalidOperationException(message) : new QuorateException(message);
     }
 
     private void Fail(Exception reason) => _answer.TrySetException(reason);
