@@ -22,6 +22,12 @@ public sealed class SharedCluster : IAsyncLifetime
         using var timeout = new CancellationTokenSource(2 * Wait.Timeout);
         await client.Groups.CreateAsync(Group, new QuorateGroupOptions { Partitions = Partitions }, timeout.Token);
         await client.Groups.CreateAsync(GossipGroup, new QuorateGroupOptions { Protocol = "gossip" }, timeout.Token);
+        foreach (var member in cluster.Ensemble.Members)
+        {
+            await using var local = cluster.Connect(options => options.ConnectionString = member.Address);
+            var flag = local.GetGossip(GossipGroup).GetFlag("probe"); // a member that lags does not know the group yet
+            await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => flag.SeeAsync(timeout.Token)) is null);
+        }
     }
 
     public Task DisposeAsync()

@@ -3,7 +3,8 @@ namespace Quorate.Contract.Tests.Support;
 /// <summary>A cluster of one member with the groups of <see cref="SharedCluster"/>. It has no leader change to end a connection.</summary>
 public sealed class SingleMember : IAsyncLifetime
 {
-    internal Cluster Cluster { get; } = Cluster.Start(1, "electionTimeoutMs=125", "minSessionTimeout=1s");
+    /// <summary>Gets the member. Its budget for clients is so large that the fixed limits come first on every machine.</summary>
+    internal Cluster Cluster { get; } = Cluster.Start(1, "electionTimeoutMs=500", "minSessionTimeout=4s", "clientMemoryBudget=2000MiB");
 
     public Task InitializeAsync() => SharedCluster.CreateGroupsAsync(Cluster);
 

@@ -1,0 +1,92 @@
+namespace Quorate.Contract.Tests.Client;
+
+/// <summary>What docs/client.md, docs/primitives and docs/gossip.md promise when a client's member stops or is killed.</summary>
+public sealed class FailoverTests : IDisposable
+{
+    private readonly Cluster _cluster = Cluster.Start(3);
+    private readonly CancellationTokenSource _timeout = new(3 * Wait.Timeout);
+    private volatile bool _isKilled;
+
+    private CancellationToken Stop => _timeout.Token;
+
+    [Fact]
+    public async Task Writes_take_effect_once_streams_have_no_gap_and_locks_stay_when_the_leader_is_killed()
+    {
+        await SharedCluster.CreateGroupsAsync(_cluster);
+        string[] groups = ["default", SharedCluster.Group];
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(BeginRememberingAsync));
+        var leader = _cluster.Ensemble.Leader(60);
+        var log = new ClientLog();
+        await using var client = _cluster.Connect(options => (options.ConnectionString, options.LoggerFactory) = (leader.Address, log));
+        var scenes = await Task.WhenAll(groups.Select(group => PrepareAsync(client, client.GetGroup(group))));
+        var running = scenes.Select(run => run()).ToArray();
+        await Wait.UntilAsync(async () => await client.GetCounter("data").GetAsync(Stop) >= 20);
+        leader.Kill();
+        _isKilled = true;
+        await Task.WhenAll(running);
+        await log.WaitForAsync(2001);
+        Assert.Equal(0, log.Count(2002));
+    }
+
+    [Fact]
+    public async Task A_stopping_member_hands_over_its_gossip_and_a_removed_entry_does_not_come_back()
+    {
+        await SharedCluster.CreateGroupsAsync(_cluster);
+        await using var first = _cluster.Connect(options => options.ConnectionString = _cluster[0].Address);
+        await using var second = _cluster.Connect(options => options.ConnectionString = _cluster[1].Address);
+        await using var third = _cluster.Connect(options => options.ConnectionString = _cluster[2].Address);
+        var maps = new[] { first, second, third }.Select(c => c.GetGossip(SharedCluster.GossipGroup).GetMap<int, int>("data")).ToArray();
+        await maps[0].PutAsync(-1, 0, null, Stop);
+        foreach (var map in maps) await map.WatchAsync(Stop).FirstAsync(Stop);
+
+        _cluster[2].Pause();
+        await maps[0].RemoveAsync(-1, null, Stop);
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(key => maps[0].PutAsync(key, key, null, Stop)));
+        Assert.Equal(0, _cluster[0].Stop(60));
+        _cluster[2].Continue();
+        foreach (var map in maps[1..])
+            await Wait.UntilAsync(async () => await map.SeeAllAsync(Stop).ToArrayAsync(Stop) is { Length: 100 } and [{ Key: 0 }, ..]);
+    }
+
+    public void Dispose()
+    {
+        _timeout.Dispose();
+        _cluster.Dispose();
+    }
+
+    /// <summary>A member remembers changes from the first time that a client follows anything there.</summary>
+    private async Task BeginRememberingAsync(int index)
+    {
+        await using var client = _cluster.Connect(options => options.ConnectionString = _cluster[index].Address);
+        await client.GetMap<int, int>("data").FollowAsync(Stop).FirstAsync(Stop);
+    }
+
+    /// <summary>Takes a lock and opens streams, and returns the work that runs while the member is killed.</summary>
+    /// <remarks>The watch and the topic are in the default partition, because only there can a test choose a client's member.</remarks>
+    private async Task<Func<Task>> PrepareAsync(QuorateClient root, QuorateGroup client)
+    {
+        var grant = await client.GetLock("data").AcquireAsync(Stop);
+        var (counter, map) = (client.GetCounter("data").FencedBy(grant), root.GetMap<int, int>(client.Name));
+        var (log, topic) = (client.GetLog<int>("data"), root.GetTopic<int>(client.Name));
+        await map.SetAsync(0, 0, Stop);
+        var changes = map.WatchAsync(Stop).GetAsyncEnumerator(Stop);
+        await changes.NextAsync();
+        var messages = await topic.SubscribeAsync(Stop);
+        return async () =>
+        {
+            int writes = 0;
+            for (int afterKill = 0; afterKill < 20; afterKill += _isKilled ? 1 : 0)
+            {
+                int i = ++writes;
+                var added = counter.IncrementAsync(Stop);
+                await Task.WhenAll(added, map.SetAsync(0, i, Stop), log.AppendAsync(i, Stop), topic.PublishAsync(i, Stop));
+                Assert.Equal(i, await added);
+            }
+            for (int i = 1; i <= writes; i++) Assert.Equal(i, (await changes.NextAsync()).Entry!.Value);
+            await changes.DisposeAsync();
+            foreach (var stream in new[] { messages, log.ReadAsync(1, Stop) })
+                Assert.Equal(Enumerable.Range(1, writes), await stream.Take(writes).Select(message => message.Value).ToArrayAsync(Stop));
+            Assert.True(grant.IsHeld);
+        };
+    }
+}
