@@ -64,7 +64,7 @@ internal sealed class UnconfirmedResponses
                 : new(AnswerCode.Busy, "the unconfirmed responses of this session take 2 MiB: confirm them, and send the command again");
         }
         if (cost > MemoryLimits.ResponseAllowance)
-            return new(AnswerCode.NoRoom, "the memory budget of a member and its reserve are used up: send at most 100 changes per command");
+            return new(AnswerCode.NoRoom, "a member's memory budget and its reserve are used up: send at most 100 changes per command");
         return _bytes + cost <= MemoryLimits.ResponseAllowance ? null : Refusal.SendAgain;
     }
 

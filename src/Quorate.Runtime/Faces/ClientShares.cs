@@ -102,7 +102,7 @@ internal sealed class ClientShares
         Closings.Pump(now);
     }
 
-    /// <summary>One silent connection at the head of the queue would keep every closed one behind it in memory until its deadline.</summary>
+    /// <summary>Keeps a silent connection at the head of the queue from holding every closed one behind it in memory.</summary>
     private void DropGreeted()
     {
         for (int left = _fresh.Count; left > 0; left--)

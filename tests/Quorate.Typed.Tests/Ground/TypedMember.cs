@@ -150,7 +150,8 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
 internal sealed class TypedStage
 {
     public TypedStage(
-        int members = 1, ServingLimits? limits = null, byte old = 0, int recentBytes = 64 * 1024, AccessGate? gate = null, string release = "")
+        int members = 1, ServingLimits? limits = null, byte old = 0, int recentBytes = 64 * 1024, AccessGate? gate = null,
+        string release = "")
     {
         for (byte id = 1; id <= members; id++)
             Members.Add(new TypedMember(Street, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate, release));
