@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Quorate.Shell;
+using Quorate.Storage.Doors;
 using Quorate.Typed;
 
 namespace Quorate.Cli.Keys;
@@ -126,7 +127,7 @@ internal static class UserCommand
         {
             throw new CommandException(wrong.Message);
         }
-        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException or DiskException)
         {
             throw new CommandException($"{path}: {no.Message}");
         }
@@ -141,9 +142,10 @@ internal static class UserCommand
         using (var file = new FileStream(next, options))
         {
             file.Write(Encoding.UTF8.GetBytes(string.Concat(lines.Select(line => line + Environment.NewLine))));
-            file.Flush(flushToDisk: true);
+            DurableSync.File(file);
         }
         if (exists && !OperatingSystem.IsWindows()) File.SetUnixFileMode(next, File.GetUnixFileMode(path));
         File.Move(next, path, overwrite: true);
+        DurableSync.Directory(Path.GetDirectoryName(Path.GetFullPath(path))!); // a removed user must not return after a power loss
     }
 }

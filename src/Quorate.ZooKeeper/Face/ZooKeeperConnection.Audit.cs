@@ -8,7 +8,7 @@ namespace Quorate.ZooKeeper;
 /// <summary>Writes as the audit log tells them.</summary>
 internal sealed partial class ZooKeeperConnection
 {
-    private const int NamedPaths = 16;
+    private const int NamedPaths = 16, RefusedPathBytes = 1024;
     private readonly AuditedClient? _audited;
 
     /// <summary>What the certificate names, or the first identity that is no address.</summary>
@@ -51,6 +51,16 @@ internal sealed partial class ZooKeeperConnection
         }
         if (count > NamedPaths) parts.Add(string.Create(CultureInfo.InvariantCulture, $"and {count - NamedPaths} more"));
         _audited!.Begin(Who, NameOf(op), string.Join(", ", parts));
+    }
+
+    /// <summary>Records a write that this member refused before it was numbered. The paths of a multi are not decoded.</summary>
+    private void AuditRefused(int op, JuteReader body, int error)
+    {
+        _face.Scratch.Clear();
+        var path = op == OpCode.Multi ? default : body.String(_face.Scratch, out _);
+        string reason = error == ErrorCode.SystemError ? "the disks or the memory are full" : "the request is malformed or too large";
+        string name = Encoding.UTF8.GetString(path[..Math.Min(path.Length, RefusedPathBytes)]);
+        _audited!.Refuse(Who, NameOf((TreeOp)op), name, IAudit.Refused + reason);
     }
 
     /// <summary>As ZooKeeper writes them: setData, createTtl.</summary>

@@ -102,6 +102,7 @@ internal sealed partial class ZooKeeperConnection
     {
         int error = ErrorCode.SystemError;
         var request = _face.Request;
+        var body = r;
         if (WriteNeeds.Fits(op, r, _sessions))
         {
             request.Clear();
@@ -113,6 +114,7 @@ internal sealed partial class ZooKeeperConnection
         {
             if (Behind && Full(0)) return false;
             Count(op, xid);
+            if (_audited is not null) AuditRefused(op, body, error);
             if (Behind) Park(ParkedKind.Refused, xid, op, error, default);
             else Answer(xid, op, error, default, _sessions.Now.Micros, _identityCount);
             return true;

@@ -89,6 +89,24 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     }
 
     [Fact]
+    public async Task Deleting_the_file_of_the_key_revokes_it()
+    {
+        var key = new OperatorKey(_directory.Path);
+        var route = new HttpAccess(anyone: false, key, [], () => null).Guard(new HttpRoute(Maps, _ => Task.CompletedTask));
+        Task<int> ShowAsync(string shown)
+        {
+            var context = Request("GET");
+            context.Request.Headers[OperatorKey.Header] = shown;
+            return AskAsync(route, context);
+        }
+        string leaked = key.Open();
+        Assert.Equal(200, await ShowAsync(leaked));
+        File.Delete(key.File);
+        Assert.Equal(403, await ShowAsync(leaked));
+        Assert.Equal(200, await ShowAsync(await File.ReadAllTextAsync(key.File)));
+    }
+
+    [Fact]
     public void A_route_without_a_row_cannot_be_created() =>
         Assert.Throws<InvalidOperationException>(() => new HttpRoute("/api/new", _ => Task.CompletedTask));
 

@@ -8,11 +8,12 @@ internal sealed class FaceWorld : INotes
     private readonly List<RawClient> _clients = [];
     private long _numbers;
 
-    public FaceWorld(FaceOptions? options = null, TreeOptions? tree = null, bool atOnce = true, IEnsemble? ensemble = null)
+    public FaceWorld(FaceOptions? options = null, TreeOptions? tree = null, bool atOnce = true, IEnsemble? ensemble = null,
+        Runtime.Faces.IAudit? audit = null)
     {
         Tree = new DataTree(tree ?? new TreeOptions());
         Sessions = new FakeSessions(Tree) { AtOnce = atOnce };
-        Face = new ZooKeeperFace(Tree, Sessions, options ?? new FaceOptions(), this, ensemble: ensemble);
+        Face = new ZooKeeperFace(Tree, Sessions, options ?? new FaceOptions(), this, ensemble: ensemble) { Audit = audit };
         Sessions.Face = Face;
     }
 

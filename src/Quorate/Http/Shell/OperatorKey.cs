@@ -13,7 +13,6 @@ internal sealed class OperatorKey(string directory)
     public const string Header = "Quorate-Key", FileName = "operator.key";
     private const int Letters = 64;
     private readonly Lock _lock = new();
-    private string? _key;
 
     public string File { get; } = Path.Join(Path.GetFullPath(directory), FileName);
 
@@ -34,13 +33,15 @@ internal sealed class OperatorKey(string directory)
         }
     }
 
-    /// <summary>Reads the key, or makes it. Throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</summary>
+    /// <summary>
+    /// Reads the key, or creates it. It is never cached, so deleting the file revokes a leaked key at once.
+    /// Throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
+    /// </summary>
     public string Open()
     {
         lock (_lock)
         {
-            if (_key is not null) return _key;
-            if (System.IO.File.Exists(File) && System.IO.File.ReadAllText(File).Trim() is var found && IsKey(found)) return _key = found;
+            if (System.IO.File.Exists(File) && System.IO.File.ReadAllText(File).Trim() is var found && IsKey(found)) return found;
             string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(Letters / 2)), part = File + ".part";
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(File)!);
             var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
@@ -48,7 +49,7 @@ internal sealed class OperatorKey(string directory)
             System.IO.File.Delete(part);
             using (var file = new FileStream(part, options)) file.Write(Encoding.ASCII.GetBytes(made + "\n"));
             System.IO.File.Move(part, File, overwrite: true);
-            return _key = made;
+            return made;
         }
     }
 
