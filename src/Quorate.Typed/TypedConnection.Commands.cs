@@ -41,6 +41,8 @@ internal sealed partial class TypedConnection
         }
         _access.AuditAccepted(asked);
         NoteIfWriteOnly(number, asked);
+        if (command.Level >= RulesLevel.V1 && _access.HoldsAsReader(asked))
+            request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
         _responses.Add(number, cost);
         Spend(request.Length);
         _sessions.Write(this, request.Written);

@@ -138,9 +138,13 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     /// `QUORATE_STORAGE=` is what a script or a template writes when it has no value. A flag that is empty was typed, and is judged as it
     /// is. Otherwise an empty value replaces neither a default nor a security setting.
     /// </summary>
-    private bool IsLeftEmpty(Setting setting, in GivenSetting given) =>
-        SettingValues.Plain(given.Value).Length == 0 && !given.Source.StartsWith("--", StringComparison.Ordinal)
-            && setting.Get(SecuritySettings.Has(setting) ? options : new QuorateOptions()).Length > 0;
+    private bool IsLeftEmpty(Setting setting, in GivenSetting given)
+    {
+        bool protects = SecuritySettings.Has(setting);
+        Mutants.Swap(Mutant.EmptySettingClearsSecurity, ref protects, false);
+        return SettingValues.Plain(given.Value).Length == 0 && !given.Source.StartsWith("--", StringComparison.Ordinal)
+            && setting.Get(protects ? options : new QuorateOptions()).Length > 0;
+    }
 
     /// <summary>Warns of an empty value that takes effect, if it clears an earlier value or leaves a protection off.</summary>
     private void WarnOfEmpty(Setting setting, in GivenSetting given)

@@ -1,4 +1,5 @@
 #if MUTANTS
+using Quorate.Typed.Tests.Access;
 using Xunit.Sdk;
 
 namespace Quorate.Typed.Tests;
@@ -29,7 +30,19 @@ public class MutantTests
         [Mutant.MemoryOfPeersIgnored] = () => new MemoryTests().One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable(),
         [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_make_room_for_values_of_any_other_size(),
         [Mutant.TypedBeforeAllKnow] = () => new UpgradeTests().Typed_primitives_wait_until_every_member_knows_them(),
+        [Mutant.CertificateIsAnyUser] = () => new GateTests().A_certificate_logs_in_only_as_a_certificate_user(),
+        [Mutant.RevocationSkipsConnections] = () => new GateTests().Revoking_ends_the_watches_of_open_connections("removed"),
+        [Mutant.WriterManagesGroups] = () => Matrix("writer"),
+        [Mutant.FenceNeedsNoPermission] =
+            () => new PermissionMatrixTests().Each_operation_that_carries_a_fence_needs_the_permission_to_hold_its_lock("b/lock", false),
+        [Mutant.GossipSkipsGate] = () => Matrix("reader"),
+        [Mutant.MessagesSkipGate] = () => Matrix("reader"),
+        [Mutant.WriterSeesStoredValue] = () => new GateTests().A_user_who_may_only_write_gets_no_stored_value(),
+        [Mutant.FenceAuditedEarly] = () => new GateTests().A_command_that_waits_for_its_fence_is_audited_with_its_final_outcome(),
     };
+
+    private static void Matrix(string user) => new PermissionMatrixTests()
+        .Each_operation_is_allowed_exactly_with_its_permission_and_each_write_is_audited(user, nameof(Proof.Password));
 
     public static TheoryData<Mutant> Planted => [.. s_stories.Keys];
 

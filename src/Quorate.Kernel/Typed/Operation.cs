@@ -49,8 +49,8 @@ internal enum Permission : byte
     /// <summary>A write whose answer is the stored value.</summary>
     ReadAndWrite,
 
-    /// <summary>Write permission on at least one prefix, for an operation that stores data but addresses no name.</summary>
-    SomeWrite,
+    /// <summary>Read or write permission on at least one prefix, for an operation that stores data but addresses no name.</summary>
+    SomeData,
 
     /// <summary>Read for a <see cref="TopicRole.Subscriber"/>; write for a <see cref="TopicRole.Answerer"/>, which sends replies.</summary>
     ByTopicRole,
@@ -100,6 +100,9 @@ internal enum OperationTraits : ushort
 
     /// <summary>An HTTP route for health probes or metrics. It is admitted even when the limit of requests is reached.</summary>
     Probe = 128,
+
+    /// <summary>It keeps locks, reservations or a decision. These are bounded for a user that may not write its parts.</summary>
+    Holds = 256,
 }
 
 /// <summary>One row of the <see cref="OperationTable"/>.</summary>

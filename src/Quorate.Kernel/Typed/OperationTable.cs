@@ -132,13 +132,13 @@ internal static class OperationTable
         private void Transactions()
         {
             Command((byte)TransactionOperation.Run, "run", Permission.None, RoomNeed.None, HasParts);
-            Command((byte)TransactionOperation.Prepare, "prepare", Permission.SomeWrite, RoomNeed.Reserve, HasParts);
+            Command((byte)TransactionOperation.Prepare, "prepare", Permission.SomeData, RoomNeed.Reserve, HasParts | Holds);
             Command((byte)TransactionOperation.Finish, "finish", Permission.None, RoomNeed.None);
-            Command((byte)TransactionOperation.Begin, "begin", Permission.SomeWrite, RoomNeed.None);
-            Command((byte)TransactionOperation.Decide, "decide", Permission.SomeWrite, RoomNeed.None, HasParts);
+            Command((byte)TransactionOperation.Begin, "begin", Permission.SomeData, RoomNeed.None);
+            Command((byte)TransactionOperation.Decide, "decide", Permission.SomeData, RoomNeed.None, HasParts | Holds);
             Command((byte)TransactionOperation.Settle, "settle", Permission.None, RoomNeed.None);
             Command((byte)TransactionOperation.Ask, "ask", Permission.None, RoomNeed.None);
-            Command((byte)TransactionOperation.Reserve, "reserve", Permission.None, RoomNeed.None, HasParts | PartsOnlyName);
+            Command((byte)TransactionOperation.Reserve, "reserve", Permission.None, RoomNeed.None, HasParts | PartsOnlyName | Holds);
             Command((byte)TransactionOperation.Release, "release", Permission.None, RoomNeed.None);
             MemberOnly((byte)TransactionOperation.Resolve, "resolve");
             MemberOnly((byte)TransactionOperation.Finished, "finished");

@@ -147,5 +147,11 @@ internal static class TransactionLog
     /// <summary>The number of rows that one transaction may reserve in one partition.</summary>
     public const int MostReservedRows = 1_000;
 
+    /// <summary>
+    /// The bit that a member sets in the code of a Prepare, Reserve or Decide whose user may not write what it holds (access.md §5).
+    /// Clients cannot set it, because the operation table has no such codes.
+    /// </summary>
+    public const byte ByReader = 0x80;
+
     public static ReadOnlySpan<byte> Key => "transactions"u8;
 }

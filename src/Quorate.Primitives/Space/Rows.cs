@@ -26,6 +26,9 @@ internal sealed class Rows
     /// <summary>Gets the queue of contending transactions, or null for the space's own rows.</summary>
     internal Reservations? Reservations { get; init; }
 
+    /// <summary>Gets the leader's monotonic clock in a command, or 0 if nobody leads. It must never be stored.</summary>
+    internal long ClockMillis { get; private set; }
+
     /// <summary>Gets whether locked rows are accessed like all others. Only the member's own work does that.</summary>
     internal bool IgnoresLocks { get; private set; }
 
@@ -213,7 +216,7 @@ internal sealed class Rows
     /// <param name="runningMillis">From when on a time to live counts that begins now.</param>
     internal void BeginCommand(in PrepareContext context, PrimitiveKind kind, ReadOnlySpan<byte> name, long number, long runningMillis)
     {
-        _runningMillis = runningMillis;
+        (_runningMillis, ClockMillis) = (runningMillis, context.ClockMillis);
         Begin(kind, name);
         (_reads, Session, Number, Version, TimeMillis) = (false, context.Session, number, context.Zxid, context.TimeMillis);
         (_restBytes, IsLed) = (context.MaxBytes / 2, context.ClockMillis != 0);

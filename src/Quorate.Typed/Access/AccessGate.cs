@@ -48,6 +48,9 @@ internal sealed class AccessGate
             return new(AnswerCode.Invalid, $"this member's release does not know the operation \"{request.What}\": upgrade the member");
         if (operation.Permission == Permission.MemberOnly)
             return new(AnswerCode.NotAllowed, $"only members may send the operation \"{operation.Name}\"");
+        Mutants.Swap(Mutant.GossipSkipsGate, ref user, request.Path == RequestPath.Gossip ? User.Unrestricted : user);
+        Mutants.Swap(Mutant.MessagesSkipGate, ref user, request.Kind == MessageLimits.Kind ? User.Unrestricted : user);
+        Mutants.Swap(Mutant.HttpSkipsGate, ref user, request.Path == RequestPath.Http ? User.Unrestricted : user);
         if (ReferenceEquals(user, User.Unrestricted)) return null;
         return PermissionRules.Missing(user.Rights, request) is { } missing
             ? new(AnswerCode.NotAllowed, $"user {user.Name} lacks the right to {missing}") : null;
@@ -68,6 +71,8 @@ internal sealed class AccessGate
 
     private void Recheck()
     {
-        foreach (var client in _clients.ToArray()) client.Recheck();
+        var clients = _clients.ToArray();
+        Mutants.Swap(Mutant.RevocationSkipsConnections, ref clients, []);
+        foreach (var client in clients) client.Recheck();
     }
 }

@@ -61,6 +61,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
         if (gate.Users is not { } users || _user is not null) return null;
         string certificate = connection.Certificate;
         _user = WithoutPassword();
+        Mutants.Swap(Mutant.CertificateIsAnyUser, ref _user, users.Find(certificate) ?? _user);
         if (_user?.Proof != Proof.Certificate && users.Find(certificate) is not null) _who = "CN=" + certificate; // it is not that user
         if (_user is not null) return null;
         return certificate.Length > 0 ? $": its certificate names {certificate}, which is not a user added with --certificate" : "";
@@ -69,6 +70,9 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
     public Refusal? Authorize(in ClientRequest request) =>
         AccessGate.Authorize(gate.Users is null ? User.Unrestricted : _user ?? User.Unknown, request);
+
+    /// <summary>Checks whether an authorized command must be marked with <see cref="TransactionLog.ByReader"/>.</summary>
+    public bool HoldsAsReader(in ClientRequest request) => _user is { } user && PermissionRules.HoldsAsReader(user.Rights, request);
 
     public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;
 
@@ -79,7 +83,13 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public void AuditOutcome(AnswerCode code, long zxid) => _audited?.End(OutcomeOf(code, ""), zxid);
 
     /// <summary>Takes the place of <see cref="AuditOutcome"/> for a command that waits until its fence is confirmed.</summary>
-    public void AuditLater(long number) => _audited?.Postpone(number);
+    public void AuditLater(long number)
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.FenceAuditedEarly)) AuditOutcome(AnswerCode.Unconfirmed, 0);
+#endif
+        _audited?.Postpone(number);
+    }
 
     /// <summary>Writes the line of a command that was passed to <see cref="AuditLater"/>.</summary>
     public void AuditPostponed(long number, AnswerCode code, long zxid, string reason = "") =>

@@ -18,7 +18,9 @@ internal static class ConditionAnswer
         if ((AnswerCode)r.Byte() != AnswerCode.No) return false;
         r.Bytes(BytesBeforeEntry - 1 + sizeof(long));
         r.Sized();
-        return r.Ok && r.AtEnd;
+        bool shows = r.Ok && r.AtEnd;
+        Mutants.Swap(Mutant.WriterSeesStoredValue, ref shows, false);
+        return shows;
     }
 
     /// <summary>

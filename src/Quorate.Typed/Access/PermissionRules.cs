@@ -21,8 +21,19 @@ internal static class PermissionRules
         return parts.Ok ? Missing(rights, request, request.Operation!.Permission) : "run a transaction that cannot be decoded";
     }
 
+    /// <summary>Checks whether an authorized request holds something for a user that may not write it (access.md §5).</summary>
+    public static bool HoldsAsReader(UserRights rights, in ClientRequest request)
+    {
+        if (!request.Operation!.Has(OperationTraits.Holds)) return false;
+        var parts = request.Parts();
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
+            if (!rights.Allows(Right.Write, ClientRequest.ReadPart(ref parts).Name)) return true;
+        return !rights.WritesSomething;
+    }
+
     private static string? Missing(UserRights rights, in ClientRequest request, Permission needed)
     {
+        Mutants.Swap(Mutant.WriterManagesGroups, ref needed, needed == Permission.Manage && rights.WritesSomething ? default : needed);
         string? missing = needed switch
         {
             Permission.None => null,
@@ -33,8 +44,8 @@ internal static class PermissionRules
             Permission.ReadOrHold => Unless(rights, Right.Read | Right.Hold, "read", request),
             Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read", request),
             Permission.ReadAndWrite => Unless(rights, Right.Write, "write", request) ?? Unless(rights, Right.Read, "read", request),
-            Permission.SomeWrite => rights.WritesSomething ? null
-                : "write any name, which a transaction requires if it has an id or spans partitions",
+            Permission.SomeData => rights.UsesSomeData ? null
+                : "read or write any name, which a transaction requires if it has an id or spans partitions",
             Permission.ByTopicRole => Missing(rights, request, RoleOf(request) == TopicRole.Answerer ? Permission.Write : Permission.Read),
             _ => "act as a member",
         };
@@ -50,6 +61,7 @@ internal static class PermissionRules
     private static string? MissingForFence(UserRights rights, in FenceMark fence)
     {
         var name = FenceName.LockOf(fence.Name);
+        Mutants.Swap(Mutant.FenceNeedsNoPermission, ref rights, UserRights.All);
         return fence.Kind == default || rights.Allows(Right.Hold, name) ? null
             : Describe("hold", fence.Kind, name) + ", which its fence names";
     }

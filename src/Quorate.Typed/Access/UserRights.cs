@@ -25,6 +25,7 @@ internal sealed class UserRights
     {
         _given = [.. given.Select(static g => g.Prefix.Length == 0 && Has(g.Right, Right.Write) ? (g.Prefix, g.Right | Right.Manage) : g)];
         WritesSomething = Array.Exists(_given, static g => Has(g.Right, Right.Write));
+        UsesSomeData = Array.Exists(_given, static g => Has(g.Right, Right.Read | Right.Write));
         WritesUnreadNames = Array.Exists(_given, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
     }
 
@@ -33,6 +34,9 @@ internal sealed class UserRights
     public static UserRights All { get; } = new([([], Right.Read | Right.Write | Right.Hold)]);
 
     public bool WritesSomething { get; }
+
+    /// <summary>Whether the user may read or write any name at all.</summary>
+    public bool UsesSomeData { get; }
 
     /// <summary>Whether the user may write some name without being allowed to read it.</summary>
     public bool WritesUnreadNames { get; }

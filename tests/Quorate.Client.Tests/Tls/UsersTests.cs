@@ -15,7 +15,8 @@ public sealed class UsersTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _file = _authority.Write("users",
-            $"# comments stay\nann {s_secret} read=orders write=orders hold=jobs\nmachine certificate read=*\n");
+            $"# comments stay\nann {s_secret} read=orders write=orders hold=jobs\nmachine certificate read=*\n"
+            + $"admin {s_secret} read=* write=* hold=*\nreport {s_secret} read=*\n");
         _member = new QuorateMember(new QuorateOptions
         {
             Data = Path.Join(_authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", SecureClientPort = "0",
@@ -90,6 +91,43 @@ public sealed class UsersTests : IAsyncLifetime
         Assert.Contains("\"what\":\"transaction run\",\"name\":\"orders, orders-2\",\"outcome\":\"done\"", lines[0],
             StringComparison.Ordinal);
         Assert.Contains("\"name\":\"orders, prices\",\"outcome\":\"refused: user ann", lines[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_who_may_only_read_runs_a_transaction_across_partitions()
+    {
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        await using var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right");
+        await using var report = QuorateClient.Create(_member.ZooKeeper + ";user=report;password=right");
+        await admin.Groups.CreateAsync("far", new QuorateGroupOptions { Partitions = 1 }, stop.Token);
+        await admin.GetCounter("n").AddAsync(1, stop.Token);
+        await admin.GetGroup("far").GetCounter("n").AddAsync(2, stop.Token);
+        var (near, far) = (report.GetCounter("n"), report.GetGroup("far").GetCounter("n"));
+        foreach (bool hasId in (bool[])[false, true])
+        {
+            Assert.Equal(3, await report.TransactAsync(async (transaction, token) =>
+            {
+                if (hasId) await transaction.GetIdAsync(token);
+                return await transaction.GetAsync(near, token) + await transaction.GetAsync(far, token);
+            }, stop.Token));
+        }
+        Assert.Equal(3, await admin.GetGroup("far").GetCounter("n").AddAsync(1, stop.Token));
+    }
+
+    [Fact]
+    public async Task The_mark_of_a_fence_from_another_partition_is_audited_as_done()
+    {
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        await using (var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right"))
+        {
+            await admin.Groups.CreateAsync("far", new QuorateGroupOptions { Partitions = 1 }, stop.Token);
+            await using var grant = await admin.GetGroup("far").GetLock("night").AcquireAsync(stop.Token);
+            Assert.Null(await admin.GetMap<string, string>("orders").FencedBy(grant).GetAsync("k", stop.Token));
+        }
+        await _member.StopAsync(); // what waits is written
+        string lines = await File.ReadAllTextAsync(Path.Join(_authority.Directory, "audit"));
+        Assert.Contains("\"what\":\"map mark\",\"name\":\"orders\",\"outcome\":\"done\",\"zxid\"", lines, StringComparison.Ordinal);
+        Assert.DoesNotContain("unconfirmed", lines, StringComparison.Ordinal);
     }
 
     [Theory]

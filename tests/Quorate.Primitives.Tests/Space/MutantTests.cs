@@ -16,6 +16,11 @@ public class MutantTests
     private static readonly Dictionary<Mutant, Action> s_stories = new()
     {
         [Mutant.SpaceVersionUnchecked] = () => new KeptAnswerTests().A_transaction_for_another_version_is_skipped(),
+        [Mutant.ReadersNeverPause] = () => new ReaderHoldTests().Overlapping_locks_of_readers_do_not_block_a_write_for_good(),
+        [Mutant.ReaderKeepsTicket] = () => new ReaderHoldTests().A_reader_cannot_keep_rows_reserved(),
+        [Mutant.ReaderPassesReservation] = () => new ReaderHoldTests().A_reader_never_passes_the_reservation_of_a_writer(),
+        [Mutant.ReaderStoresWithoutLimit] =
+            () => new ReaderHoldTests().The_decisions_of_readers_are_bounded_and_settling_frees_their_place(),
         [Mutant.SpaceEndUnforeseen] = () => new ViewTests().Functions_see_the_rows_as_they_will_be(1),
         [Mutant.SpaceEndUntold] = () => new LineTests().Who_only_tries_does_not_pass_somebody_who_waits_behind_an_ended_session(),
         [Mutant.SpaceDueKeptAcrossTerms] = () => new LineTests().Who_waits_behind_an_ended_session_gets_in_under_the_next_leader(),

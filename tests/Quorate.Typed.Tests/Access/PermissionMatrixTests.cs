@@ -12,12 +12,13 @@ public class PermissionMatrixTests
     private static readonly Dictionary<string, ((string, Right)[] Given, Permission[] Has)> s_users = new()
     {
         ["nothing"] = ([], []),
-        ["reader"] = ([("a/", Right.Read)], [Permission.Read, Permission.ReadOrHold, Permission.ReadOrWrite, Permission.ByTopicRole]),
-        ["writer"] = ([("a/", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeWrite]),
+        ["reader"] = ([("a/", Right.Read)],
+            [Permission.Read, Permission.ReadOrHold, Permission.ReadOrWrite, Permission.ByTopicRole, Permission.SomeData]),
+        ["writer"] = ([("a/", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeData]),
         ["holder"] = ([("a/", Right.Hold)], [Permission.Hold, Permission.ReadOrHold]),
         ["manager"] = ([("a/", Right.Manage)], [Permission.Manage]),
-        ["neighbor"] = ([(Elsewhere, Right.Read | Right.Write | Right.Hold | Right.Manage)], [Permission.SomeWrite]),
-        ["writer-of-all"] = ([("", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeWrite, Permission.Manage]),
+        ["neighbor"] = ([(Elsewhere, Right.Read | Right.Write | Right.Hold | Right.Manage)], [Permission.SomeData]),
+        ["writer-of-all"] = ([("", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeData, Permission.Manage]),
         ["owner"] = ([("", Right.Read | Right.Write | Right.Hold)],
             [.. Enum.GetValues<Permission>().Where(p => p != Permission.MemberOnly)]),
     };
@@ -94,12 +95,34 @@ public class PermissionMatrixTests
     }
 
     [Fact]
-    public void A_reader_that_asks_for_a_transaction_id_is_told_that_an_id_needs_write_permission()
+    public void A_user_without_any_data_that_asks_for_a_transaction_id_is_told_what_is_missing()
     {
         var stage = new GateStage();
-        stage.Users.With("reader", Proof.Password, ("", Right.Read));
+        stage.Users.With("holder", Proof.Password, ("", Right.Hold));
         var begin = OperationTable.Find(RequestPath.Command, PrimitiveKind.Transaction, (byte)TransactionOperation.Begin)!;
-        Assert.Contains("if it has an id", Send(stage.Typed("reader"), begin, null).Reason, StringComparison.Ordinal);
+        Assert.Contains("if it has an id", Send(stage.Typed("holder"), begin, null).Reason, StringComparison.Ordinal);
+    }
+
+    /// <summary>A made-up ticket is older than all others. Only a user that may write all of the rows is trusted with one.</summary>
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData(Elsewhere, false)]
+    [InlineData(Name, true)]
+    public void What_a_user_holds_without_write_permission_is_bounded(string? writes, bool isTrusted)
+    {
+        var stage = new GateStage();
+        stage.Users.With("ann", Proof.Password, ("", Right.Read), (writes ?? "", writes is null ? Right.Hold : Right.Write));
+        stage.Stage.Street.Run(5_000);
+        var ann = stage.Typed("ann");
+        Outcome Reserve(byte flags) => ann.Command(PrimitiveKind.Transaction, Name, (byte)((byte)TransactionOperation.Reserve | flags), w =>
+        {
+            WritePart(w, OperationTable.Find(RequestPath.Command, PrimitiveKind.Map, (byte)DataOperation.Change)!, null);
+            w.Int64(1);
+        });
+        var outcome = Reserve(0);
+        Assert.Equal(isTrusted ? AnswerCode.Done : AnswerCode.Invalid, outcome.Code);
+        if (!isTrusted) Assert.Contains("without write permission", outcome.Reason, StringComparison.Ordinal);
+        Assert.Contains("does not know the operation", Reserve(TransactionLog.ByReader).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -135,14 +158,16 @@ public class PermissionMatrixTests
     }
 
     private static Outcome Transact(GateClient client, Operation part, byte[]? fence) =>
-        client.Command(PrimitiveKind.Transaction, Name, (byte)TransactionOperation.Run, w =>
-        {
-            var arguments = new ByteWriter();
-            WriteArguments(arguments, part, fence);
-            w.Int32(1);
-            byte[] name = Encoding.UTF8.GetBytes(Name);
-            new TransactionPart { Kind = part.Kind, Name = name, Operation = part.Code, Arguments = arguments.Written }.Write(w);
-        });
+        client.Command(PrimitiveKind.Transaction, Name, (byte)TransactionOperation.Run, w => WritePart(w, part, fence));
+
+    private static void WritePart(ByteWriter w, Operation part, byte[]? fence)
+    {
+        var arguments = new ByteWriter();
+        WriteArguments(arguments, part, fence);
+        w.Int32(1);
+        byte[] name = Encoding.UTF8.GetBytes(Name);
+        new TransactionPart { Kind = part.Kind, Name = name, Operation = part.Code, Arguments = arguments.Written }.Write(w);
+    }
 
     private static Outcome Send(GateClient client, Operation row, byte[]? fence)
     {

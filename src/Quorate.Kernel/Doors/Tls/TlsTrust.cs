@@ -21,7 +21,9 @@ internal static class TlsTrust
         // The framework trusts only self-signed authorities. Above a listed intermediate the root may be missing, or not listed.
         var faults = X509ChainStatusFlags.NoError;
         foreach (var status in chain?.ChainStatus ?? []) faults |= status.Status;
-        if (chain is not null && authorities is not null && ReachesAuthority(chain, authorities))
+        bool reaches = chain is not null && authorities is not null && ReachesAuthority(chain, authorities);
+        Mutants.Swap(Mutant.AnyRootTrusted, ref reaches, true);
+        if (reaches)
         {
             faults &= ~NoTrustedRoot;
             if (faults == X509ChainStatusFlags.NoError) errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;

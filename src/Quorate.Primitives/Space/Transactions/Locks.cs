@@ -24,6 +24,9 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>The whole key of the row that the last <see cref="LockedException"/> was about.</summary>
     public ByteWriter Met { get; } = new(256);
 
+    /// <summary>Gets or sets when a write first met a shared lock since readers last paused, by this leader's clock.</summary>
+    public long? WriteBlockedAt { get; set; }
+
     /// <summary>Mostly not, and then nobody pays for them.</summary>
     public bool Any(Rows asker) => applied.Locks > 0 || (!asker.Reads && pending.Rows.Locks > 0);
 
@@ -39,6 +42,7 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
 #if MUTANTS
         if (Mutants.On(asker.Reads ? Mutant.LockedRowRead : Mutant.LockedRowChanged)) return;
 #endif
+        if (!alone && !asker.Reads) WriteBlockedAt ??= asker.ClockMillis;
         throw Meet(key);
     }
 

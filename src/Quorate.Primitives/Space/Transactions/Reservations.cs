@@ -10,6 +10,7 @@ namespace Quorate.Primitives.Space.Transactions;
 /// <code>
 /// 1, hash of a row's key, ticket: nothing. Owned by the session, and expires after <see cref="LifeMillis"/>
 /// 2, session: Byte how often the session was refused because of a reservation, or <see cref="Reserves"/>. Owned by the session
+/// 3 and 4: see <see cref="ReaderHolds"/>
 /// </code>
 /// </summary>
 internal sealed class Reservations(Rows own, Locks locks)
@@ -28,12 +29,16 @@ internal sealed class Reservations(Rows own, Locks locks)
 
     private readonly List<ulong> _rows = [];
     private readonly ByteWriter _key = new(32);
+    private ReaderHolds? _readers;
+
+    /// <summary>Gets the bounds on what users without write permission lock and reserve.</summary>
+    public ReaderHolds Readers => _readers ??= new ReaderHolds(own, locks);
 
     /// <summary>Implements <see cref="TransactionOperation.Reserve"/>.</summary>
     public AnswerCode Reserve(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         long ticket = ReadRequest(ref r, rows);
-        if (ticket == 0) ticket = rows.TimeMillis << VersionBits | rows.Version & ((1 << VersionBits) - 1);
+        if (ticket == 0) ticket = FirstTicketAt(rows.TimeMillis) | rows.Version & ((1 << VersionBits) - 1);
         bool isQueued = true, isFirst = true;
         foreach (ulong row in _rows) isQueued &= own.TryGet(KeyOf(row, ticket), out _);
         foreach (ulong row in _rows)
@@ -75,6 +80,18 @@ internal sealed class Reservations(Rows own, Locks locks)
         }
         return -1;
     }
+
+    /// <summary>Checks whether any part uses a row that an older transaction has reserved. No session is let pass.</summary>
+    public bool IsAnyReserved(ByteReader parts, long ticket, Rows rows)
+    {
+        own.BeginOwn(rows, SpaceKeys.Reservations);
+        _rows.Clear();
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--) AddRows(TransactionPart.Read(ref parts));
+        return HasOlder(ticket);
+    }
+
+    /// <summary>Gets the lowest ticket that is issued at a log time.</summary>
+    public static long FirstTicketAt(long timeMillis) => timeMillis << VersionBits;
 
     private bool HasOlder(long ticket)
     {

@@ -8,6 +8,8 @@ namespace Quorate.Primitives.Space.Transactions;
 /// </summary>
 internal sealed class Transaction : IPrimitive
 {
+    private const string Unknown = "the leader's release does not know this of transactions";
+
     private readonly TransactionParts _parts;
     private readonly PreparedTransactions _prepared;
     private readonly Decisions _decisions;
@@ -21,7 +23,30 @@ internal sealed class Transaction : IPrimitive
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        switch ((TransactionOperation)operation)
+        var what = (TransactionOperation)(operation & ~TransactionLog.ByReader);
+        bool byReader = (byte)what != operation;
+        if (byReader && rows.Level < RulesLevel.V1) throw new FunctionException(Unknown);
+        ByteReader first = arguments, rest = arguments;
+        var bytes = rest.Bytes(rest.Remaining);
+        var readers = rows.Reservations!.Readers;
+        if (byReader && !readers.Admits(what, bytes, rows))
+        {
+            arguments = rest;
+            answer.Int32(0);
+            answer.Byte((byte)AnswerCode.Busy);
+            return AnswerCode.No;
+        }
+        var code = Dispatch(what, ref arguments, rows, answer);
+        if (code != AnswerCode.Done || arguments.Failed) return code;
+        if (byReader) readers.Add(what, bytes, rows);
+        else if (what is TransactionOperation.Finish or TransactionOperation.Resolve) readers.OnFinished(first, rows);
+        else if (what == TransactionOperation.Settle) readers.OnSettled(first, rows);
+        return code;
+    }
+
+    private AnswerCode Dispatch(TransactionOperation operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        switch (operation)
         {
             case TransactionOperation.Run: return Run(ref arguments, rows, answer);
             case TransactionOperation.Prepare: return _prepared.Prepare(ref arguments, rows, answer);
@@ -34,7 +59,7 @@ internal sealed class Transaction : IPrimitive
             case TransactionOperation.Finished: return Decisions.Finish(ref arguments, rows);
             case TransactionOperation.Reserve: return rows.Reservations!.Reserve(ref arguments, rows, answer);
             case TransactionOperation.Release: return rows.Reservations!.Release(ref arguments, rows);
-            default: throw new FunctionException("the leader's release does not know this of transactions");
+            default: throw new FunctionException(Unknown);
         }
     }
 

@@ -1,0 +1,30 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Quorate.Kernel.Doors;
+
+namespace Quorate.Cli.Tests;
+
+/// <summary>Judges certificates without a handshake. That keeps the work on one thread, where a planted bug applies.</summary>
+public sealed class CertificateChainTests
+{
+    [Fact]
+    public void Only_a_chain_through_a_listed_authority_is_trusted()
+    {
+        using var root = new Authority("Root");
+        using var members = new Authority("Members", root);
+        using var clients = new Authority("Clients", root);
+        var identity = TlsIdentity.Read(new TlsFiles(members.Give("own"), Authority: members.File));
+        Assert.Null(WhyNot(members, identity));
+        Assert.NotNull(WhyNot(clients, identity));
+        Assert.NotNull(WhyNot(root, identity));
+    }
+
+    private static string? WhyNot(Authority issuer, TlsIdentity identity)
+    {
+        using var shown = X509Certificate2.CreateFromPem(File.ReadAllText(issuer.Give("other")));
+        using var chain = new X509Chain { ChainPolicy = identity.Policy() };
+        chain.ChainPolicy.ExtraStore.ImportFromPemFile(issuer.File);
+        var errors = chain.Build(shown) ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors;
+        return TlsTrust.WhyNot(errors, shown, chain, "", identity.Authorities);
+    }
+}
