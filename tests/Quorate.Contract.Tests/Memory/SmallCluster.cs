@@ -38,11 +38,12 @@ internal sealed class SmallCluster : IAsyncDisposable
         AssertAllRun();
         try
         {
-            await call();
+            await call().WaitAsync(Wait.Timeout);
             return true;
         }
-        catch (Exception failure) when (failure is QuorateUnavailableException or QuorateOutcomeUnknownException)
+        catch (Exception failure) when (failure is QuorateUnavailableException or QuorateOutcomeUnknownException or TimeoutException)
         {
+            AssertAllRun();
             return false;
         }
     }, "the call succeeds");
