@@ -19,6 +19,23 @@ public class LostQuorumTests
     [Fact]
     public void A_member_that_was_removed_counts_as_lost() => Assert.False(LostQuorum.HasQuorum(Of(1, Second, Third), Of(1, Replaced)));
 
+    /// <summary>Member 1 is lost. Members 2 and 3 have copies, which may have reached different configurations.</summary>
+    [Fact]
+    public void All_survivors_choose_the_same_member_to_recover()
+    {
+        var (listed, root) = (Of(1, Second, Third), Of(Replaced, Second, Third));
+        ClusterConfiguration[] copies = [listed, Of(1, 0, Third), Of(Replaced, Second, Third)];
+        Assert.All(copies, latest => Assert.Equal(new ReplicaId(2), LostQuorum.Recoverer(listed, latest, root)));
+    }
+
+    [Fact]
+    public void The_choice_passes_on_when_the_chosen_copy_is_lost()
+    {
+        var listed = Of(1, Second, Third);
+        Assert.Equal(new ReplicaId(3), LostQuorum.Recoverer(listed, listed, Of(Replaced, Replaced + 1, Third)));
+        Assert.Equal(new ReplicaId(1), LostQuorum.Recoverer(listed, Of(Replaced, Second, Third), Of(Replaced)));
+    }
+
     private static ClusterConfiguration Of(params ulong[] directories) =>
         new(directories.Select(static (d, i) => new ConfiguredMember(new ReplicaId((byte)(i + 1)), d, d != 0, $"m{i}:1")));
 }

@@ -12,7 +12,7 @@ internal static class PartitionChoice
           - Writes that only the lost replicas had acknowledged are lost.
           - Sessions in these partitions end, and no client is let in there before the longest session time-out has passed.
           - Fencing tokens and versions continue far above the old ones.
-          - Never recover the same partition at another member, and never start a lost member with its old data.
+          - Never start a lost member with its old data.
           - This cannot be undone. Copy the data directory first if you may need it.
         """;
 
@@ -43,5 +43,6 @@ internal static class PartitionChoice
 
     private static string? WhyNotLast(Survivor survivor, SurvivingPartition partition) =>
         string.Join(", ", LostQuorum.OtherCopies(survivor, partition).Select(static id => id.Value)) is { Length: > 0 } others
-            ? $"it has lost its quorum, but other members ({others}) have a copy too: choose ONE of them, and add --partition there" : null;
+            ? $"it has lost its quorum, but other members ({others}) have a copy too, and writes that only they have would be lost. "
+                + "Name it with --partition to recover it from this copy" : null;
 }

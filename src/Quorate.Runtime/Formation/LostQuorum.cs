@@ -17,9 +17,28 @@ internal static class LostQuorum
         if (survivor.Groups!.MayLack(partition) || partition.Row.Present.Find(survivor.Self) is null)
             return "this member has no vote in it, so its copy may be incomplete";
         // Either may be the newer one: the catalogue learns of changes late, and this copy may have fallen behind.
-        return HasQuorum(copy.Latest, survivor.Configuration) || HasQuorum(partition.Row.Present, survivor.Configuration)
-            ? "a quorum of its voters still has data, as far as this member knows" : null;
+        if (HasQuorum(copy.Latest, survivor.Configuration) || HasQuorum(partition.Row.Present, survivor.Configuration))
+            return "a quorum of its voters still has data, as far as this member knows";
+        return Recoverer(partition.Row.Present, copy.Latest, survivor.Configuration) is { } other && other != survivor.Self
+            ? $"member {other.Value} has a copy too, and only that member may recover it, so that it cannot be recovered twice. Run this "
+                + $"command there. To use this copy instead, first remove member {other.Value} or start it with an empty data directory"
+            : null;
     }
+
+    /// <summary>
+    /// Chooses the one member that may recover a partition: the surviving voter with the lowest id. Stopped members cannot ask each other,
+    /// but each of them computes the same result. It changes only when the root records that the chosen member's data is lost. The voters
+    /// of the catalog come first, because all survivors know those, while their own copies may have reached different configurations.
+    /// </summary>
+    /// <param name="listed">The partition's configuration in the catalog.</param>
+    /// <param name="latest">The newest configuration in this member's copy.</param>
+    /// <param name="root">The root's configuration.</param>
+    internal static ReplicaId? Recoverer(ClusterConfiguration listed, ClusterConfiguration latest, ClusterConfiguration root) =>
+        FirstSurvivor(listed, root) ?? FirstSurvivor(latest, root);
+
+    private static ReplicaId? FirstSurvivor(ClusterConfiguration partition, ClusterConfiguration root) =>
+        partition.Members.Where(m => m.Voter && !IsLost(m, root)).OrderBy(static m => m.Id.Value).Select(static m => (ReplicaId?)m.Id)
+            .FirstOrDefault();
 
     /// <summary>Returns the other voters that still have their copy.</summary>
     public static IEnumerable<ReplicaId> OtherCopies(Survivor survivor, SurvivingPartition partition) =>

@@ -15,9 +15,7 @@ public sealed class PartitionRecoveryTests
     {
         using var all = Ensemble.Start(zookeeper: false, 5, s_setting);
         Ask(all, "groups", "create", "orders", "--partitions", "1");
-        using var listed = JsonDocument.Parse(Get((QuorateMember)all[0], "/api/groups"));
-        QuorateMember[] holders = [.. listed.RootElement.GetProperty("groups")[0].GetProperty("members").EnumerateArray()
-            .Select(id => (QuorateMember)all[id.GetInt32() - 1])];
+        var holders = HoldersOf(all);
         var last = holders[0];
 
         // While the third holder is down, the write needs the copy that will be the last one.
@@ -50,15 +48,46 @@ public sealed class PartitionRecoveryTests
         Assert.Equal("17", Ask(all, "map", "get", "stock", "bolts", "--group", "orders"));
     }
 
+    /// <summary>Two of four replicas are no quorum, so two copies are left, and both members are stopped when the operator tries.</summary>
+    [InteropFact(Needs.Quorate)]
+    public void A_partition_with_two_copies_left_is_recovered_at_only_one_of_them()
+    {
+        using var all = Ensemble.Start(zookeeper: false, 5, s_setting);
+        Ask(all, "groups", "create", "orders", "--partitions", "1", "--replicas", "4");
+        var holders = HoldersOf(all);
+        long before = Put(all, "bolts");
+        foreach (var lost in holders[2..]) lost.Kill();
+        foreach (var lost in holders[2..]) Directory.Delete(lost.Data, recursive: true);
+        foreach (var lost in holders[2..]) lost.Start();
+        all.WaitUntilAllServe(60);
+        long known = long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture);
+        foreach (var left in holders[..2]) left.WaitUntilItHas(known);
+        foreach (var left in holders[..2]) Assert.Equal(0, left.Stop());
+
+        var (code, said) = Recover(holders[0], "--partition", "1");
+        Assert.True(code == 0, said);
+        (code, said) = Recover(holders[1], "--partition", "1");
+        Assert.True(code == 2 && said.Contains("only that member may recover it", StringComparison.Ordinal), said);
+        foreach (var left in holders[..2]) left.Start();
+        Assert.True(Put(all, "nuts") > before);
+    }
+
+    private static QuorateMember[] HoldersOf(Ensemble all)
+    {
+        using var listed = JsonDocument.Parse(Get((QuorateMember)all[0], "/api/groups"));
+        return [.. listed.RootElement.GetProperty("groups")[0].GetProperty("members").EnumerateArray()
+            .Select(static id => id.GetInt32()).Order().Select(id => (QuorateMember)all[id - 1])];
+    }
+
     /// <summary>The log of a recovered partition continues at position 2^30, which is 1073741824.</summary>
     private static bool HasThreeVotersAfterRecovery(string line) =>
         line.Contains("group orders", StringComparison.Ordinal) && line.Contains("configuration at 10737", StringComparison.Ordinal)
         && !line.Contains("learner", StringComparison.Ordinal);
 
-    private static (int Code, string Said) Recover(QuorateMember member)
+    private static (int Code, string Said) Recover(QuorateMember member, params string[] more)
     {
         var (code, said, error) =
-            Child.Run(Mode.Scratch, [Mode.Quorate, "recover", "--data", member.Data, "--group", "orders", "--yes"], 60);
+            Child.Run(Mode.Scratch, [Mode.Quorate, "recover", "--data", member.Data, "--group", "orders", "--yes", .. more], 60);
         return (code, said + error);
     }
 
