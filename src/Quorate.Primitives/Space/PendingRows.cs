@@ -45,6 +45,9 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Gets an upper bound of the bytes that the present request's changes take in its log entry.</summary>
     public long RequestBytes { get; private set; }
 
+    /// <summary>Gets or sets the work of all functions so far: one for a row that is visited, and ten or more for a change.</summary>
+    public long Work { get; set; }
+
     /// <summary>Adds the numbers of the pending rows that a session owns.</summary>
     public void CollectOwned(long session, List<int> into)
     {

@@ -29,7 +29,13 @@ internal ref struct RowScan
         if (_pending is not null) _p = _pending.Previous(_p);
     }
 
-    public bool TryNext(out Row row)
+    public bool TryNext(out Row row) => TryNext(default, out row);
+
+    /// <summary>
+    /// Gets the next row, and ends at the first key without this prefix. Unlike a test by the caller, this also ends at rows whose deletion
+    /// is pending, of which there can be any number.
+    /// </summary>
+    public bool TryNext(scoped ReadOnlySpan<byte> prefix, out Row row)
     {
         row = default;
         while (true)
@@ -42,6 +48,7 @@ internal ref struct RowScan
             var (table, found) = order < 0 ? (_applied, applied) : (_pending!, pending);
             var key = table.Key(found);
             if (!key.StartsWith(_rows.Scope) || IsBehindLock(key)) return EndsAtLock(out row);
+            if (!prefix.IsEmpty && !key[_rows.Scope.Length..].StartsWith(prefix)) return false;
             if (order <= 0) _a = Step(_applied, _a);
             if (order >= 0) _p = Step(_pending!, _p);
             if (!_rows.IsThere(table[found])) continue;

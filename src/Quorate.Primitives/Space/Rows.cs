@@ -15,7 +15,7 @@ internal sealed class Rows
     private readonly Fences? _fences;
     private readonly ByteWriter _key = new(256), _own = new(256);
     private int _scope, _restBytes, _finishBytes;
-    private long _rest, _runningMillis;
+    private long _rest, _runningMillis, _locksPassed, _locksPassedLast;
     private bool _reads, _isBudgeted, _finishes;
 
     internal Rows(RowTable applied, PendingRows pending, SpaceLimits limits, Locks? locks = null, Fences? fences = null) =>
@@ -152,7 +152,8 @@ internal sealed class Rows
     /// False when half of what one call may do is done, or half of a transaction is full: whoever removes row after row ends here, and goes
     /// on with the next command.
     /// </summary>
-    public bool HasRoom => _finishes ? FinishHasRoomFor(0) : _rest > SpaceLimits.RowBudget / 2 && _restBytes > 0;
+    public bool HasRoom => _finishes ? FinishHasRoomFor(0)
+        : _rest > SpaceLimits.RowBudget / 2 && _restBytes > 0 && _locksPassed <= SpaceLimits.RowBudget / 2;
 
     /// <summary>From here on these are the rows of another primitive. What the call may cost stays one sum.</summary>
     public void Turn(PrimitiveKind kind, ReadOnlySpan<byte> name)
@@ -255,6 +256,7 @@ internal sealed class Rows
     {
         Turn(kind, name);
         (_rest, _isBudgeted, _finishes, IgnoresLocks) = (SpaceLimits.RowBudget, true, false, false);
+        _locksPassed = _locksPassedLast = 0;
     }
 
     private bool TryFind(ReadOnlySpan<byte> from, out Row row)
@@ -311,8 +313,28 @@ internal sealed class Rows
     /// <summary>The number of row reads that a change counts as in <see cref="SpaceLimits.RowBudget"/>.</summary>
     private const int ChangeCost = 10;
 
+    /// <summary>The bytes of a written value that count as one unit of <see cref="Work"/>.</summary>
+    private const int BytesPerWork = 64;
+
+    /// <summary>Gets the work of all functions of this space so far, including the work that no budget limits.</summary>
+    internal long Work => _pending.Work;
+
+    /// <summary>
+    /// Counts the released locks that a scan has passed because their release is not applied yet. Every scan passes them again, so a
+    /// command with many scans is limited. The latest scan does not count, which lets each command make progress.
+    /// </summary>
+    /// <returns><see langword="false"/> if the command must wait until the releases are applied.</returns>
+    internal bool TryPassLocks(long count)
+    {
+        Mutants.Swap(Mutant.ReleasedLocksUncounted, ref count, 0L);
+        _locksPassed += _locksPassedLast;
+        _locksPassedLast = count;
+        return _reads || !_isBudgeted || _locksPassed <= 2L * SpaceLimits.RowBudget + count;
+    }
+
     internal void Spend(int cost)
     {
+        _pending.Work += cost;
         _rest -= cost;
         if (_rest < 0 && _isBudgeted) throw new FunctionException("it would have to look at too many rows at once");
     }
@@ -324,6 +346,7 @@ internal sealed class Rows
             throw new FunctionException($"a key may have {SpaceKeys.MaxKeyBytes} bytes, and this one has {key.Length}");
         if (value.Length > Limits.MaxEntryBytes) throw new FunctionException("a value is larger than a log entry");
         Spend(ChangeCost);
+        _pending.Work += value.Length / BytesPerWork;
         _restBytes -= key.Length + value.Length + PendingRows.ChangeBytes;
     }
 }

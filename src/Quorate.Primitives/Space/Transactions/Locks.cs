@@ -63,10 +63,17 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
         own.BeginOwn(asker, SpaceKeys.Locks);
         KeyOf(from);
         var scan = backwards ? own.ScanBack(_key.Written) : own.Scan(_key.Written);
-        var name = asker.Scope[..^1]; // behind it a zero, but where all rows before the next name are wanted
-        while (scan.TryNext(out var row) && row.Key[0] == Held && row.Key[1..].StartsWith(name) && row.Key[1 + name.Length] == 0)
-            if (!asker.Reads || row.Value[0] != 0) return row.Key[1..];
-        return default;
+        _bytes.Clear();
+        _bytes.Byte(Held);
+        _bytes.Bytes(asker.Scope[..^1]); // the last byte is 1 while a scan from the last row begins
+        _bytes.Byte(0);
+        long before = own.Work;
+        Row row;
+        bool found;
+        do found = scan.TryNext(_bytes.Written, out row);
+        while (found && asker.Reads && row.Value[0] == 0);
+        if (!asker.TryPassLocks(own.Work - before - 1)) throw Meet(from);
+        return found ? row.Key[1..] : default;
     }
 
     /// <summary>Nobody else has it, or all only look at it: that was judged before.</summary>
@@ -74,8 +81,10 @@ internal sealed class Locks(Rows own, RowTable applied, PendingRows pending)
     {
         _value.Clear();
         bool isHeld = TryGet(asker, key, out bool wasAlone, out var holders);
+        bool isOwn = Has(holders, id);
+        if (isOwn && (wasAlone || !alone)) return; // all parts may have the same fence, and its row lists every holder
         _value.Bool(alone || wasAlone);
-        if (!Has(holders, id)) WriteId(_value, id);
+        if (!isOwn) WriteId(_value, id);
         if (isHeld) _value.Bytes(holders);
         own.Put(KeyOf(key), _value.Written);
         if (_value.Length != 1 + IdBytes && (alone || wasAlone)) throw new InvariantException("OneChangesARow", id.ToString());

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Quorate.Kernel.Typed;
 using Quorate.Primitives.Tree;
 
@@ -43,7 +42,7 @@ internal sealed class Reservations(Rows own, Locks locks)
         foreach (ulong row in _rows) isQueued &= own.TryGet(KeyOf(row, ticket), out _);
         foreach (ulong row in _rows)
         {
-            if (!own.TryGetBefore(KeyOf(row, ticket), out var ahead) || !IsOf(ahead, row)) continue;
+            if (!TryGetOlder(row, ticket, out var ahead)) continue;
             if (isQueued) throw locks.Meet(own.FullKey(ahead.Key));
             isFirst = false;
         }
@@ -96,7 +95,7 @@ internal sealed class Reservations(Rows own, Locks locks)
     private bool HasOlder(long ticket)
     {
         foreach (ulong row in _rows)
-            if (own.TryGetBefore(KeyOf(row, ticket), out var ahead) && IsOf(ahead, row)) return true;
+            if (TryGetOlder(row, ticket, out _)) return true;
         return false;
     }
 
@@ -126,8 +125,12 @@ internal sealed class Reservations(Rows own, Locks locks)
 
     private byte RefusalsOf(long session) => own.TryGet(KeyOf(session), out var row) ? row.Value[0] : (byte)0;
 
-    private static bool IsOf(in Row reservation, ulong row) =>
-        reservation.Key[0] == Reservation && BinaryPrimitives.ReadUInt64BigEndian(reservation.Key[1..RowBytes]) == row;
+    /// <summary>Gets the reservation of the row that is just ahead of the ticket.</summary>
+    private bool TryGetOlder(ulong row, long ticket, out Row ahead)
+    {
+        var key = KeyOf(row, ticket);
+        return own.ScanBack(key).TryNext(key[..RowBytes], out ahead);
+    }
 
     private ReadOnlySpan<byte> KeyOf(ulong row, long ticket)
     {
