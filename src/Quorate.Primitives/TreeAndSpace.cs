@@ -95,6 +95,8 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
 
     public void CollectDue(int max, List<byte[]> requests) => Space.CollectDue(max, requests);
 
+    public bool HasPrepared => Space.HasPrepared;
+
     public void CollectPrepared(long newest, List<TransactionId> into) => Space.CollectPrepared(newest, into);
 
     public FenceFloor FloorOf(PrimitiveKind kind, ReadOnlySpan<byte> name, long applied) =>

@@ -126,6 +126,9 @@ internal sealed partial class RowSpace
         if (_rows.Locks > 0) _locks.Collect(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), newest, into);
     }
 
+    /// <summary>Gets a value indicating whether any transaction waits for its decision here.</summary>
+    public bool HasPrepared => _rows.Locks > 0;
+
     public bool IsPrepared(in TransactionId id)
     {
         if (_rows.Locks == 0) return false;

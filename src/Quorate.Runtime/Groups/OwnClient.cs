@@ -11,8 +11,11 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
 {
-    /// <summary>The most commands that wait for their answers. The partition keeps each answer until it is confirmed.</summary>
-    public const int MaxInFlight = 64;
+    /// <summary>
+    /// The most commands that wait for their answers. The partition keeps each answer, of a few bytes, until it is confirmed. All abandoned
+    /// transactions that one look finds fit, so they share one round trip (transactions.md §4).
+    /// </summary>
+    public const int MaxInFlight = 1_024;
 
     private const int TimeoutMillis = 10_000;
 
@@ -41,7 +44,17 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     /// </summary>
     public long Answered { get; private set; }
 
-    private bool HasSendable => _unsent.Count > 0 && _inFlight.Count < MaxInFlight && _link is not { IsAttached: false };
+    private bool HasSendable => _unsent.Count > 0 && _inFlight.Count < Window && _link is not { IsAttached: false };
+
+    private static int Window
+    {
+        get
+        {
+            int window = MaxInFlight;
+            Mutants.Swap(Mutant.AbandonedInSmallBatches, ref window, 2);
+            return window;
+        }
+    }
 
     /// <summary>Determines whether the command with this number is queued or waits for its answer. Number 0 is never pending.</summary>
     public bool IsPending(long number) => (_inFlight.TryPeek(out var oldest) || _unsent.TryPeek(out oldest)) && number >= oldest.Number;
@@ -67,7 +80,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     {
         if (HasSendable)
         {
-            if (now.Micros < _notBefore) return;
+            // Every turn tries, because an answer makes room in the window long before the next poll.
             if (!sessions.Serving || !sessions.WindowOpen) _notBefore = now.Micros + PollMicros;
             else if (_link is null) Open(now);
             else Send(now, _link);

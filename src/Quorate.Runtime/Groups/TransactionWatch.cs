@@ -8,42 +8,40 @@ namespace Quorate.Runtime.Groups;
 /// 1. Whoever leads a partition asks the root about each transaction that has waited there for a while. The root's answer is a decision:
 ///    what was undecided never happens from then on.
 /// 2. Whoever leads a partition finishes what the root lists as decided and not finished by it, and then says so.
-/// 3. Whoever leads the root says it for partitions that are gone.
+/// 3. Whoever leads the root says it for partitions that are not in the catalog: they are gone, or never existed.
 /// </code>
 /// </summary>
 internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnClient root)
 {
-    private const long LookMicros = 200_000;
+    private const long LookMicros = 50_000;
+
+    /// <summary>The pause before a partition's next batch, if the last one has not finished its first transaction.</summary>
+    private const long RetryMicros = 200_000;
 
     /// <summary>
     /// A transaction that has been prepared for this long has lost its client, or its client is slow. Aborting it too early costs the
-    /// client another attempt. With the delay until the next look, this leaves about half a second of the two that are documented.
+    /// client another attempt. Two looks later at most, the members begin, which leaves 0.7 of the two seconds that are documented.
     /// </summary>
     private const long AbandonedMicros = 1_200_000;
 
     /// <summary>The interval between scans of the root's decisions. No lock waits for a scan, and each takes up to a millisecond.</summary>
     private const long ScanMicros = 1_000_000;
 
-    private readonly SortedDictionary<int, OwnClient> _clients = [];
+    private readonly SortedDictionary<int, Led> _led = [];
     private readonly SortedDictionary<int, VersionHistory> _histories = [];
     private readonly List<TransactionId> _prepared = [];
     private readonly List<Decided> _decided = [];
-    private long _next, _nextScan, _rootSeen;
+    private long _next, _nextScan, _rootSeen, _lastFinished;
+    private bool _hasPrepared;
     private TransactionId _reported;
-
-    /// <summary>
-    /// The root has answered all words of earlier looks. Asked once a look: else one word would keep all others of this look back, and what
-    /// killed clients leave would be finished at one a second.
-    /// </summary>
-    private bool _maySay;
 
     public long NextWake
     {
         get
         {
-            long wake = Instant.Never;
-            if (_clients.Count == 0) return wake; // to walk over them costs an object
-            foreach (var client in _clients.Values) wake = Math.Min(wake, client.NextWake);
+            long wake = _hasPrepared ? _next : Instant.Never;
+            if (_led.Count == 0) return wake; // to walk over them costs an object
+            foreach (var led in _led.Values) wake = Math.Min(wake, led.Client.NextWake);
             return wake;
         }
     }
@@ -51,80 +49,110 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
     public void Pump(Instant now, IReadOnlyList<Partition> here)
     {
         if (now.Micros >= _next) Look(now, here);
-        foreach (var partition in here)
-            if (_clients.Count > 0 && _clients.TryGetValue(partition.Number, out var client))
-                partition.Within((client, now), static (_, say) => say.client.Pump(say.now));
+        _hasPrepared = false;
+        for (int i = 0; i < here.Count; i++)
+        {
+            _hasPrepared |= MachineOf(here[i]).HasPrepared;
+            if (_led.Count > 0 && _led.TryGetValue(here[i].Number, out var led))
+                here[i].Within((led.Client, now), static (_, say) => say.Client.Pump(say.now));
+        }
     }
 
     private void Look(Instant now, IReadOnlyList<Partition> here)
     {
         _next = now.Micros + LookMicros;
-        _maySay = !root.IsBusy;
         _decided.Clear();
-        if (now.Micros >= _nextScan)
-        {
-            _nextScan = now.Micros + ScanMicros;
-            if (catalogue.Version != 0) catalogue.CollectDecided(_rootSeen, _decided);
-            _rootSeen = member.Sessions.LastZxid;
-        }
-        if (_clients.Count > 0 || _histories.Count > here.Count) ForgetAbsent(here);
+        if (now.Micros >= _nextScan && !root.IsPending(_lastFinished)) Scan(now, here);
+        if (_led.Count > 0 || _histories.Count > here.Count) ForgetAbsent(here);
         for (int i = 0; i < here.Count; i++)
         {
             // Followers keep a history too. Otherwise, each change of leaders would restart the wait.
             if (!_histories.TryGetValue(here[i].Number, out var history))
                 _histories.Add(here[i].Number, history = new VersionHistory(AbandonedMicros));
             history.Record(now, here[i].Sessions.LastZxid);
-            if (Leads(here[i])) here[i].Within(this, static (p, watch) => watch.Look(p));
+            if (Leads(here[i])) here[i].Within((Watch: this, now), static (p, look) => look.Watch.Look(look.now, p));
         }
-        if (!member.Sessions.Leading || !_maySay) return;
+    }
+
+    private void Scan(Instant now, IReadOnlyList<Partition> here)
+    {
+        _nextScan = now.Micros + ScanMicros;
+        bool leadsRoot = member.Sessions is { Leading: true, Serving: true };
+        if (leadsRoot || here.Count > 0) catalogue.CollectDecided(_rootSeen, _decided);
+        _rootSeen = member.Sessions.LastZxid;
+        if (leadsRoot && _decided.Count > 0) ReportUnlisted();
+    }
+
+    /// <summary>A decision comes after the catalog has its partitions. One report removes all unlisted partitions from it.</summary>
+    private void ReportUnlisted()
+    {
+        HashSet<int> listed = [.. catalogue.Groups.SelectMany(static group => group.Partitions).Select(static p => p.Number)];
+        TransactionId? last = null;
         foreach (var (id, partition) in _decided)
-            if (catalogue.IsGone(partition)) SayFinished(id, partition);
+        {
+            if (id == last || listed.Contains(partition)) continue;
+            SayFinished(id, partition);
+            last = id;
+        }
     }
 
     private void ForgetAbsent(IReadOnlyList<Partition> here)
     {
-        foreach (int gone in _clients.Keys.Where(n => !here.Any(p => p.Number == n && Leads(p))).ToArray()) _clients.Remove(gone);
+        foreach (int gone in _led.Keys.Where(n => !here.Any(p => p.Number == n && Leads(p))).ToArray()) _led.Remove(gone);
         foreach (int gone in _histories.Keys.Where(n => !here.Any(p => p.Number == n)).ToArray()) _histories.Remove(gone);
     }
 
     private static bool Leads(Partition partition) => partition.Sessions is { Leading: true, Serving: true };
 
-    private void Look(Partition partition)
+    private static IPreparingMachine MachineOf(Partition partition) => (IPreparingMachine)partition.Sessions.Machine;
+
+    /// <summary>Starts a batch, unless the partition's last one is under way. No partition waits for the batch of another.</summary>
+    private void Look(Instant now, Partition partition)
     {
-        if (_clients.TryGetValue(partition.Number, out var client) && client.IsBusy) return; // all of it would be said again
-        var machine = (IPreparingMachine)partition.Sessions.Machine;
+        var machine = MachineOf(partition);
+        var led = _led.GetValueOrDefault(partition.Number);
+        bool isBusy = led is not null && (led.Client.IsBusy || root.IsPending(led.LastAsk));
         _prepared.Clear();
-        machine.CollectPrepared(_histories[partition.Number].Old, _prepared);
+        if (!isBusy) machine.CollectPrepared(_histories[partition.Number].Old, _prepared);
         foreach (var (id, number) in _decided)
         {
             if (number != partition.Number) continue;
-            if (machine.IsPrepared(id)) Resolve(partition, id, happens: true);
-            else if (_maySay) SayFinished(id, number);
-            _prepared.Remove(id);
+            if (!machine.IsPrepared(id)) SayFinished(id, number);
+            else if (!isBusy) Resolve(partition, id, happens: true);
         }
-#if MUTANTS
-        if (Mutants.On(Mutant.GivenUpUnasked))
-            foreach (var id in _prepared) Resolve(partition, id, happens: false);
-#endif
-        if (!_maySay) return;
-        foreach (var id in _prepared)
-            root.Say(TransactionOperation.Ask, id.Write, code =>
-            {
-                if (code is AnswerCode.Done or AnswerCode.No) Resolve(partition, id, code == AnswerCode.Done);
-            });
+        if (_prepared.Count == 0) return;
+        led = LedOf(partition);
+        if (_prepared[0] == led.First && now.Micros < led.RetryAt) return;
+        (led.First, led.RetryAt) = (_prepared[0], now.Micros + RetryMicros);
+        foreach (var id in _prepared) led.LastAsk = Ask(partition, id);
     }
 
-    private void SayFinished(TransactionId id, int partition) => root.Say(TransactionOperation.Finished, w =>
+    private long Ask(Partition partition, TransactionId id)
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.GivenUpUnasked) && !_decided.Contains(new Decided(id, partition.Number))) Resolve(partition, id, false);
+#endif
+        return root.Say(TransactionOperation.Ask, id.Write, code =>
+        {
+            if (code is AnswerCode.Done or AnswerCode.No) Resolve(partition, id, code == AnswerCode.Done);
+        });
+    }
+
+    private void SayFinished(TransactionId id, int partition) => _lastFinished = root.Say(TransactionOperation.Finished, w =>
     {
         id.Write(w);
         w.Int32(partition);
     });
 
-    private void Resolve(Partition partition, TransactionId id, bool happens)
+    private Led LedOf(Partition partition)
     {
-        if (!_clients.TryGetValue(partition.Number, out var client))
-            _clients.Add(partition.Number, client = new OwnClient(partition.Sessions, member.Rules));
-        client.Say(TransactionOperation.Resolve, w =>
+        if (!_led.TryGetValue(partition.Number, out var led))
+            _led.Add(partition.Number, led = new Led(new OwnClient(partition.Sessions, member.Rules)));
+        return led;
+    }
+
+    private void Resolve(Partition partition, TransactionId id, bool happens) =>
+        LedOf(partition).Client.Say(TransactionOperation.Resolve, w =>
         {
             id.Write(w);
             w.Bool(happens);
@@ -132,7 +160,6 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
         {
             if (code == AnswerCode.Invalid) ReportStuck(partition.Number, id);
         });
-    }
 
     private void ReportStuck(int partition, TransactionId id)
     {
@@ -140,5 +167,19 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
         _reported = id;
         member.Notes.Note(NoteKind.TransactionStuck, 2, $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
             + "A very large transaction is finished once all members run release 0.2.0 or later: complete the upgrade");
+    }
+
+    /// <summary>The work in a partition that this member leads.</summary>
+    private sealed class Led(OwnClient client)
+    {
+        public OwnClient Client => client;
+
+        /// <summary>Gets or sets the number of the last question of the latest batch, in the root's client.</summary>
+        public long LastAsk { get; set; }
+
+        /// <summary>Gets or sets the first transaction of the latest batch.</summary>
+        public TransactionId First { get; set; }
+
+        public long RetryAt { get; set; }
     }
 }

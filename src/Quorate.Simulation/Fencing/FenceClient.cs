@@ -61,6 +61,10 @@ internal sealed class FenceClient : ClientTurns, INotes
         });
     }
 
+    /// <summary>Sends one command of a transaction that spans partitions, and passes the code and the fields of its answer on.</summary>
+    public void Send(int partition, TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode, byte[]> done) =>
+        Post(partition, core => core.Do(new TransactionCommand(operation, arguments, done) { IsPatient = true }));
+
     public void Note(NoteKind kind, int level, string text)
     {
         if (_fabric.Trace.Verbose) _fabric.Trace.Line(_fabric.Schedule.NowMicros, "client " + Network.Number, text);
@@ -192,6 +196,16 @@ internal sealed class FenceClient : ClientTurns, INotes
             _isOver = true;
             done(code, reason);
         }
+    }
+
+    private sealed class TransactionCommand(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode, byte[]> done)
+        : Command(PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation)
+    {
+        internal override bool IsWanted => true;
+
+        internal override void Write(ByteWriter into) => arguments(into);
+
+        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => done(code, rest.Bytes(rest.Remaining).ToArray());
     }
 
     private sealed class FencedRead(byte[] arguments, Action<AnswerCode?, string> done)

@@ -175,6 +175,37 @@ public sealed class TransactionLimitTests
         Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, 2, 1).Code);
     }
 
+    /// <summary>A replica that judges at apply under the initial rules stores any list, as older releases did.</summary>
+    [Fact]
+    public void One_report_removes_all_partitions_that_never_existed_from_an_old_decision()
+    {
+        var root = new Partition { JudgesAtApply = true, Level = RulesLevel.Initial };
+        Ask(root, Ada, TransactionOperation.Begin);
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, [0, 0, -1, .. Enumerable.Range(1, 2 * Decisions.MostPartitions)]).Code);
+        var found = new List<Decided>();
+        new UnfinishedDecisions(root.Leader.Space).Collect(long.MaxValue, found);
+        Assert.Equal(found.Distinct(), found);
+
+        root.Level = RulesLevel.V1;
+        ReportFinished(root, 0);
+        found.Clear();
+        new UnfinishedDecisions(root.Leader.Space).Collect(long.MaxValue, found);
+        Assert.Empty(found);
+        Assert.Equal(AnswerCode.Done, Ask(root, Bob, TransactionOperation.Ask, s_id.Write).Code);
+    }
+
+    [Fact]
+    public void A_report_for_an_unlisted_partition_keeps_the_listed_ones()
+    {
+        var root = NewRoot();
+        Ask(root, Ada, TransactionOperation.Begin);
+        Decide(root, Ada, s_id, 1, 2);
+        ReportFinished(root, 99);
+        var found = new List<Decided>();
+        new UnfinishedDecisions(root.Leader.Space).Collect(long.MaxValue, found);
+        Assert.Equal([new(s_id, 1), new(s_id, 2)], found);
+    }
+
     [Fact]
     public void The_due_list_is_not_bound_by_the_budget()
     {
@@ -195,6 +226,12 @@ public sealed class TransactionLimitTests
         new TransactionPart { Kind = PrimitiveKind.Map, Name = Encoding.ASCII.GetBytes(name), Operation = 1, Arguments = arguments.Written }
             .Write(into);
     }
+
+    private static void ReportFinished(Partition root, int partition) => Ask(root, Member, TransactionOperation.Finished, w =>
+    {
+        s_id.Write(w);
+        w.Int32(partition);
+    });
 
     private static int CountDecisions(Partition root)
     {

@@ -9,6 +9,7 @@ public class MutantTests
 {
     private static readonly Dictionary<Mutant, Action> s_stories = new()
     {
+        [Mutant.AbandonedInSmallBatches] = () => new AbandonedTransactionTests().The_rows_of_a_dead_client_are_free_in_time("raft", 1_000),
         [Mutant.BrokenGoesOn] = () => new BadPartitionTests().A_broken_rule_ends_its_partition_at_one_member_only(),
         [Mutant.HandedToWhoIsClosed] = () => new BadPartitionTests().Nobody_hands_a_partition_to_a_member_where_it_is_closed(),
         [Mutant.StuckLogStays] = () => new BadPartitionTests().A_partition_that_stands_still_does_not_fill_the_disk_for_all(true),

@@ -204,10 +204,14 @@ internal sealed class Decisions(TransactionParts parts)
         Span<byte> key = stackalloc byte[IdBytes];
         WriteKey(key, id);
         if (!rows.TryGet(key, out var row) || !Happens(row.Value)) return AnswerCode.Done;
+        var existing = row.Value.Length > 1 + sizeof(int) ? ExistingUnlessListed(partition, rows) : null;
         var left = new ByteWriter(row.Value.Length);
         left.Byte(row.Value[0]);
         for (var rest = row.Value[1..]; rest.Length >= sizeof(int); rest = rest[sizeof(int)..])
-            if (BinaryPrimitives.ReadInt32LittleEndian(rest) != partition) left.Bytes(rest[..sizeof(int)]);
+        {
+            int other = BinaryPrimitives.ReadInt32LittleEndian(rest);
+            if (other != partition && existing?.Remove(other) != false) left.Int32(other);
+        }
         bool isKept = left.Length != row.Value.Length;
 #if MUTANTS
         if (Mutants.On(Mutant.DecisionForgotten) && left.Length == 1) rows.Delete(key);
@@ -215,6 +219,20 @@ internal sealed class Decisions(TransactionParts parts)
 #endif
         if (isKept) Keep(rows, key, left.Written);
         return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// Gets all partitions of the catalog, or null if this one is among them. Older releases stored decisions that name up to a million
+    /// partitions which never existed, so the report for one of them removes them all.
+    /// </summary>
+    private static HashSet<int>? ExistingUnlessListed(int partition, Rows rows)
+    {
+        if (!rows.IsLed && rows.Level < RulesLevel.V1) return null;
+        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogueKey);
+        HashSet<int>? existing = CatalogueRows.Find(rows, partition) is not null ? null
+            : [.. CatalogueRows.All(rows).SelectMany(static group => group.Partitions).Select(static p => p.Number)];
+        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        return existing;
     }
 
     /// <summary>Gets the partitions that have not finished a decision, as Int32 values.</summary>

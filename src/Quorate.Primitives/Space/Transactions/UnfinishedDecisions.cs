@@ -16,6 +16,7 @@ internal sealed class UnfinishedDecisions(RowSpace root)
     private const int MostCollected = 1_000;
 
     private readonly byte[] _key = new byte[Decisions.IdBytes];
+    private readonly HashSet<int> _named = [];
     private TransactionId _next;
 
     /// <summary>Adds the next unfinished decisions whose version is at most <paramref name="newest"/>.</summary>
@@ -34,9 +35,13 @@ internal sealed class UnfinishedDecisions(RowSpace root)
             }
             if (row.Version > newest) continue;
             var partitions = Decisions.UnfinishedIn(row.Value);
-            int count = Math.Min(partitions.Length / sizeof(int), Decisions.MostPartitions); // older releases stored any number
+            int count = Math.Min(partitions.Length / sizeof(int), Decisions.MostPartitions); // older releases stored any list
+            _named.Clear();
             for (int i = 0; i < count; i++)
-                into.Add(new Decided(id, BinaryPrimitives.ReadInt32LittleEndian(partitions[(i * sizeof(int))..])));
+            {
+                int partition = BinaryPrimitives.ReadInt32LittleEndian(partitions[(i * sizeof(int))..]);
+                if (_named.Add(partition)) into.Add(new Decided(id, partition));
+            }
         }
     }
 }
