@@ -17,7 +17,7 @@ internal sealed class FakeGroups : IAsyncDisposable
     private readonly ConcurrentDictionary<Socket, int> _open = [];
     private readonly Task _accepting;
     private volatile IReadOnlyList<GroupRow> _groups = [];
-    private int _questions;
+    private int _questions, _droppedAnswers;
 
     public FakeGroups(string member)
     {
@@ -40,6 +40,9 @@ internal sealed class FakeGroups : IAsyncDisposable
 
     /// <summary>While it is set, commands in partitions are passed on, and nothing comes back.</summary>
     public bool DropsAnswers { get; set; }
+
+    /// <summary>Gets the number of answers to commands that were dropped.</summary>
+    public int DroppedAnswers => Volatile.Read(ref _droppedAnswers);
 
     /// <summary>The root does not answer for groups.</summary>
     public bool IsSilent { get; set; }
@@ -179,6 +182,7 @@ internal sealed class FakeGroups : IAsyncDisposable
         {
             byte[] frame = await ReadFrameAsync(member);
             if (partition == 0 || !DropsAnswers) await SendAsync(client, turn, frame);
+            else if ((MemberFrame)frame[4] == MemberFrame.Answer) Interlocked.Increment(ref _droppedAnswers);
         }
     }
 
