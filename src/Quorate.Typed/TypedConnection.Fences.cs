@@ -21,13 +21,18 @@ internal sealed partial class TypedConnection : IFencedClient
 
     void IFencedClient.Submit(ReadOnlySpan<byte> request) => _sessions.Write(this, request);
 
-    void IFencedClient.Answer(long number, long version, AnswerCode code)
+    void IFencedClient.Answer(ClientFrame frame, long id, long version, AnswerCode code, int part)
     {
-        _access.AuditPostponed(number, code, version);
+        if (frame == ClientFrame.Command) _access.AuditPostponed(id, code, version);
         EndFenceWait();
-        int start = TypedFrames.Begin(Out, (byte)MemberFrame.Answer);
-        Out.Int64(number);
+        int start = TypedFrames.Begin(Out, (byte)(frame == ClientFrame.Command ? MemberFrame.Answer : MemberFrame.Reply));
+        Out.Int64(id);
         Out.Int64(version);
+        if (part >= 0)
+        {
+            Out.Byte((byte)AnswerCode.No);
+            Out.Int32(part);
+        }
         Out.Byte((byte)code);
         EndFrame(start);
         Flush();

@@ -28,6 +28,7 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
         Cluster = cluster;
         space.Watcher = this;
         space.Fences.IsLocal = cluster.HasLock;
+        space.Fences.BareNames.OwnGroup = () => cluster.Fences?.GroupOf(sessions);
         space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
     }
 

@@ -16,6 +16,9 @@ internal readonly record struct FenceFloor(long Token, bool IsHeld)
         return admits;
     }
 
+    /// <summary>Determines whether the token is that of the current holder.</summary>
+    public bool IsHeldWith(long token) => IsHeld && token == Token;
+
     public void Write(ByteWriter into)
     {
         into.Int64(Token);
@@ -39,7 +42,7 @@ internal interface IFencingMachine
 /// The request with which a member creates or raises a mark on behalf of a client (primitives.md §4). It travels in the client's session.
 /// The answer is Done, Fenced if the mark is above the token, Invalid with a reason, or Busy if the request must be repeated.
 /// <code>
-/// Int32 marker of RulesLevel.V1; Int64 Number; FenceMark; FenceFloor; Int64 AskedAt
+/// Int32 marker of RulesLevel.V1; Int64 Number; FenceMark; FenceFloor; Int64 AskedAt; optionally Text Group
 /// </code>
 /// </summary>
 internal readonly ref struct FenceConfirmation
@@ -55,6 +58,9 @@ internal readonly ref struct FenceConfirmation
     /// <summary>Gets the version of this partition that the member had applied before it asked for the floor.</summary>
     public long AskedAt { get; init; }
 
+    /// <summary>Gets the group whose lock a bare name stands for and the floor is of, or <see langword="null"/>.</summary>
+    public string? Group { get; init; }
+
     public void Write(ByteWriter into)
     {
         into.Int32(SpaceRequest.MarkerOf(RulesLevel.V1));
@@ -62,6 +68,7 @@ internal readonly ref struct FenceConfirmation
         Fence.Write(into);
         Floor.Write(into);
         into.Int64(AskedAt);
+        if (Group is not null) into.Text(Group);
     }
 
     public static bool TryRead(ReadOnlySpan<byte> request, out FenceConfirmation read)
@@ -69,7 +76,10 @@ internal readonly ref struct FenceConfirmation
         var r = new ByteReader(request);
         read = default;
         if (r.Int32() != SpaceRequest.MarkerOf(RulesLevel.V1) || r.Int64() != Number) return false;
-        read = new FenceConfirmation { Fence = FenceMark.Read(ref r), Floor = FenceFloor.Read(ref r), AskedAt = r.Int64() };
+        read = new FenceConfirmation
+        {
+            Fence = FenceMark.Read(ref r), Floor = FenceFloor.Read(ref r), AskedAt = r.Int64(), Group = r.AtEnd ? null : r.Text(),
+        };
         return r.Ok && r.AtEnd;
     }
 }

@@ -21,6 +21,12 @@ internal static class FenceName
     /// <summary>Gets the name of the lock or election within its group.</summary>
     public static ReadOnlySpan<byte> LockOf(ReadOnlySpan<byte> name) => name[(name.IndexOf(Separator) + 1)..];
 
+    /// <summary>Determines whether the name has no group. It then means the default group, or the group that granted its token.</summary>
+    public static bool IsBare(ReadOnlySpan<byte> name) => !name.Contains(Separator);
+
+    /// <summary>Gets the name of the lock with the same name in this group.</summary>
+    public static byte[] In(string group, ReadOnlySpan<byte> name) => [.. Encoding.UTF8.GetBytes(group), Separator, .. LockOf(name)];
+
     /// <summary>Determines whether the name consists of an optional group name and a lock name.</summary>
     public static bool IsWellFormed(ReadOnlySpan<byte> name) =>
         name.IndexOf(Separator) is not 0 and <= GroupRow.MostNameBytes && LockOf(name) is { IsEmpty: false } rest

@@ -207,8 +207,8 @@ internal enum AnswerCode : byte
     Locked = 8,
 
     /// <summary>
-    /// Never sent to a client. The request had no effect because its fence must be confirmed first (primitives.md §4). Bool whether the
-    /// request is a Mark and the <see cref="FenceMark"/> follow.
+    /// Never sent to a client. The request had no effect because its fence must be confirmed first (primitives.md §4). Int32 the part of
+    /// a transaction that has the fence, or -1; Bool whether the request is a Mark; and the <see cref="FenceMark"/> follow.
     /// </summary>
     Unconfirmed = 32,
 }

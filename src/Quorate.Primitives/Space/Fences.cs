@@ -30,7 +30,10 @@ internal sealed class Fences
         _marks = new FenceMarks(own, locks);
         _initial = new InitialFences(_marks);
         _spellings = new OldSpellings(_marks);
+        BareNames = new BareNames(_marks);
     }
+
+    public BareNames BareNames { get; }
 
     /// <summary>
     /// Gets or sets the test of whether the lock with this <see cref="FenceName"/> is in this partition. The default is the root's test,
@@ -61,7 +64,11 @@ internal sealed class Fences
         ThrowIfMalformed(fence);
         bool isLocal = IsLocal(fence.Name);
         Mutants.Swap(Mutant.FenceJudgedByOtherLog, ref isLocal, true);
-        return Judge(fence, asker) ?? (isLocal ? RaiseLocal(fence, asker) : throw Unconfirmed(fence, asker, isMark: true));
+        if (Judge(fence, asker) is { } code) return code;
+        if (!isLocal) throw Unconfirmed(fence, asker, isMark: true);
+        var floor = LocalFloor(fence, asker);
+        bool mayBeOfGroup = FenceName.IsBare(fence.Name) && !floor.IsHeldWith(fence.Token) && BareNames.OwnGroup() is not null;
+        return mayBeOfGroup ? throw Unconfirmed(fence, asker, isMark: true) : Raise(fence, floor, asker.Version, asker);
     }
 
     /// <summary>Runs a member's request to create or raise a mark.</summary>
@@ -73,8 +80,13 @@ internal sealed class Fences
         // Without a trusted leader the sender may be lying. Such a cluster has no groups, so all of its locks are local.
         if (!asker.IsLed && !(request.Floor == default && IsLocal(fence.Name)))
             throw new FunctionException($"cannot use {FenceName.Describe(fence)} as a fence: this cluster has no partition groups");
-        return Judge(fence, asker)
-            ?? (request.Floor == default ? RaiseLocal(fence, asker) : Raise(fence, request.Floor, request.AskedAt, asker));
+        if (Judge(fence, asker) is { } known) return known;
+        if (request.Floor == default) return Raise(fence, LocalFloor(fence, asker), asker.Version, asker);
+        if (request.Group is not { Length: > 0 } group) return Raise(fence, request.Floor, request.AskedAt, asker);
+        var inGroup = new FenceMark { Kind = fence.Kind, Name = FenceName.In(group, fence.Name), Token = fence.Token };
+        var code = Judge(inGroup, asker) ?? Raise(inGroup, request.Floor, request.AskedAt, asker);
+        if (code == AnswerCode.Done) BareNames.SetAlias(fence, group, asker);
+        return code;
     }
 
     /// <summary>Makes later holders wait with their marks until the transaction is finished.</summary>
@@ -96,29 +108,38 @@ internal sealed class Fences
             throw new FunctionException("the fence is malformed. Use the name and the token of a grant");
     }
 
-    /// <returns>Done or Fenced, or <see langword="null"/> if the lock has no confirmed mark or the token is above it.</returns>
-    private AnswerCode? Judge(in FenceMark fence, Rows asker) =>
-        _marks.Find(asker, KeyOf(fence)) is not { IsConfirmed: true } mark || fence.Token > mark.Token ? null
-        : fence.Token == mark.Token ? AnswerCode.Done : AnswerCode.Fenced;
+    /// <returns>Done or Fenced, or <see langword="null"/> if the token must be confirmed first.</returns>
+    private AnswerCode? Judge(in FenceMark fence, Rows asker)
+    {
+        var mark = _marks.Find(asker, KeyOf(fence)).GetValueOrDefault();
+        AnswerCode? code = !mark.IsConfirmed || fence.Token > mark.Token ? null
+            : fence.Token == mark.Token ? AnswerCode.Done : AnswerCode.Fenced;
+        return (code is not null && mark.WasHeld) || !FenceName.GroupOf(fence.Name).IsEmpty ? code : BareNames.Judge(fence, code, asker);
+    }
 
     private UnconfirmedFenceException Unconfirmed(in FenceMark fence, Rows asker, bool isMark)
     {
         _marks.ThrowIfLocked(asker, KeyOf(fence)); // the mark could not be raised before that transaction is finished
+        BareNames.ThrowIfLocked(fence, asker);
         return new UnconfirmedFenceException(fence, isMark);
     }
 
-    private AnswerCode RaiseLocal(in FenceMark fence, Rows asker)
+    private FenceFloor LocalFloor(in FenceMark fence, Rows asker)
     {
         _own.BeginOwn(asker, default);
         _own.Turn(fence.Kind, FenceName.LockOf(fence.Name));
-        return Raise(fence, LineFloor.Of(_own, asker.Version), asker.Version, asker);
+        return LineFloor.Of(_own, asker.Version);
     }
 
     private AnswerCode Raise(in FenceMark fence, FenceFloor floor, long askedAt, Rows asker)
     {
-        if (!floor.Admits(fence.Token)) throw new FunctionException(FenceName.NeverIssued(fence));
         long token = fence.Token;
-        bool isMarked = _marks.Find(asker, KeyOf(fence)) is { IsConfirmed: true };
+        var mark = _marks.Find(asker, KeyOf(fence)).GetValueOrDefault();
+        bool isMarked = mark.IsConfirmed;
+        if (isMarked && token < mark.Token) return AnswerCode.Fenced;
+        if (FenceName.GroupOf(fence.Name).IsEmpty && BareNames.Refusal(fence, floor, askedAt, asker) is { } refusal) return refusal;
+        if (!floor.Admits(token)) throw new FunctionException(FenceName.NeverIssued(fence));
+        BareNames.ThrowIfLocked(fence, asker);
 #if MUTANTS
         if (isMarked && Mutants.On(Mutant.FenceNotRaised)) return AnswerCode.Done;
 #endif
@@ -134,7 +155,7 @@ internal sealed class Fences
             long earlier = Math.Max(_spellings.Take(fence, asker), evicted.HighestToken != 0 ? long.MaxValue : 0);
             token = Math.Max(token, Math.Min(earlier, floor.Token));
         }
-        _marks.Put(asker, KeyOf(fence), new StoredMark(token, IsConfirmed: true));
+        _marks.Put(asker, KeyOf(fence), new StoredMark(token, IsConfirmed: true) { WasHeld = floor.IsHeldWith(fence.Token) });
         return token == fence.Token ? AnswerCode.Done : AnswerCode.Fenced;
     }
 

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Fencing;
 /// <summary>The result of a <see cref="FenceLookup"/>.</summary>
 internal enum FenceVerdict : byte
 {
-    /// <summary>The token can belong to the current holder or to an earlier one.</summary>
+    /// <summary>The data's partition can judge the token with the floor.</summary>
     Admitted,
 
     /// <summary>The token is above the floor of its lock.</summary>
@@ -28,6 +28,9 @@ internal abstract class FenceLookup(PrimitiveKind kind, byte[] name, long token)
 
     /// <summary>Gets the floor that the lock's partition reported, or <see langword="null"/> if it has not answered.</summary>
     public FenceFloor? Floor { get; internal set; }
+
+    /// <summary>Gets the group whose lock a bare name was found to stand for, or <see langword="null"/>.</summary>
+    public string? Group { get; internal set; }
 
     /// <summary>Gets a value indicating whether a client still waits for the result.</summary>
     public abstract bool IsWanted { get; }

@@ -23,7 +23,10 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     private readonly Dictionary<long, FenceLookup> _asked = [];
     private readonly Queue<(long At, long Id)> _retries = new();
     private readonly Queue<FenceLookup> _ready = new();
-    private long _lastId;
+    private long _lastId, _catalogVersion;
+
+    /// <summary>Whether any group has locks. The root's functions ask for this, and reading the catalog would reset their rows.</summary>
+    private bool _hasGroups;
 
     public long NextWake => _ready.Count > 0 ? 0 : _retries.TryPeek(out var first) ? first.At : Instant.Never;
 
@@ -33,11 +36,34 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     public bool IsLocal(ReadOnlySpan<byte> fenceName, Faces.ISessions sessions) =>
         FindGroup(fenceName) is { } group && PartitionIn(group, fenceName) is { } home && groups.Find(home.Number)?.Sessions == sessions;
 
+    /// <summary>Gets the names of the groups that can have granted a lock.</summary>
+    public IEnumerable<string> GroupsWithLocks => groups.Catalogue.Groups
+        .Where(static group => group is { State: GroupState.Listed, Protocol: not GroupRow.Gossip }).Select(static group => group.Name);
+
+    /// <summary>
+    /// Gets the group of the partition that has these sessions: empty for the root, and <see langword="null"/> if it is the root of a
+    /// cluster in which no other group has locks.
+    /// </summary>
+    public string? GroupOf(Faces.ISessions sessions) => groups.All.FirstOrDefault(p => p.Sessions == sessions) is { } partition
+        ? groups.FindSeat(partition.Number)?.Group : _hasGroups ? "" : null;
+
+    /// <summary>Starts a lookup if its name has no group and may stand for a lock outside the default group.</summary>
+    public bool TryBeginBare(FenceLookup lookup, Faces.ISessions sessions)
+    {
+        bool isBare = FenceName.IsBare(lookup.Fence.Name);
+        Mutants.Swap(Mutant.BareFenceIsDefault, ref isBare, false);
+        if (!isBare || GroupOf(sessions) is not { } own) return false;
+        new BareNameSearch(this, lookup, own).Begin();
+        return true;
+    }
+
     /// <summary>Starts a lookup. It completes in a later call of <see cref="Pump"/>.</summary>
     public void Begin(FenceLookup lookup) => _ready.Enqueue(lookup);
 
     public void Pump(Instant now)
     {
+        if (groups.Catalogue.Version is var version && version != _catalogVersion)
+            (_catalogVersion, _hasGroups) = (version, GroupsWithLocks.Any());
         _reads.Expire(now);
         while (_ready.TryDequeue(out var lookup)) Advance(now, lookup);
         while (_retries.TryPeek(out var retry) && (retry.At <= now.Micros || !_asked.ContainsKey(retry.Id)))

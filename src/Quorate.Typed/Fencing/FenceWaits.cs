@@ -17,7 +17,8 @@ internal interface IFencedClient
     /// <summary>Submits a request of the member in the client's session.</summary>
     void Submit(ReadOnlySpan<byte> request);
 
-    void Answer(long number, long version, AnswerCode code);
+    /// <summary>Answers a command or a read. The part is that of a transaction which has the code, or -1.</summary>
+    void Answer(ClientFrame frame, long id, long version, AnswerCode code, int part);
 
     void Refuse(ClientFrame frame, long id, AnswerCode code, string reason);
 }
@@ -38,7 +39,7 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
     private readonly Queue<Confirmation> _submitted = new();
     private int _waiting;
 
-    private readonly record struct Request(ClientFrame Frame, long Id, bool IsMark);
+    private readonly record struct Request(ClientFrame Frame, long Id, int Part, bool IsMark);
 
     /// <summary>Takes over a request that was answered with <see cref="AnswerCode.Unconfirmed"/>.</summary>
     /// <param name="frame">A command or a read.</param>
@@ -53,8 +54,8 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
         }
         _waiting++;
         var r = new ByteReader(answer);
-        var request = new Request(frame, id, r.Bool());
-        string key = Encoding.Latin1.GetString(answer[1..]);
+        var request = new Request(frame, id, r.Int32(), r.Bool());
+        string key = Encoding.Latin1.GetString(answer[r.Position..]);
         if (_open.TryGetValue(key, out var known)) known.Requests.Add(request);
         else Begin(key, FenceMark.Read(ref r), request);
     }
@@ -70,10 +71,11 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
             return;
         }
 
-        // A Mark is idempotent, so it needs no record under its own number. All other requests are judged when they are sent again.
-        foreach (var (frame, id, isMark) in Close(confirmation))
+        // A Mark is idempotent and a fenced request has no effect, so neither needs a record under its own number. The refusal of a bare
+        // name may leave no mark, and would have to be confirmed again. All other requests are judged when they are sent again.
+        foreach (var (frame, id, part, isMark) in Close(confirmation))
         {
-            if (isMark && code is AnswerCode.Done or AnswerCode.Fenced) client.Answer(id, version, code);
+            if (code == AnswerCode.Fenced || (isMark && code == AnswerCode.Done)) client.Answer(frame, id, version, code, part);
             else client.Refuse(frame, id, AnswerCode.Busy, "the fence had to be confirmed first. Send the request again");
         }
     }
@@ -85,6 +87,7 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
         var confirmation = new Confirmation(this, key, fence) { Deadline = sessions.Now.Micros + wait, AskedAt = sessions.LastZxid };
         confirmation.Requests.Add(request);
         _open.Add(key, confirmation);
+        if (cluster.Fences?.TryBeginBare(confirmation, sessions) == true) return;
         if (cluster.HasLock(fence.Name)) Submit(confirmation);
         else if (cluster.Fences is { } lookups) lookups.Begin(confirmation);
         else OnVerdict(confirmation, FenceVerdict.NoGroup);
@@ -123,8 +126,11 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
         else
         {
             var w = new ByteWriter(128);
-            new FenceConfirmation { Fence = confirmation.Fence, Floor = confirmation.Floor ?? default, AskedAt = confirmation.AskedAt }
-                .Write(w);
+            new FenceConfirmation
+            {
+                Fence = confirmation.Fence, Floor = confirmation.Floor ?? default, AskedAt = confirmation.AskedAt,
+                Group = confirmation.Group,
+            }.Write(w);
             _submitted.Enqueue(confirmation);
             client.Submit(w.Written);
         }

@@ -208,6 +208,50 @@ public sealed class FenceTests
         Assert.Equal(AnswerCode.Done, Mark("night", Acquire("night")));
     }
 
+    [Fact]
+    public void A_later_holder_waits_for_a_transaction_that_was_prepared_under_the_bare_name()
+    {
+        var id = new TransactionId(1, 1);
+        Assert.Equal(AnswerCode.Done, Confirm("night", 20, Held(20), group: "East"));
+        Assert.Equal(AnswerCode.Done, Prepare(id, "night", 20));
+        Assert.Equal(AnswerCode.Busy, Confirm("east@night", 30, Held(30)));
+        Assert.Equal(AnswerCode.Done, SpreadTransactionTests.Finish(_partition, 1, id, happens: true));
+        Assert.Equal(AnswerCode.Done, Confirm("east@night", 30, Held(30)));
+        Assert.Equal(AnswerCode.Unconfirmed, Set("night", 20));
+        Assert.Equal(AnswerCode.Fenced, Confirm("night", 20, Held(20), group: "East")); // its floor is outdated
+    }
+
+    [Fact]
+    public void An_old_mark_under_the_bare_name_refuses_earlier_holders_of_a_group()
+    {
+        MarkUnderInitialRules(("night", 20));
+        Assert.Equal(AnswerCode.Fenced, Confirm("night", 19, new FenceFloor(5, IsHeld: false)));
+        Assert.Equal(AnswerCode.Done, Confirm("night", 20, Held(20), group: "East"));
+        Assert.Equal((AnswerCode.Done, AnswerCode.Fenced), (Set("night", 20), Set("east@night", 19)));
+    }
+
+    [Fact]
+    public void A_floor_from_before_an_alias_replaced_the_mark_is_not_used()
+    {
+        long askedAt = _partition.Zxid;
+        Assert.Equal(AnswerCode.Done, Confirm("night", 9, Held(9)));
+        Assert.Equal(AnswerCode.Done, Confirm("night", 20, Held(20), group: "East"));
+        Assert.Equal(AnswerCode.Busy, Confirm("night", 5, Held(5), askedAt));
+        Assert.Equal(AnswerCode.Fenced, Confirm("night", 5, Held(9)));
+        Assert.Equal(AnswerCode.Done, Confirm("night", 9, Held(9)));
+    }
+
+    [Fact]
+    public void Aliases_count_as_marks_and_are_evicted()
+    {
+        KeepOnly(3);
+        foreach (string name in "a b".Split(' ')) Assert.Equal(AnswerCode.Done, Confirm(name, 7, Held(7), group: "East"));
+        int rows = CountRows();
+        foreach (string name in "c d d e".Split(' '))
+            Assert.Equal(AnswerCode.Done, Confirm(name, _partition.Zxid, Held(_partition.Zxid), group: "East"));
+        Assert.Equal(rows, CountRows());
+    }
+
     private static FenceFloor Held(long token) => new(token, IsHeld: true);
 
     private static FenceMark FenceOf(string name, long token, PrimitiveKind kind = PrimitiveKind.Lock) =>
@@ -256,10 +300,12 @@ public sealed class FenceTests
                 .Write(w);
         });
 
-    private AnswerCode Confirm(string name, long token, FenceFloor floor, long? askedAt = null, PrimitiveKind kind = PrimitiveKind.Lock)
+    private AnswerCode Confirm(
+        string name, long token, FenceFloor floor, long? askedAt = null, PrimitiveKind kind = PrimitiveKind.Lock, string? group = null)
     {
         var w = new ByteWriter();
-        new FenceConfirmation { Fence = FenceOf(name, token, kind), Floor = floor, AskedAt = askedAt ?? _partition.Zxid }.Write(w);
+        new FenceConfirmation { Fence = FenceOf(name, token, kind), Floor = floor, AskedAt = askedAt ?? _partition.Zxid, Group = group }
+            .Write(w);
         return Run(then => _partition.Prepare(1, w.Written, then)).Code;
     }
 

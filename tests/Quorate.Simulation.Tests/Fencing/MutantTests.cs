@@ -25,6 +25,11 @@ public class MutantTests
     public void A_test_finds_an_unreachable_lock_that_is_reported_as_lost() => With(Mutant.FenceUnreachableIsLost, () =>
         Assert.ThrowsAny<XunitException>(new RemoteLockTests().An_unreachable_lock_makes_only_unconfirmed_fences_unavailable));
 
+    [Fact]
+    public void A_test_finds_a_bare_name_that_means_only_the_default_group() => With(Mutant.BareFenceIsDefault, () =>
+        Assert.ThrowsAny<XunitException>(() =>
+            new RemoteLockTests().A_name_without_its_group_has_the_same_mark_whichever_partition_is_ahead(0)));
+
     private static void With(Mutant mutant, Action test)
     {
         Mutants.Planted = mutant;

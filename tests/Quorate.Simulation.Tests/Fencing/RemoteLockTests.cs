@@ -110,6 +110,71 @@ public class RemoteLockTests
         Assert.Equal(AnswerCode.Fenced, Send(Root, FenceUse.Write, s_night, old.Token));
     }
 
+    /// <summary>The first release of the wire protocol documented only the lock's name, wherever the lock and the data are.</summary>
+    [Theory, InlineData(0), InlineData(100)]
+    public void A_name_without_its_group_has_the_same_mark_whichever_partition_is_ahead(int rootGrants)
+    {
+        for (int i = 0; i < rootGrants; i++) Acquire(new SimLock(PrimitiveKind.Lock, "", "other"), thenRelease: true);
+        var bare = s_night with { Group = "" };
+        foreach (int partition in _cluster.Partitions)
+        {
+            foreach (var use in Enum.GetValues<FenceUse>())
+            {
+                var earlier = Acquire(s_night);
+                Assert.Equal(AnswerCode.Done, Send(partition, use, bare, earlier.Token));
+                foreach (var spelling in new[] { s_night, bare, bare })
+                {
+                    earlier.Release();
+                    var later = Acquire(s_night);
+                    Assert.Equal(AnswerCode.Done, Send(partition, use, spelling, later.Token));
+                    Assert.Equal(AnswerCode.Fenced, Send(partition, use, bare, earlier.Token));
+                    Assert.Equal(AnswerCode.Fenced, Send(partition, use, s_night, earlier.Token));
+                    Assert.Equal(AnswerCode.Invalid, Send(partition, use, bare, later.Token + (1L << 40)));
+                    earlier = later;
+                }
+                earlier.Release();
+            }
+        }
+    }
+
+    [Fact]
+    public void A_bare_token_that_was_never_used_is_refused_after_a_later_holder_named_the_group()
+    {
+        int home = _cluster.PartitionOf(s_night);
+        var earlier = Acquire(s_night, thenRelease: true);
+        Assert.Equal(AnswerCode.Done, Send(home, FenceUse.Write, s_night, Acquire(s_night).Token));
+        Assert.Equal(AnswerCode.Fenced, Send(home, FenceUse.Write, s_night with { Group = "" }, earlier.Token));
+    }
+
+    [Fact]
+    public void A_made_up_bare_token_does_not_shut_out_the_holder_in_a_group()
+    {
+        var (bare, grant) = (s_night with { Group = "" }, Acquire(s_night));
+        for (int i = 0; i < 30; i++) Acquire(new SimLock(PrimitiveKind.Lock, "", "other"), thenRelease: true);
+        foreach (int partition in _cluster.Partitions)
+        {
+            Send(partition, FenceUse.Mark, bare, grant.Token + 1);
+            Assert.Equal(AnswerCode.Done, Send(partition, FenceUse.Write, bare, grant.Token));
+        }
+    }
+
+    [Fact]
+    public void Locks_of_one_name_in_the_default_group_and_in_another_fence_separately()
+    {
+        var (bare, home) = (s_night with { Group = "" }, _cluster.PartitionOf(s_night));
+        var earlier = Acquire(bare, thenRelease: true);
+        var ofRoot = Acquire(bare);
+        Assert.Equal(AnswerCode.Done, Send(home, FenceUse.Write, bare, ofRoot.Token));
+        FenceClient.Grant ofGroup;
+        while ((ofGroup = Acquire(s_night)).Token <= ofRoot.Token) ofGroup.Release();
+        for (int i = 0; i < 2; i++)
+        {
+            Assert.Equal(AnswerCode.Done, Send(home, FenceUse.Write, bare, ofGroup.Token));
+            Assert.Equal(AnswerCode.Fenced, Send(home, FenceUse.Write, bare, earlier.Token));
+            Assert.Equal(AnswerCode.Done, Send(home, FenceUse.Write, bare, ofRoot.Token));
+        }
+    }
+
     private void EvictMarksOfRoot()
     {
         string prefix = $"at {_cluster.Schedule.NowMicros}: ";

@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space.Fencing;
 using Quorate.Primitives.Space.Queues;
 
 namespace Quorate.Primitives.Space.Transactions;
@@ -72,7 +73,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         {
             var part = TransactionPart.Read(ref r);
             if (r.Failed) return AnswerCode.Invalid; // whoever called says so
-            var code = Do(part, rows, waits);
+            var code = Do(part, i, rows, waits);
             if (code == AnswerCode.Done) continue;
 #if MUTANTS
             if (!Mutants.On(Mutant.TransactionKeepsPart))
@@ -86,7 +87,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         return AnswerCode.Done;
     }
 
-    private AnswerCode Do(in TransactionPart part, Rows rows, bool waits)
+    private AnswerCode Do(in TransactionPart part, int index, Rows rows, bool waits)
     {
         bool isItem = IsItem(part);
         if (!isItem && (DataOperation)part.Operation != DataOperation.Change) throw Refusal(part, "no transaction can do this");
@@ -104,6 +105,11 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         catch (LockedException) when (!waits)
         {
             return AnswerCode.Busy;
+        }
+        catch (UnconfirmedFenceException unconfirmed)
+        {
+            unconfirmed.SetPart(index);
+            throw;
         }
         if (code == AnswerCode.Invalid) throw Refusal(part, new ByteReader(_answer.Written).Text());
         return r.Failed || !r.AtEnd ? throw Refusal(part, "the arguments are not those of this operation") : code;

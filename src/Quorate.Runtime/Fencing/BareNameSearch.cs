@@ -1,0 +1,48 @@
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Runtime.Fencing;
+
+/// <summary>
+/// Finds the lock that a fence without a group stands for (primitives.md §4): the first one of that name that is held with the token, in
+/// the default group, the data's group, and then all others. It asks one at a time, so a made-up token causes no burst of questions.
+/// </summary>
+/// <param name="lookups">Answers the questions.</param>
+/// <param name="wanted">The lookup of the bare name, which receives the result.</param>
+/// <param name="ownGroup">The group of the data; empty for the default group.</param>
+internal sealed class BareNameSearch(FenceLookups lookups, FenceLookup wanted, string ownGroup)
+{
+    private Queue<string>? _groups;
+    private bool _isAnyUnreachable;
+
+    private FenceLookup Wanted => wanted;
+
+    public void Begin() => Ask(null, wanted.Fence.Name.ToArray());
+
+    private void Ask(string? group, byte[] name) => lookups.Begin(new Step(this, name) { Deadline = wanted.Deadline, Group = group });
+
+    private void OnVerdict(Step step, FenceVerdict verdict)
+    {
+        bool isHeld = verdict == FenceVerdict.Admitted && step.Floor!.Value.IsHeldWith(wanted.Fence.Token);
+        if (isHeld || step.Group is null) (wanted.Floor, wanted.Group) = (step.Floor, step.Group);
+        if (isHeld)
+        {
+            wanted.Complete(FenceVerdict.Admitted);
+            return;
+        }
+        _isAnyUnreachable |= verdict == FenceVerdict.Unreachable;
+
+        // The list is made after the root has answered, so it has every group that can have granted the token.
+        _groups ??= new Queue<string>(lookups.GroupsWithLocks.OrderBy(group => group != ownGroup));
+        if (_groups.TryDequeue(out string? next) && (!_isAnyUnreachable || next == ownGroup) && wanted.IsWanted)
+            Ask(next, FenceName.In(next, wanted.Fence.Name));
+        else if (_isAnyUnreachable || next is not null) wanted.Complete(FenceVerdict.Unreachable);
+        else wanted.Complete(FenceVerdict.Admitted); // it has no holder: the data's partition tells an earlier token from a made-up one
+    }
+
+    private sealed class Step(BareNameSearch search, byte[] name) : FenceLookup(search.Wanted.Fence.Kind, name, search.Wanted.Fence.Token)
+    {
+        public override bool IsWanted => search.Wanted.IsWanted;
+
+        public override void Complete(FenceVerdict verdict) => search.OnVerdict(this, verdict);
+    }
+}
