@@ -27,7 +27,11 @@ public class AbandonedTransactionTests
     public void The_rows_of_a_dead_client_are_free_in_time(string protocol, int count)
     {
         Begin(protocol);
-        for (int i = 0; i < count; i++) Prepare(i, thenDecide: i % 2 == 0);
+        for (int i = 0; i < count; i++)
+        {
+            Prepare(i, thenDecide: i % 2 == 0);
+            if (i % 25 == 24) AwaitAnswers(); // simulated members accept few requests at a time, and a refused client backs off
+        }
         AwaitAnswers();
         long prepared = _cluster.Schedule.NowMicros;
         _client.PausedUntil = prepared + 60_000_000;
