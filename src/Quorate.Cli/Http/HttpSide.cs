@@ -20,6 +20,9 @@ internal sealed class HttpSide : IAsyncDisposable
     /// <summary>Unread input of one connection. The default of 1 MiB would let all connections together hold 512 MiB.</summary>
     private const int ReadBufferBytes = 64 * 1024;
 
+    /// <summary>Fits the longest name and two of the longest keys (prefix and from), with every byte percent-encoded.</summary>
+    private const int RequestLineBytes = 32 * 1024;
+
     private readonly KestrelServer _server;
     private readonly ServiceProvider _services;
 
@@ -50,6 +53,7 @@ internal sealed class HttpSide : IAsyncDisposable
         var options = new KestrelServerOptions { ApplicationServices = services, AddServerHeader = false };
         options.Limits.MaxRequestBodySize = RequestBody.DroppedBytes; // also of a request that is refused unread
         options.Limits.MaxRequestBufferSize = ReadBufferBytes;
+        options.Limits.MaxRequestLineSize = RequestLineBytes;
         if (IPAddress.TryParse(address.Host, out var host)) options.Listen(host, address.Port, Configure);
         else options.ListenLocalhost(address.Port, Configure);
         var transport = new SocketTransportOptions { MaxReadBufferSize = ReadBufferBytes };

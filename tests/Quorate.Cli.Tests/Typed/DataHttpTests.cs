@@ -167,6 +167,29 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
         Assert.Contains(what, JsonDocument.Parse(answer.Body).RootElement.GetProperty("error").GetString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_longest_name_and_key_work_when_every_byte_is_percent_encoded()
+    {
+        string map = "/api/maps/" + Uri.EscapeDataString(new string('ä', 256)), key = Uri.EscapeDataString(new string('ä', 2048));
+        Assert.Equal(200, (await AskAsync(HttpMethod.Put, $"{map}/{key}", "5")).Code);
+        Assert.Equal("5", (await AskAsync(HttpMethod.Get, $"{map}/{key}")).Body);
+        var page = await AskAsync(HttpMethod.Get, $"{map}?prefix={key}&from={key}");
+        Assert.Equal(200, page.Code);
+        using var listed = JsonDocument.Parse(page.Body);
+        Assert.Equal(1, listed.RootElement.GetProperty("entries").GetArrayLength());
+        Assert.Equal(400, (await AskAsync(HttpMethod.Put, $"{map}/{key}x", "5")).Code);
+    }
+
+    [Theory]
+    [InlineData(0, 404)]
+    [InlineData(1, 414)]
+    public async Task A_request_line_may_have_32_KiB(int excess, int code)
+    {
+        const string path = "/api/maps/absent/a?padding=";
+        int padding = 32 * 1024 - $"GET {path} HTTP/1.1\r\n".Length + excess;
+        Assert.Equal(code, (await AskAsync(HttpMethod.Get, path + new string('x', padding))).Code);
+    }
+
     /// <summary>The second is far more than any socket buffers: it is still on its way when the member knows the answer.</summary>
     [Theory]
     [InlineData(MapApi.MostBodyBytes + 1)]
