@@ -63,6 +63,23 @@ public sealed class MemoryTests
     }
 
     [Fact]
+    public void Reads_that_must_be_answered_before_a_write_stop_at_the_limit_of_one_turn()
+    {
+        const int Reads = 60, DataBytes = 60_000;
+        var world = World(atOnce: false);
+        var clients = Enumerable.Range(0, 8).Select(_ => world.Connect()).ToList();
+        foreach (var client in clients)
+        {
+            client.PostCreate("/n", new string('x', DataBytes));
+            for (int i = 0; i < Reads; i++) client.Post(OpCode.GetData, RawClient.PathFlag("/n"));
+            client.PostCreate("/other");
+            client.Turn();
+        }
+        world.Sessions.ApplyAll();
+        Assert.Equal(Share / (Reads * DataBytes), clients.Count(static client => !client.Over));
+    }
+
+    [Fact]
     public void Identities_are_charged_like_parked_requests()
     {
         var world = World();

@@ -20,7 +20,11 @@ internal sealed partial class ZooKeeperConnection
 #endif
         Rules.Reached(Rule.ParkedAnsweredBeforeAWrite, _queue is { Count: > 0 } parked && parked.Head.Kind != ParkedKind.Write);
         BeginTurn();
-        while (_queue is { Count: > 0 } queue && queue.Head.Kind != ParkedKind.Write && _stage == Stage.Open) AnswerHead(queue);
+        while (_queue is { Count: > 0 } queue && queue.Head.Kind != ParkedKind.Write && _stage == Stage.Open)
+        {
+            if (_shares.Backlog.IsOverrun) HangUp(2, Runtime.Memory.ClientMemory.OutputFull);
+            else AnswerHead(queue);
+        }
         Flush();
     }
 

@@ -108,7 +108,7 @@ internal sealed class ZooKeeperFace : IFace
             Shares.Backlog.Wrote(_event.Length);
         }
         // An event cannot wait. Disconnecting changes the watch table, so it follows the loop.
-        foreach (var client in _overrun) client.HangUp(2, ClientMemory.EventsFull);
+        foreach (var client in _overrun) client.HangUp(2, ClientMemory.OutputFull);
         _overrun.Clear();
     }
 
