@@ -138,7 +138,7 @@ enum Mutant
     CountdownPassesZero, CountdownForgetsZero, CountdownKnownByNumber, OwnRunsEverywhere, QueueGivesBackWithRoomOnly,
 
     // The memory budget (design/sessions.md §4.5)
-    MemoryHasNoReserve, MemoryOfPeersIgnored, MemoryNeverCompacted,
+    MemoryHasNoReserve, MemoryOfPeersIgnored, MemoryNeverCompacted, LogsInMemoryUnlimited, ReplayPeaksAddUp,
 
     // The catalogue of partition groups, and where their replicas stand (design/partitions.md §4, §6)
     CatalogueNumberTwice, CatalogueListedEarly, CatalogueAnyDirectory, CatalogueMissingIsGone, CatalogueEpochBack, CatalogueForgetsEarly,

@@ -16,6 +16,7 @@ internal sealed class ReplayLimit(Member member)
         var limits = member.Options.Memory;
         long needed = use.Live + Deleted(member.Host);
         for (int i = 0; i < groups.All.Count; i++) needed += Deleted(groups.All[i].Host!);
+        Mutants.Swap(Mutant.ReplayPeaksAddUp, ref needed, 0);
         if (needed <= limits.Data) return use;
         long share = limits.Slack / 2 / (groups.All.Count + 1);
         Shorten(member.Host, share);

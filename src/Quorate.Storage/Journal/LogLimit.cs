@@ -23,7 +23,9 @@ internal sealed class LogLimit(Journal journal)
         _checkAt = now.Micros + CheckMicros;
         _checkAtBytes = journal.WrittenUpTo + Math.Min(Bytes / 16, journal.Options.MostEntries / 16 * LeastEntryBytes);
         LimitEntries();
-        if (journal.IsInMemory) LimitBytes();
+        bool limitsBytes = journal.IsInMemory;
+        Mutants.Swap(Mutant.LogsInMemoryUnlimited, ref limitsBytes, false);
+        if (limitsBytes) LimitBytes();
     }
 
     /// <summary>Shortens each log that has more than half of an even share, to a quarter of that share.</summary>

@@ -53,8 +53,8 @@ public sealed class MemoryBudgetTests
         again.Must(Op.GetData, Op.PathWatch($"/n{batches - 1}-0", false));
         again.Must(Op.Create, Op.CreateBody("/lock-", [], Acl.Open, EphemeralSequential));
         for (int batch = 0; batch < batches; batch++) Assert.Equal(0, Batch(again, Op.Delete, batch, size));
-        WaitFor(() => member.Metric("quorate_memory_used_bytes") < 30 << 20, "usage falls");
-        Assert.True(Fill(again, 0, laterSize) > 5, member.Log);
+        WaitFor(() => member.Metric("quorate_memory_used_bytes") < 16 << 20, "usage falls");
+        Assert.True(Fill(again, 0, laterSize) > 22, member.Log);
     }
 
     [Fact]

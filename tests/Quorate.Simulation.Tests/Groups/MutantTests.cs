@@ -34,6 +34,10 @@ public class MutantTests
         [Mutant.IncarnationVotesAsFormer] = () =>
             new ResizeTests().A_replica_that_was_taken_back_has_no_vote_in_an_old_configuration("raft"),
         [Mutant.RefusedRemovalDrains] = () => new ResizeTests().A_refused_removal_changes_nothing(),
+        [Mutant.LogsInMemoryUnlimited] = () =>
+            new LogMemoryTests().The_logs_of_a_memory_group_share_one_limit_and_a_restarted_member_catches_up("raft"),
+        [Mutant.ReplayPeaksAddUp] = () =>
+            new LogMemoryTests().Partitions_that_were_filled_and_emptied_in_turn_do_not_pass_through_their_peaks_together_after_a_restart(),
         [Mutant.WindowTakenWhole] = () => new BadPartitionTests().A_partition_with_a_full_window_stops_nobody_else(),
     };
 
