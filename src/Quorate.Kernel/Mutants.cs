@@ -74,7 +74,7 @@ enum Mutant
     PbftForgetsPrepared, PbftMajorityOfCertificates, PbftLastOfTheFirstList, PbftOpensWithFewer, PbftPlanUnchecked, PbftExecutesAgain, PbftJoinsTheHighest, PbftViewChangeSaidOnce, PbftViewTimedAtOnce, PbftTimeoutResetByView,
     PbftKeepsDifferentState, PbftLogBeginsUncertified, PbftOverBoundary, PbftChangeAtNextCheckpoint, PbftViewIsPosition, PbftServesByFewer, PbftRequestsNotSpread, PbftStampHasLowerBound, PbftClientBelievesOne,
     PbftTurnTouchesTimeout, PbftWaitsForTheGone, PbftWeakAnswersBesideReads, PbftReadsWithoutEnd, PbftReadsBehindItsAnswers, PbftDarkUntilCheckpoint,
-    PbftServingTimeTrusted,
+    PbftServingTimeTrusted, OutcomeForgottenLate,
     PbftAnswersWhoAskedLast, PbftSpeaksForOthers, PbftSilenceByFewer, PbftSilentInTurn, PbftTakesBackInOrderOnly, PbftVouchedByItself,
 
     // Totem's ring (totem.md §12, by its races: 1, 2, 2, 4, 6, 7, 11, 13, 17, 18, 19)

@@ -120,15 +120,16 @@ internal sealed partial class RowSpace
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
         if (_isLed || before == written) WriteTime(context, now); // else what passed since it was written would count for nothing
-        EndRows(now, context.MaxBytes / 2);
+        EndRows(context, now);
     }
 
     /// <summary>
     /// Deletes some of the rows whose time is over. Locked rows stay at the head of the order, so after meeting one the next call resumes
     /// where this one stopped. Otherwise, enough locked rows would keep all other rows from expiring.
     /// </summary>
-    private void EndRows(long now, int bytes)
+    private void EndRows(in PrepareContext context, long now)
     {
+        int bytes = context.MaxBytes / 2;
         bool metLock = _resumeEnds != 0;
         var place = metLock ? _rows.SeekEnding(_resumeEnds, _resumeKey.Written) : _rows.FirstEnding;
         _resumeEnds = 0;
@@ -145,9 +146,25 @@ internal sealed partial class RowSpace
             metLock |= stays;
             if (stays) continue;
             bytes -= _rows[row].KeyLength + EndedBytes;
+            ForgetOutcome(context, row);
             _pending.Delete(_rows.Key(row), isTold: true);
         }
         if (metLock) _endsAgainAt = now + LockedMillis;
+    }
+
+    /// <summary>
+    /// If the row is the outcome of a transaction, records in the same entry that it is dropped. The due list does that only in a later
+    /// entry, and until then the missing outcome would mean that the transaction was aborted (transactions.md §5).
+    /// </summary>
+    private void ForgetOutcome(in PrepareContext context, int row)
+    {
+        bool isEnabled = _isLed || _view.Level >= RulesLevel.V1;
+        Mutants.Swap(Mutant.OutcomeForgottenLate, ref isEnabled, false);
+        if (!isEnabled || !SpaceKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key)) return;
+        if (kind != PrimitiveKind.Transaction || (_rows[row].Marks & RowMarks.TellsEnd) == 0) return;
+        _view.BeginCommand(context, kind, name, 0, 0);
+        Transactions.Decisions.Forget(new Row { Key = key, Created = _rows[row].Created }, _view);
+        _view.BeginCommand(context, default, default, 0, 0);
     }
 
     private void ResumeAt(int row)

@@ -97,6 +97,8 @@ public class MutantTests
             new SpreadTransactionTests().A_decision_is_known_until_each_partition_has_finished_it(),
         [Mutant.AskedOutcomeDropped] = () =>
             new SpreadTransactionTests().What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten(),
+        [Mutant.OutcomeForgottenLate] = () =>
+            new SpreadTransactionTests().An_outcome_that_has_just_expired_is_forgotten_and_not_aborted(),
         [Mutant.ForgottenIsNever] = () =>
             new SpreadTransactionTests().What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten(),
         [Mutant.FinishBudgeted] = () => new TransactionLimitTests().The_largest_transaction_that_can_be_prepared_can_be_finished(),

@@ -225,6 +225,22 @@ public sealed class SpreadTransactionTests
     }
 
     [Fact]
+    public void An_outcome_that_has_just_expired_is_forgotten_and_not_aborted()
+    {
+        var root = NewRoot();
+        long before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, isAsked: true).Code);
+        root.ClockMillis += 700_000;
+        root.Apply(root.RunDue()); // the outcome is deleted, and the due list has not run yet
+        var answer = Ask(root, Bob, TransactionOperation.Ask, w =>
+        {
+            s_id.Write(w);
+            w.Int64(before);
+        });
+        Assert.Equal((AnswerCode.No, true), (answer.Code, answer.Fields.Bool()));
+    }
+
+    [Fact]
     public void What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten()
     {
         var root = NewRoot();
