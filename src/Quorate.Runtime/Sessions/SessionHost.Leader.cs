@@ -387,13 +387,19 @@ internal sealed partial class SessionHost
         if (isLast) _othersServeUntil = JudgeMicros + LongestServing;
     }
 
-    /// <summary>The largest ServeWithoutLeader that a member announced.</summary>
+    /// <summary>
+    /// Gets the largest ServeWithoutLeader that a member announced, up to the largest that can be configured. With PBFT that is the
+    /// default, so a Byzantine member can neither keep sessions alive nor end them early by an overflow (pbft.md §17 H3).
+    /// </summary>
     private long LongestServing
     {
         get
         {
             long longest = _options.ServeWithoutLeaderMicros;
-            foreach (var stream in KnownStreams) longest = Math.Max(longest, stream?.ServeMicros ?? 0);
+            long most = Configuration.Rule.Kind == QuorumKind.Byzantine ? Limits.ServeWithoutLeaderMicros
+                : int.MaxValue * Instant.MicrosPerMilli;
+            Mutants.Swap(Mutant.PbftServingTimeTrusted, ref most, long.MaxValue);
+            foreach (var stream in KnownStreams) longest = Math.Max(longest, Math.Min(stream?.ServeMicros ?? 0, most));
             return longest;
         }
     }
