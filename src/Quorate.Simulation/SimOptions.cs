@@ -107,6 +107,9 @@ internal sealed record SimOutcome(ulong Seed, ulong Hash, string? Broken, string
     /// <summary>What users of queues and the like saw; null where there are none.</summary>
     public Typed.Queues.WorkSights? Work { get; init; }
 
+    /// <summary>Gets the drawn limits that were reached.</summary>
+    public SmallLimits.LimitKinds Reached { get; init; }
+
     /// <summary>Which messages came to whom in which roles; null where nobody looked.</summary>
     public Sightings? Seen { get; init; }
 

@@ -102,6 +102,7 @@ internal static class SimRun
         if (broken is not null) options.Story?.Happens("faults", Picture.Moment.Breach, world.Schedule.NowMicros, detail);
         return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, world.Data.Sights.Undecided, world.Faults.Total, world.Faults)
         {
+            Reached = world.Limits?.Reached ?? default,
             Locks = world.IsTyped ? world.Sights : null,
             Work = options.World == WorldKind.Queues ? world.Work.Sights : null,
             Data = options.World is WorldKind.Typed or WorldKind.Groups or WorldKind.Rumours ? world.Data.Sights : null,

@@ -48,8 +48,9 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
             yield return $"a link to member {unlinked.Id.Value}";
         foreach (var group in groups.Catalogue.Groups.Where(static g => g.State == GroupState.Listed))
         {
-            if (group.Protocol == GroupRow.Gossip && groups.Gossip?.IsCaughtUp(group.Name) == false)
-                yield return $"the data of gossip group {group.Name}";
+            bool lacksGossip = group.Protocol == GroupRow.Gossip && groups.Gossip?.IsCaughtUp(group.Name) == false;
+            Mutants.Swap(Mutant.ReadyWithoutGossip, ref lacksGossip, false);
+            if (lacksGossip) yield return $"the data of gossip group {group.Name}";
             int[] awaited = [.. group.Partitions.Where(p => IsAwaited(now, group, p)).Select(static p => p.Number)];
             if (awaited.Length > 0) yield return $"its data and vote in {Phrases.Partitions(awaited)} of group {group.Name}";
         }

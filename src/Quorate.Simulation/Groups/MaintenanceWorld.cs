@@ -30,20 +30,29 @@ internal sealed class MaintenanceWorld
     private const int WritesBefore = 20;
 
     private readonly long[] _firstUniqueKey; // of each client: its earlier writes reused keys
+    private readonly GossipLoad? _gossip;
     private Prng _random;
 
-    public MaintenanceWorld(ulong seed, string protocol, string storage, Action<string>? line = null)
+    public MaintenanceWorld(ulong seed, string protocol, string storage, Action<string>? line = null, bool hasGossip = false,
+        int mostMembers = 5)
     {
         _random = new Prng(seed);
-        Cluster = new NeighbourWorld(_random.Chance(0.7) ? 3 : 5, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
+        int members = Math.Min(_random.Chance(0.7) ? 3 : 5, mostMembers);
+        Cluster = new NeighbourWorld(members, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
+        _gossip = hasGossip ? new GossipLoad(Cluster, seed) : null;
+        foreach (var member in Cluster.Members) _gossip?.Configure(member);
         Cluster.Form((int)_random.Between(1, 4), protocol, storage: storage);
         foreach (var client in Cluster.Clients) (client.Keys, client.ValueBytes) = (int.MaxValue, 1_000);
         _firstUniqueKey = [.. Cluster.Clients.Select(static c => c.Written + 1)];
         Cluster.OthersWrite(WritesBefore);
         foreach (var client in Cluster.Clients) client.PauseMicros = 100_000;
+        _gossip?.Start();
     }
 
     public NeighbourWorld Cluster { get; }
+
+    /// <summary>Gets the number of gossip messages with changes that were dropped.</summary>
+    public int DroppedChanges => _gossip?.DroppedChanges ?? 0;
 
     /// <summary>Determines whether a member would print its `ready:` line.</summary>
     public static bool IsReady(SimMember member) => member is { Alive: true, Member: { Serving: true, HasCaughtUp: true } };
@@ -52,6 +61,14 @@ internal sealed class MaintenanceWorld
     public static bool IsHealthy(SimMember member) =>
         IsReady(member) && member.Member.Health.Survey.OfRoot().Replicas.All(static r => r.Condition == ReplicaCondition.Current)
         && ClusterHealth.Of(member.Member).Groups.All(static g => g.Trouble.Length == 0);
+
+    /// <summary>Adds a member without a vote. It is restarted like the others, and no gate may wait for its promotion.</summary>
+    public void AddLearner()
+    {
+        var learner = Cluster.AddLearner();
+        _gossip?.Configure(learner);
+        Cluster.Until(() => IsReady(learner), "the learner is ready");
+    }
 
     /// <summary>Takes every member down once, and then checks all acknowledged writes.</summary>
     /// <param name="gate">What to wait for between two members.</param>
@@ -72,6 +89,7 @@ internal sealed class MaintenanceWorld
         Cluster.Until(() => Cluster.Members.All(IsHealthy) || FindLoss() is not null, "the cluster is healthy again");
         if (FindLoss() is { } loss) throw new BreachException(NothingLost, loss);
         for (int i = 0; i < _firstUniqueKey.Length; i++) CheckWrites(Cluster.Clients[i], _firstUniqueKey[i]);
+        _gossip?.Judge();
     }
 
     private void Await(MaintenanceGate gate, SimMember last, SimMember next)
@@ -84,11 +102,16 @@ internal sealed class MaintenanceWorld
             _ => IsHealthy(witness),
         }, $"the gate {gate} opens after n{last.Number}", stepMicros: 1_000);
         if (FindLoss() is { } loss) throw new BreachException(NothingLost, loss);
+        if (IsReady(last)) _gossip?.CheckReady(last);
     }
 
     private void Restart(SimMember member, bool replacesDisk)
     {
-        if (_random.Chance(0.5)) member.Kill();
+        if (_random.Chance(0.5))
+        {
+            _gossip?.BeforeKill(member);
+            member.Kill();
+        }
         else member.Retire();
         Cluster.Until(() => !member.Alive, $"n{member.Number} has stopped");
         Cluster.Run(_random.Between(5_000, 400_000));
@@ -97,6 +120,7 @@ internal sealed class MaintenanceWorld
         var slow = Cluster.Members[(int)_random.Below(Cluster.Members.Count)];
         if (slow != member) Cluster.Fabric.Slow(slow.Network.Number, member.Network.Number, new Delay(_random.Below(20_000), 2_000));
         member.Start();
+        _gossip?.OnStarted(member);
     }
 
     /// <summary>Finds a partition that was given up, or that can never elect a leader again.</summary>

@@ -63,6 +63,10 @@ internal sealed class NeighbourWorld : IMemberWorld
     /// <summary>Gets the operator's client, which exists after <see cref="Start"/>.</summary>
     public GroupFounder Founder => _founder!;
 
+    /// <summary>Creates the machine of a client that knows the present members.</summary>
+    public ScriptedCaller NewCaller(string name) =>
+        new(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock(), name, _seeds.Next());
+
     /// <summary>Starts all members and the operator's client.</summary>
     public void Start()
     {
@@ -144,12 +148,19 @@ internal sealed class NeighbourWorld : IMemberWorld
     /// <summary>Starts a new member, adds it to the cluster and gives it its vote.</summary>
     public SimMember Add()
     {
+        var added = AddLearner();
+        Until(() => Ask(MembershipChange.Promote, added) is null, $"n{added.Number} votes");
+        return added;
+    }
+
+    /// <summary>Starts a new member and adds it to the cluster without a vote.</summary>
+    public SimMember AddLearner()
+    {
         var added = new SimMember(this, _members.Count + 1, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next());
         _members.Add(added);
         _listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
         Until(() => Ask(MembershipChange.Add, added) is null, $"n{added.Number} is added");
         added.Start();
-        Until(() => Ask(MembershipChange.Promote, added) is null, $"n{added.Number} votes");
         return added;
     }
 

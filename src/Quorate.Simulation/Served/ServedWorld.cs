@@ -1,10 +1,12 @@
 using Quorate.Primitives.Space;
 using Quorate.Protocols.Zab;
 using Quorate.Runtime.Formation;
+using Quorate.Runtime.Memory;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Faults;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
+using Quorate.Simulation.SmallLimits;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.Typed;
 using Quorate.Simulation.Typed.Messages;
@@ -29,6 +31,7 @@ internal sealed class ServedWorld : IMemberWorld
     private Prng _prng, _seeds;
     private readonly GroupsUnderTest? _groups;
     private readonly PeerLies? _lies;
+    private LimitUser? _limitUser;
     private Crowd? _crowd;
     private Borrower? _borrower;
     private readonly long[] _busyAt = new long[ServedPlan.Locks]; // versions
@@ -42,7 +45,7 @@ internal sealed class ServedWorld : IMemberWorld
         _prng = new Prng(seed ^ 0x5E12_7ED0);
         _seeds = new Prng(seed ^ 0x5EED);
         Plan = new ServedPlan(ref _prng);
-        SpaceLimits = DrawnLimits.Of(options.World, seed);
+        Limits = IsTyped ? DrawnLimits.Of(options.World, seed) : null;
         Fabric = new SimFabric(Schedule, NextSeed() ^ (options.Script?.Salt ?? 0), Trace) { Chop = options.Script is { CalmNetwork: true } ? 0 : Plan.Chop, Protocol = options.Protocol };
         _faults = new ServedFaults(this, _members, _clients, NextSeed()) { Script = options.Script, Record = options.Record };
         _checker = new MemberChecker(Trace, Digests);
@@ -58,7 +61,10 @@ internal sealed class ServedWorld : IMemberWorld
     }
 
     public ServedPlan Plan { get; }
-    public Primitives.Space.SpaceLimits SpaceLimits { get; }
+
+    /// <summary>Gets the small limits of this seed, or <see langword="null"/> if it keeps those of the product.</summary>
+    public DrawnLimits? Limits { get; }
+
     public Schedule Schedule { get; } = new();
     public Trace Trace { get; }
     public SimFabric Fabric { get; }
@@ -132,6 +138,7 @@ internal sealed class ServedWorld : IMemberWorld
         _faults.Forming = false;
         Loaded = true;
         if (Plan.Crowd > 0) _crowd = NewCrowd();
+        if (Limits is not null) _limitUser = new LimitUser(this, Limits, NewClock(), NextSeed());
         if (Plan.FaultsWhileForming) _faults.Held = false;
         else _faults.Arrange();
         RunUntil(Schedule.NowMicros + _options.FaultMicros);
@@ -154,6 +161,7 @@ internal sealed class ServedWorld : IMemberWorld
         _crowd?.Judge();
         foreach (var client in _clients) client.SayGoodbye();
         _crowd?.SayGoodbye();
+        _limitUser?.Close();
         _groups?.Leave(Step, _faults.RestartAll);
         BecomeQuiet();
         JudgeHistory();
@@ -195,13 +203,20 @@ internal sealed class ServedWorld : IMemberWorld
     public void OnTurn(SimMember member)
     {
         _checker.After(member, Schedule.NowMicros);
+        _limitUser?.Observe(member);
         _lies?.Tell(member, Schedule.NowMicros);
     }
 
     private void Form()
     {
         for (int i = 1; i <= Plan.Members; i++)
-            _members.Add(new SimMember(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed()) { SpaceLimits = SpaceLimits });
+        {
+            _members.Add(new SimMember(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed())
+            {
+                SpaceLimits = Limits?.Space ?? SpaceLimits.Default, FrameLimits = Limits?.Frames ?? new(),
+                Memory = Limits?.MemoryOf(i) ?? MemoryLimits.Unlimited, FrameFilter = Limits is null ? null : new FrameWatch(Limits).See,
+            });
+        }
         Listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
         Keys?.Give(_members);
         ClientAddresses = _members.ConvertAll(m => m.ClientAddress);
@@ -290,7 +305,7 @@ internal sealed class ServedWorld : IMemberWorld
         foreach (var client in _clients)
             if (!client.Done) return false;
         _faults.Calm();
-        if (_crowd is { Calm: false }) return false;
+        if (_crowd is { Calm: false } || _limitUser is { IsDone: false }) return false;
         long applied = -1;
         foreach (var member in _members)
         {
@@ -356,6 +371,6 @@ internal sealed class ServedWorld : IMemberWorld
         string.Join("; ", _members.Select(m => !m.Alive ? $"n{m.Number} down" : m.Member.Host is null ? $"n{m.Number} not formed"
             : $"n{m.Number} {m.Member.Standing.Role} t{m.Member.Standing.Term} applied {m.Member.Sessions.AppliedIndex} {(m.Member.Sessions.Serving ? "serving" : "not serving")} of [{m.Core!.Configuration}]"))
         + "; " + string.Join("; ", _clients.Select(c => $"c{c.Number} {c.Standing}"))
-        + _groups?.Describe() + (IsTyped && _members.Find(m => m is { Alive: true, Member.Host: not null }) is { } one
+        + _limitUser?.Standing + _groups?.Describe() + (IsTyped && _members.Find(m => m is { Alive: true, Member.Host: not null }) is { } one
             ? Kind == WorldKind.Queues ? WorkChecker.Describe(one) : LineRows.Describe(one, ServedPlan.LockNames) : "");
 }

@@ -53,6 +53,15 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
     /// <summary>Gets or sets the memory budgets of its next start.</summary>
     public MemoryLimits Memory { get; set; } = MemoryLimits.Unlimited;
 
+    /// <summary>Gets the session options whose frame sizes it uses.</summary>
+    public SessionOptions FrameLimits { get; init; } = new();
+
+    /// <summary>Gets or sets the observer of the frames that it receives from other members, from its next start on.</summary>
+    public FrameFilter? FrameFilter { get; set; }
+
+    /// <summary>Gets or sets the factory of its gossip groups, which gets the real host. It takes effect at the next start.</summary>
+    public Func<IGossipHost, GossipGroups>? Gossip { get; set; }
+
     public SimNetwork Network { get; }
     public override bool Alive => _member is not null;
     public Member Member => _member!;
@@ -96,7 +105,8 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
 
     IStateMachine IFaceFactory.CreatePartitionMachine() => new TreeAndSpace(limits: SpaceLimits);
 
-    IGossipGroups? IFaceFactory.GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
+    IGossipGroups? IFaceFactory.GossipOf(Member member, ICatalogue catalogue) =>
+        Gossip?.Invoke(new MemberGossipHost(member, catalogue)) ?? new GossipGroups(member, catalogue);
 
     IFace IFaceFactory.CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition)
     {
@@ -169,19 +179,24 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
 
     protected override void Forget(bool silent)
     {
-        _member = null;
+        (_member, IsWorking) = (null, false);
         if (silent) Network.PowerCut();
         else Network.Kill();
     }
 
+    /// <summary>Gets a value indicating whether the member is working. It stays set if the member has thrown an exception.</summary>
+    public bool IsWorking { get; private set; }
+
     protected override void Turn()
     {
+        IsWorking = true;
         var now = Now;
         var member = _member!;
         member.BeginTurn(now);
         Network.Dispatch();
         long wake = member.Pump(now);
         Network.Collect();
+        IsWorking = false;
         if (member.Failed is { } failed)
         {
             Note(3, $"stops: {failed.Message}");
@@ -267,7 +282,8 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         Release = _world.WatchesPeers ? "sim" : "",
         Protocol = GroupProtocol.Find(_world.Protocol, Agreement)!,
         Quorums = _world.Quorums,
-        Sessions = new SessionOptions
+        Peers = FrameFilter is null ? null : new PeerTap(Network, FrameFilter),
+        Sessions = FrameLimits with
         {
             ServeWithoutLeaderMicros = ServeMicros, MaxEntryBytes = MaxEntryBytes, StreamWindowBytes = MaxEntryBytes + 1024,
             LongestTimeoutMillis = LongestTimeoutMillis, EndSlice = 2,

@@ -26,6 +26,27 @@ public class MaintenanceTests
     [Fact]
     public void Replacing_disks_and_waiting_for_ready_loses_nothing() => Run("raft", GroupRow.Mapped, MaintenanceGate.Ready, true);
 
+    [Fact]
+    public void A_rolling_restart_that_waits_for_ready_loses_no_gossip_entry() => SeedRange.Run(5_000, 2, 60, RestartWithGossip);
+
+    [Fact]
+    public void A_learner_blocks_no_gate_of_a_rolling_restart() => SeedRange.Run(6_000, 2, 60, static seed =>
+    {
+        // The small segments of simulated members have no room for a sixth member.
+        var world = new MaintenanceWorld(seed, s_protocols[seed % 4], GroupRow.Memory, hasGossip: true, mostMembers: 3);
+        world.AddLearner();
+        world.Maintain((MaintenanceGate)(seed % 3), replacesDisks: false);
+        var learner = world.Cluster.Members[^1].Member;
+        Assert.False(learner.Sessions.Configuration.Find(learner.Options.Self)!.Voter);
+    });
+
+    internal static void RestartWithGossip(ulong seed)
+    {
+        var world = new MaintenanceWorld(seed, "raft", GroupRow.Disk, hasGossip: true);
+        world.Maintain(MaintenanceGate.Ready, replacesDisks: seed % 3 == 0);
+        Assert.True(world.DroppedChanges > 0, $"seed {seed}: no change was dropped");
+    }
+
     private static void Run(string protocol, string storage, MaintenanceGate gate, bool replacesDisks)
     {
         int first = 100 * Array.IndexOf(s_protocols, protocol) + 1000 * (int)gate;

@@ -60,6 +60,18 @@ public class ReadinessTests
         Assert.True(restarted.Member.HasCaughtUp);
     }
 
+    [Fact]
+    public void A_learner_is_ready_without_a_vote_and_does_not_block_while_it_is_down()
+    {
+        var world = Formed(3, "raft", GroupRow.Memory);
+        var learner = world.AddLearner();
+        Assert.InRange(TimeToReady(world, learner), 0, Readiness.LinkMicros);
+        learner.Kill();
+        world.Members[0].Kill();
+        world.Members[0].Start();
+        Assert.InRange(TimeToReady(world, world.Members[0]), 0, Readiness.ElectionMicros / 2);
+    }
+
     internal static NeighbourWorld Formed(int members, string protocol, string storage, int replicas = 0)
     {
         var world = new NeighbourWorld(members);

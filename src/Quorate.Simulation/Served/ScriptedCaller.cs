@@ -1,0 +1,185 @@
+using Quorate.Client.Core;
+using Quorate.Kernel.Typed;
+using Quorate.Simulation.Network;
+using Quorate.Simulation.Time;
+
+namespace Quorate.Simulation.Served;
+
+/// <summary>A step of a script. The script continues when the step returns <see langword="true"/>.</summary>
+internal delegate bool Step();
+
+/// <summary>The result of one request of a <see cref="ScriptedCaller"/>.</summary>
+internal sealed class CallResult
+{
+    /// <summary>Gets the answer's code, or <see langword="null"/> if there is none yet or the outcome is unknown.</summary>
+    public AnswerCode? Code { get; private set; }
+
+    public bool IsDone => Code == AnswerCode.Done;
+
+    /// <summary>Gets the bytes that follow the code.</summary>
+    public byte[] Rest { get; private set; } = [];
+
+    /// <summary>Gets the number that the command had in its session.</summary>
+    public long Number { get; private set; }
+
+    /// <summary>Gets the message of a refusal, or an empty string.</summary>
+    public string Reason => Code is AnswerCode.NoRoom or AnswerCode.Invalid ? new ByteReader(Rest).Text() : "";
+
+    private bool HasEnded { get; set; }
+
+    public bool IsOver() => HasEnded;
+
+    public void End(AnswerCode? code, ReadOnlySpan<byte> rest = default, long number = 0)
+    {
+        if (!HasEnded) (HasEnded, Code, Rest, Number) = (true, code, rest.ToArray(), number);
+    }
+
+    public override string ToString() => Code is null ? "unknown" : $"{Code} {Reason}".TrimEnd();
+}
+
+/// <summary>
+/// One machine with the real client core, and a session in each partition that it uses. It runs a script: an iterator that sends requests
+/// and yields what it waits for. Requests have no timeout, so one ends without an answer only if its session is lost.
+/// </summary>
+internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, string name, ulong seed)
+    : ClientTurns(fabric, clock), INotes
+{
+    private readonly SimFabric _fabric = fabric;
+    private readonly SortedDictionary<int, ClientCore> _cores = [];
+    private IEnumerator<Step>? _script;
+    private Step? _step;
+
+    public int SessionMillis { get; init; } = 3_000;
+
+    /// <summary>Gets a value indicating whether the script has ended.</summary>
+    public bool IsDone => _script is null;
+
+    private long Micros => _fabric.Schedule.NowMicros;
+
+    /// <summary>Starts a script, and abandons the one that runs.</summary>
+    public void Run(IEnumerable<Step> script)
+    {
+        (_script, _step) = (script.GetEnumerator(), null);
+        WakeAt(Micros + 1);
+    }
+
+    /// <summary>Ends all its sessions.</summary>
+    public void Close()
+    {
+        foreach (var core in _cores.Values) core.Close();
+        Run([]);
+    }
+
+    public Step Pause(long micros)
+    {
+        long until = Micros + micros;
+        _fabric.Schedule.At(until, () => WakeAt(until));
+        return () => Micros >= until;
+    }
+
+    public static Step All(IReadOnlyList<CallResult> results) => () => results.All(static result => result.IsOver());
+
+    public CallResult Do(int partition, PrimitiveKind kind, byte[] primitive, byte operation, Action<ByteWriter> arguments)
+    {
+        var result = new CallResult();
+        CoreOf(partition).Do(new ScriptedCommand(kind, primitive, operation, arguments, result) { IsPatient = true });
+        return result;
+    }
+
+    public CallResult Do(int partition, TransactionOperation operation, Action<ByteWriter> arguments) =>
+        Do(partition, PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation, arguments);
+
+    /// <summary>Sends a linearizable read of a map, without a fence.</summary>
+    public CallResult Read(int partition, byte[] map, DataOperation operation, Action<ByteWriter> arguments)
+    {
+        var result = new CallResult();
+        CoreOf(partition).Ask(new ScriptedRead(map, operation, arguments, result) { IsPatient = true });
+        return result;
+    }
+
+    /// <summary>Sends changes of a map that happen together.</summary>
+    public CallResult Change(int partition, byte[] map, params MapChange[] changes) =>
+        Do(partition, PrimitiveKind.Map, map, (byte)DataOperation.Change, w => MapChange.Write(w, changes));
+
+    /// <summary>Requests a lock without waiting for its holder. The answer Done begins with the token.</summary>
+    public CallResult TryLock(int partition, byte[] wanted) => Do(partition, PrimitiveKind.Lock, wanted, (byte)LineOperation.Join, w =>
+    {
+        w.Int32(1); // permits
+        w.Int32(1); // capacity
+        w.Bool(false); // shared
+        w.Bool(false); // waits
+        w.Text(name);
+    });
+
+    public CallResult Unlock(int partition, byte[] held, CallResult grant) =>
+        Do(partition, PrimitiveKind.Lock, held, (byte)LineOperation.Leave, w => w.Int64(grant.Number));
+
+    public ClientCore CoreOf(int partition)
+    {
+        if (_cores.TryGetValue(partition, out var core)) return core;
+        var settings = new ClientSettings
+        {
+            Servers = servers, Name = name, SessionTimeoutMillis = SessionMillis, Partition = partition, Seed = seed + (ulong)partition,
+        };
+        _cores.Add(partition, core = new ClientCore(Network, settings, this));
+        core.BeginTurn(Now);
+        return core;
+    }
+
+    public void Note(NoteKind kind, int level, string text)
+    {
+        if (_fabric.Trace.Verbose) _fabric.Trace.Line(Micros, name, text);
+    }
+
+    protected override void Begin(Instant now)
+    {
+        foreach (var core in _cores.Values) core.BeginTurn(now);
+    }
+
+    protected override long Pump(Instant now)
+    {
+        long wake;
+        do
+        {
+            while (CanContinue)
+            {
+                if (_script!.MoveNext()) _step = _script.Current;
+                else _script = null;
+            }
+            wake = Instant.Never;
+            foreach (var core in _cores.Values) wake = Math.Min(wake, core.Pump(now));
+        }
+        while (CanContinue); // a core that loses its session ends requests in its pump
+        return wake;
+    }
+
+    private bool CanContinue => _script is not null && (_step is null || _step());
+
+    private sealed class ScriptedCommand(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CallResult result)
+        : Command(kind, name, operation)
+    {
+        internal override bool IsWanted => !result.IsOver();
+
+        internal override void Write(ByteWriter into) => arguments(into);
+
+        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => result.End(code, rest.Bytes(rest.Remaining), Number);
+
+        protected internal override void OnUnavailable(string reason) => result.End(null);
+
+        protected internal override void OnOutcomeUnknown(string reason) => result.End(null);
+    }
+
+    private sealed class ScriptedRead(byte[] map, DataOperation operation, Action<ByteWriter> arguments, CallResult result)
+        : Question(PrimitiveKind.Map, map, (byte)operation)
+    {
+        protected internal override void Write(ByteWriter into)
+        {
+            default(FenceMark).Write(into);
+            arguments(into);
+        }
+
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => result.End(code, rest.Bytes(rest.Remaining));
+
+        protected internal override void OnUnavailable(string reason) => result.End(null);
+    }
+}

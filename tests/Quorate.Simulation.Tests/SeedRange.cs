@@ -1,0 +1,26 @@
+namespace Quorate.Simulation.Tests;
+
+/// <summary>Runs a simulation with consecutive seeds, and names each seed that breaks a promise.</summary>
+internal static class SeedRange
+{
+    /// <param name="first">The first seed.</param>
+    /// <param name="usual">The usual number of seeds, as for <see cref="Amounts.Seeds"/>.</param>
+    /// <param name="full">The number of seeds in `./test --full`.</param>
+    /// <param name="simulate">Runs one seed.</param>
+    public static void Run(ulong first, ulong usual, ulong full, Action<ulong> simulate)
+    {
+        List<string> failures = [];
+        for (ulong seed = first; seed < first + Amounts.Seeds(usual, full); seed++)
+        {
+            try
+            {
+                simulate(seed);
+            }
+            catch (Exception e) when (e is BreachException or InvariantException)
+            {
+                failures.Add($"seed {seed}: {e.Message}");
+            }
+        }
+        Assert.True(failures.Count == 0, string.Join('\n', failures));
+    }
+}
