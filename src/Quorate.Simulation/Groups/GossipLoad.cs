@@ -58,10 +58,12 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     }
 
     /// <summary>Forgets the entries that a member has acknowledged and not passed on. A kill may lose those.</summary>
-    public void BeforeKill(SimMember member)
+    /// <param name="member">The member that is about to be killed.</param>
+    /// <param name="areOthersReady">Whether all others have caught up. If not, it may also have the last copy of their entries.</param>
+    public void BeforeKill(SimMember member, bool areOthersReady)
     {
         if (_server.Member == member) Disconnect();
-        _acknowledged.RemoveAll(write => write.At == member && write.Life == member.Life
+        _acknowledged.RemoveAll(write => (areOthersReady ? write.At == member && write.Life == member.Life : Has(member, write.Key))
             && !_cluster.Members.Any(other => other != member && Has(other, write.Key)));
     }
 

@@ -109,7 +109,7 @@ internal sealed class MaintenanceWorld
     {
         if (_random.Chance(0.5))
         {
-            _gossip?.BeforeKill(member);
+            _gossip?.BeforeKill(member, Cluster.Members.All(m => m == member || IsReady(m)));
             member.Kill();
         }
         else member.Retire();

@@ -49,7 +49,9 @@ internal sealed class PartitionRecoverySimulation
         }
         var root = _cluster.NewCaller("root");
         root.Run(WriteOnce(root));
-        if (!_survivors.Exists(Recover)) throw new BreachException("Progress", "no remaining copy may be recovered");
+
+        // If the recovery is refused everywhere, the partition must still have a quorum, and continue without any loss.
+        if (!_survivors.Exists(Recover)) _witness.ExpectProgress();
         _cluster.Until(() => root.IsDone && _witness.HasResumed, "the partition serves again");
         _cluster.Until(HaveAllCaughtUp, "all replicas have caught up");
         _witness.Judge();

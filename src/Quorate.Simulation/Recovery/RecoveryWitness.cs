@@ -51,8 +51,11 @@ internal sealed class RecoveryWitness
         if (kept < _applied[member])
             throw new BreachException("RecoveryKeepsCopy", $"n{member.Number} had applied {_applied[member]} writes, and recovers {kept}");
         _acknowledged.RemoveRange(kept, _acknowledged.Count - kept);
-        (_resumedAtGrants, _resumedAtWrites) = (_grants + 3, kept + 3);
+        ExpectProgress();
     }
+
+    /// <summary>Starts counting for <see cref="HasResumed"/>.</summary>
+    public void ExpectProgress() => (_resumedAtGrants, _resumedAtWrites) = (_grants + 3, _acknowledged.Count + 3);
 
     public void Judge()
     {

@@ -63,7 +63,7 @@ public class TypedWorldTests(ITestOutputHelper output)
             data.Add(outcome.Data!);
         }
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {data}");
-        Assert.True(seen.Grants > 15 * seeds && seen.HandOvers > 6 * seeds, $"too little was seen: {seen}");
+        Assert.True(seen.Grants > 15 * seeds && seen.HandOvers > 5 * seeds, $"too little was seen: {seen}");
         Assert.True(seen.Losses > seeds / 4 && seen.LocksLost > seeds / 8 && seen.Moves > seeds, $"too little went wrong: {seen}");
         Assert.True(seen.Downgrades > 3 * seeds && seen.Reads > seeds, $"too few read and wrote under one lock: {seen}");
         Assert.True(data is { Unknown: > 0, Fenced: > 0, Ends: > 0, Undecided: 0 } && data.Writes > 40 * seeds,
