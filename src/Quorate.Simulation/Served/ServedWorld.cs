@@ -371,6 +371,7 @@ internal sealed class ServedWorld : IMemberWorld
         string.Join("; ", _members.Select(m => !m.Alive ? $"n{m.Number} down" : m.Member.Host is null ? $"n{m.Number} not formed"
             : $"n{m.Number} {m.Member.Standing.Role} t{m.Member.Standing.Term} applied {m.Member.Sessions.AppliedIndex} {(m.Member.Sessions.Serving ? "serving" : "not serving")} of [{m.Core!.Configuration}]"))
         + "; " + string.Join("; ", _clients.Select(c => $"c{c.Number} {c.Standing}"))
-        + _limitUser?.Standing + _groups?.Describe() + (IsTyped && _members.Find(m => m is { Alive: true, Member.Host: not null }) is { } one
+        + _limitUser?.Standing
+        + _groups?.Describe() + (IsTyped && _members.Find(m => m is { Alive: true, Member.Host: not null }) is { } one
             ? Kind == WorldKind.Queues ? WorkChecker.Describe(one) : LineRows.Describe(one, ServedPlan.LockNames) : "");
 }
