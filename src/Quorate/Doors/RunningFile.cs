@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Storage.Doors;
 
 namespace Quorate.Doors;
 
@@ -22,8 +23,10 @@ internal sealed class RunningFile
     {
         try
         {
-            File.WriteAllText(_path,
-                string.Create(CultureInfo.InvariantCulture,
+            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.Read };
+            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = PrivateFiles.FileMode;
+            using var file = new StreamWriter(_path, options);
+            file.Write(string.Create(CultureInfo.InvariantCulture,
                 $"{_bootId}\nprocess {Environment.ProcessId}, started {DateTime.UtcNow:yyyy-MM-ddTHH:mm:ssZ}\n"));
             return null;
         }
