@@ -1,4 +1,6 @@
 using Quorate.Kernel.Doors;
+using Quorate.Runtime;
+using Quorate.Runtime.Membership;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Serve;
@@ -11,6 +13,9 @@ internal sealed class SettingFiles : INotes
     /// <summary>Returns the warnings that a member would log. Throws <see cref="CommandException"/> if it would not start.</summary>
     public static IReadOnlyList<string> Check(QuorateOptions options)
     {
+        var room = new WindowRoom(Limits.StreamWindowBytes, Limits.MaxEntryBytes, options.SegmentBytes);
+        bool hasLog = GroupProtocol.Names.Contains(options.Protocol) && !options.IsRingAlone;
+        if (hasLog && room.Why(options.ParseMembers().Count) is { } tooSmall) throw new CommandException(tooSmall);
         var notes = new SettingFiles();
         try
         {
