@@ -163,7 +163,10 @@ internal static class Member
         catch (HttpRequestException error)
         {
             if (error.InnerException is AuthenticationException no)
-                throw new CommandException($"{place}: {TlsWords.Of(no)} (see --tls-authority)", 1);
+            {
+                string refusal = (asking.Tls as TlsFileOptions)?.LastRefusal ?? TlsWords.Of(no);
+                throw new CommandException($"{place}: {refusal} (see --tls-authority)", 1);
+            }
             string why = (error.InnerException as SocketException)?.Message ?? error.Message;
             throw new CommandException($"{place}: {why} (is a member running there? see --http)", 1);
         }

@@ -13,8 +13,11 @@ internal sealed class TlsFileOptions : SslClientAuthenticationOptions
         var first = certificates.Present;
         (Certificates, ClientCertificateContext, CertificateChainPolicy) = (certificates, first.Context, first.Policy());
         RemoteCertificateValidationCallback = (stream, shown, chain, errors) =>
-            TlsTrust.WhyNot(errors, shown, chain, ((SslStream)stream).TargetHostName, first.Authorities) is null;
+            (LastRefusal = TlsTrust.WhyNot(errors, shown, chain, ((SslStream)stream).TargetHostName, first.Authorities)) is null;
     }
 
     public Certificates Certificates { get; }
+
+    /// <summary>Gets why the latest certificate was refused, which the framework's exception omits; null if it was accepted.</summary>
+    public string? LastRefusal { get; private set; }
 }
