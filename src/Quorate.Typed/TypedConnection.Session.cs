@@ -33,6 +33,7 @@ internal sealed partial class TypedConnection
         if (!_sessions.Serving) Turn(Verdict.NotServing, 1, _sessions.NotServingReason);
         else if (session == 0 && !_sessions.TakesClients) Turn(Verdict.NotServing, 2, ClosingReasons.NoRoom);
         else if (_access.Authenticate() is { } nobody) Turn(Verdict.NotAllowed, 2, ClosingReasons.NoUser, nobody);
+        else if (session != 0 && !_access.MayResume(_face.Space, session)) RefuseResumption();
         else if (WhyNotYet is { } why) Turn(Verdict.NotYet, 2, ClosingReasons.NotYet, ": " + why);
         else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
             Turn(Verdict.NotServing, 2, full);
@@ -62,6 +63,9 @@ internal sealed partial class TypedConnection
         Refuse(level, reason, detail);
     }
 
+    /// <summary>At this verdict a client gives up what it holds and begins a new session. The old one expires.</summary>
+    private void RefuseResumption() => Turn(Verdict.WrongPassword, 2, ClosingReasons.NeedsLogin);
+
     private string? WhyNotYet
     {
         get
@@ -86,6 +90,11 @@ internal sealed partial class TypedConnection
             bool wrong = result.Verdict == HandshakeVerdict.WrongPassword;
             if (wrong) Turn(Verdict.WrongPassword, 1, ClosingReasons.WrongPassword);
             else Turn(Verdict.UnknownSession, 1, ClosingReasons.UnknownSession);
+            return;
+        }
+        if (!_access.MayResume(_face.Space, result.Session)) // this member may have been behind at the greeting
+        {
+            RefuseResumption();
             return;
         }
         _stage = Stage.Open;

@@ -250,6 +250,7 @@ internal sealed partial class ClientCore
         EndRoutes(reason);
         foreach (var question in _asked.ToArray()) EndUnavailable(question, reason);
         foreach (var greeting in _greetings.ToArray()) EndUnavailable(greeting, reason);
+        foreach (var follow in _follows.Values.ToArray()) EndUnavailable(follow, reason);
         foreach (var place in _places.ToArray())
             if (place.State is PlaceState.Joining or PlaceState.Waiting) EndUnavailable(place, reason);
         while (_impatient.First is { } first) EndUnavailable(first.Value, reason);

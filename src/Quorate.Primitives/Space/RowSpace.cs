@@ -99,6 +99,17 @@ internal sealed partial class RowSpace
         answer.Text(refusal);
     }
 
+    /// <summary>Determines whether a session, as applied here, owns a row of a primitive whose kind and name match.</summary>
+    public bool Owns(long session, Func<PrimitiveKind, ReadOnlySpan<byte>, bool> match)
+    {
+        for (var place = _rows.SeekOwned(session); _rows.AtOwned(place) is not 0 and var row; place = _rows.NextOwned(place))
+        {
+            if (_rows[row].Owner != session) break;
+            if (SpaceKeys.TrySplit(_rows.Key(row), out var kind, out var name, out _) && match(kind, name)) return true;
+        }
+        return false;
+    }
+
     /// <summary>Gets one row as applied here, even if a transaction has locked it. A watch begins with it.</summary>
     public bool TryGetRow(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, out Row row)
     {

@@ -19,6 +19,7 @@ internal static class ClosingReasons
     public const string WrongUser = "there is no such user, or his password is wrong";
     public const string NoUser = "this member serves its users only: give the client a user and his password";
     public const string Revoked = "its user was removed, has a new password, or lost a permission: it must log in again";
+    public const string NeedsLogin = "its session holds a lock or an entry that a client without a login may not hold";
     public const string LoginsBusy = "its password cannot be verified now, usually because too many logins are waiting: try again";
     public const string AuthFailed = "its authentication failed";
     public const string UnknownOperation = "it asked for an operation that does not exist";

@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space;
 using Quorate.Runtime.Faces;
 
 namespace Quorate.Typed;
@@ -73,6 +74,13 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
 
     /// <summary>Checks whether an authorized command must be marked with <see cref="TransactionLog.ByReader"/>.</summary>
     public bool HoldsAsReader(in ClientRequest request) => _user is { } user && PermissionRules.HoldsAsReader(user.Rights, request);
+
+    /// <summary>
+    /// Determines whether the client may resume a session. Without this rule a removed user could return as <see cref="IUsers.Anyone"/>,
+    /// and keep its locks forever.
+    /// </summary>
+    public bool MayResume(RowSpace space, long session) => _user is not { Proof: Proof.None, Rights: var rights }
+        || !space.Owns(session, (kind, name) => !PermissionRules.MayOwn(rights, kind, name));
 
     public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;
 

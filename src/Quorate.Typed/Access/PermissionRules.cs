@@ -31,6 +31,15 @@ internal static class PermissionRules
         return !rights.WritesSomething;
     }
 
+    /// <summary>Determines whether a user could have taken a lock, a queue item or an ephemeral entry of this primitive.</summary>
+    public static bool MayOwn(UserRights rights, PrimitiveKind kind, ReadOnlySpan<byte> name) => kind switch
+    {
+        PrimitiveKind.Lock or PrimitiveKind.ReaderWriterLock or PrimitiveKind.Semaphore or PrimitiveKind.Election =>
+            rights.Allows(Right.Hold, name),
+        PrimitiveKind.Transaction => true, // its records are named by the system
+        _ => rights.Allows(Right.Write, name),
+    };
+
     private static string? Missing(UserRights rights, in ClientRequest request, Permission needed)
     {
         Mutants.Swap(Mutant.WriterManagesGroups, ref needed, needed == Permission.Manage && rights.WritesSomething ? default : needed);

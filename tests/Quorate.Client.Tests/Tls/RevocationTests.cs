@@ -15,12 +15,7 @@ public sealed class RevocationTests
         using var authority = new Authority();
         string secret = UserLine.SecretOf("right"), others = "anyone - read=* write=* hold=*\n";
         string file = authority.Write("users", $"{others}ann {secret} hold=*\nbob {secret} read=* hold=*\n");
-        await using var member = new QuorateMember(new QuorateOptions
-        {
-            Data = Path.Join(authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", Users = file,
-        }, NullLogger.Instance);
-        member.Start();
-        await member.Serving.WaitAsync(s_limit);
+        await using var member = await StartAsync(authority, file);
         await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right;sessionTimeout=00:00:04");
         await using var bob = QuorateClient.Create(member.ZooKeeper + ";user=bob;password=right;sessionTimeout=00:00:30");
         await using var anyone = QuorateClient.Create(member.ZooKeeper);
@@ -33,13 +28,76 @@ public sealed class RevocationTests
 
         await File.WriteAllTextAsync(file, $"{others}bob {secret}\n");
 
-        await Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
-        {
-            while (await follow.MoveNextAsync()) { }
-        });
+        await EndsNotAllowedAsync(follow);
         await using (await anyone.GetLock("a").AcquireAsync(limit.Token)) Assert.False(ofAnn.IsHeld);
         Assert.True(ofBob.IsHeld);
         await ofBob.DisposeAsync();
         await using (await anyone.GetLock("b").AcquireAsync(limit.Token)) Assert.False(ofBob.IsHeld);
+    }
+
+    [Fact]
+    public async Task A_removed_certificate_user_cannot_keep_its_lock_or_its_entry_as_anyone()
+    {
+        using var authority = new Authority();
+        string others = $"anyone - read=* hold=open\nann {UserLine.SecretOf("right")} read=* hold=*\n";
+        string file = authority.Write("users", $"{others}machine certificate write=* read=* hold=*\n");
+        await using var member = await StartAsync(authority, file);
+        string secure = $"{member.SecureClients};tlsAuthority={authority.File};tlsCertificate={authority.Give("machine")}";
+        await using var holder = QuorateClient.Create(secure + ";sessionTimeout=00:00:06");
+        await using var writer = QuorateClient.Create(secure + ";sessionTimeout=00:00:06");
+        await using var modest = QuorateClient.Create(secure + ";sessionTimeout=00:00:30");
+        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
+        using var limit = new CancellationTokenSource(s_limit);
+        await using var closed = await holder.GetLock("closed").AcquireAsync(limit.Token);
+        await using var open = await modest.GetLock("open").AcquireAsync(limit.Token);
+        await using var entry = await writer.GetMap<string, string>("hosts").RegisterAsync("k", "v", limit.Token);
+
+        await File.WriteAllTextAsync(file, others);
+
+        await using (await ann.GetLock("closed").AcquireAsync(limit.Token)) Assert.False(closed.IsHeld);
+        while (await ann.GetMap<string, string>("hosts").GetAsync("k", limit.Token) is not null) await Task.Delay(50, limit.Token);
+        Assert.Null(await holder.GetMap<string, string>("hosts").GetAsync("k", limit.Token)); // it continues in a new session
+        Assert.True(open.IsHeld);
+    }
+
+    [Fact]
+    public async Task The_follows_and_watches_of_a_removed_user_end_with_an_error()
+    {
+        using var authority = new Authority();
+        string secret = UserLine.SecretOf("right"), file = authority.Write("users", $"ann {secret} read=* write=*\n");
+        await using var member = await StartAsync(authority, file);
+        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
+        using var limit = new CancellationTokenSource(s_limit);
+        var (map, log) = (ann.GetMap<string, string>("orders"), ann.GetLog<string>("events"));
+        await map.SetAsync("k", "v");
+        await log.AppendAsync("first");
+        await using var follow = map.FollowAsync(limit.Token).GetAsyncEnumerator(limit.Token);
+        await using var watch = map.WatchAsync(limit.Token).GetAsyncEnumerator(limit.Token);
+        await using var read = log.ReadAsync(0, limit.Token).GetAsyncEnumerator(limit.Token);
+        Assert.True(await follow.MoveNextAsync() && await watch.MoveNextAsync() && await read.MoveNextAsync());
+
+        await File.WriteAllTextAsync(file, $"bob {secret}\n");
+
+        await EndsNotAllowedAsync(follow);
+        await EndsNotAllowedAsync(watch);
+        await EndsNotAllowedAsync(read);
+    }
+
+    private static Task<QuorateNotAllowedException> EndsNotAllowedAsync<T>(IAsyncEnumerator<T> stream) =>
+        Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
+        {
+            while (await stream.MoveNextAsync()) { }
+        });
+
+    private static async Task<QuorateMember> StartAsync(Authority authority, string users)
+    {
+        var member = new QuorateMember(new QuorateOptions
+        {
+            Data = Path.Join(authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", Users = users,
+            SecureClientPort = "0", TlsCertificate = authority.Give("member"), TlsAuthority = authority.File,
+        }, NullLogger.Instance);
+        member.Start();
+        await member.Serving.WaitAsync(s_limit);
+        return member;
     }
 }
