@@ -26,6 +26,8 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
         return string.Join(',', all.Where(a => a.Length > 0));
     }
 
+    public long AddressesVersion => member.Sessions.ConfigurationIndex + member.Facts.Changes;
+
     public string? WhyNotYet
     {
         get

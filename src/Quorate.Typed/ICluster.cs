@@ -11,6 +11,9 @@ internal interface ICluster
     /// <summary>HOST:PORT of all members where typed clients connect, with commas; <paramref name="secure"/>: with TLS.</summary>
     string ClientAddresses(bool secure);
 
+    /// <summary>Gets a number that changes when the <see cref="ClientAddresses"/> do. Only the root reports changes.</summary>
+    long AddressesVersion => 0;
+
     /// <summary>
     /// Which member would stop at a typed primitive, or might, and what to do; null: all know them. A client is told this, and so is
     /// the log.

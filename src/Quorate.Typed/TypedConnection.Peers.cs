@@ -14,17 +14,44 @@ internal sealed partial class TypedConnection
     private ulong _peer;
     private uint _connectedAs;
     private List<(long Id, ulong Table, long Version)>? _awaited; // most clients never ask
+    private long? _addressQuestion, _addressesTold;
 
     /// <summary>False when it cannot be read. The reader stands behind the kind.</summary>
     private bool AnswerOfPeers(long id, ref ByteReader r)
     {
         r.Sized(); // the name
         var operation = (PeerOperation)r.Byte();
+        if (operation == PeerOperation.Addresses) return r.AtEnd && WatchAddresses(id);
         if (_face.Cluster.Peers is null) RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NobodyWatches);
         else if (operation == PeerOperation.Say) return Say(id, ref r);
         else if (operation == PeerOperation.Watch) return WatchPeers(id, ref r);
         else RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member's release does not know that question: upgrade it");
         return true;
+    }
+
+    private bool WatchAddresses(long id)
+    {
+        if (_addressQuestion is not null) RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "such a question is waiting already");
+        else if (_addressesTold == _face.Cluster.AddressesVersion) _addressQuestion = id;
+        else WriteAddresses(id);
+        return true;
+    }
+
+    /// <summary>Answers the waiting question for the members' addresses, if there is one.</summary>
+    internal void TellAddresses()
+    {
+        if (_stage != Stage.Open || _addressQuestion is not { } id) return;
+        BeginTurn();
+        WriteAddresses(id);
+        Flush();
+    }
+
+    private void WriteAddresses(long id)
+    {
+        (_addressQuestion, _addressesTold) = (null, _face.Cluster.AddressesVersion);
+        int start = BeginReply(id);
+        Out.Text(_face.Cluster.ClientAddresses(IsSecure));
+        EndFrame(start);
     }
 
     private bool Say(long id, ref ByteReader r)

@@ -7,7 +7,7 @@ internal sealed partial class TypedFace
     private const long PeerPauseMicros = 100_000;
 
     private readonly List<TypedConnection> _awaitingPeers = [];
-    private long _peersTold, _tellPeersAt;
+    private long _peersTold, _tellPeersAt, _addressesTold;
     private bool _isOwing; // to somebody who has enough to read
 
     internal void AwaitPeers(TypedConnection client)
@@ -23,6 +23,11 @@ internal sealed partial class TypedFace
 
     private void TellPeers(Instant now)
     {
+        if (_addressesTold != Cluster.AddressesVersion)
+        {
+            _addressesTold = Cluster.AddressesVersion;
+            foreach (var client in _clients.ToArray()) client.TellAddresses();
+        }
         if (!HasPeerNews || now.Micros < _tellPeersAt) return;
         _tellPeersAt = now.Micros + PeerPauseMicros;
         _peersTold = Cluster.Peers!.Version;

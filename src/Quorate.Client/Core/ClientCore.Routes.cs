@@ -31,7 +31,7 @@ internal sealed partial class ClientCore
     }
 
     /// <summary>Servers that this client was given or has learned: members of other partitions are among them.</summary>
-    public IReadOnlyList<string> Servers => _servers;
+    public ServerList Servers => _servers;
 
     private void Ask(GroupRoute route)
     {

@@ -136,13 +136,14 @@ internal sealed partial class ClientCore
         _pingAt = _proven + _timeoutMicros / 3;
         Trouble = Denied = "";
         if (!HearWhatBecame(ref r, last, goesOn: true)) return false;
-        Learn(r.Text());
+        _servers.Learn(r.Text(), Server);
         if (r.Failed) return false;
         long millis = timeout / Instant.MicrosPerMilli;
         _notes.Note(NoteKind.ClientConnected, 1, $"connected to {Server}, session 0x{session:x}, time-out {millis} ms");
         _connections++;
         SayPresence();
         AskAgain();
+        _addresses?.Ask();
         Greet();
         return true;
     }

@@ -28,11 +28,12 @@ internal sealed partial class ClientCore : IConnectionOwner
     private readonly INetwork _network;
     private readonly ClientSettings _settings;
     private readonly INotes _notes;
-    private readonly List<string> _servers;
+    private readonly ServerList _servers;
+    private readonly AddressQuestion? _addresses;
     private Prng _prng;
     private Stage _stage;
     private Connection? _connection;
-    private int _at, _failures;
+    private int _failures;
     private long _dialAt, _giveUpAt = Instant.Never, _closeBy = Instant.Never;
     private Instant _now;
 
@@ -41,10 +42,10 @@ internal sealed partial class ClientCore : IConnectionOwner
         _network = network;
         _settings = settings;
         _notes = notes;
-        _servers = [.. settings.Servers];
-        if (_servers.Count == 0) throw new ArgumentException("a client needs at least one address", nameof(settings));
+        if (settings.Servers.Count == 0) throw new ArgumentException("a client needs at least one address", nameof(settings));
         _prng = new Prng(settings.Seed);
-        _at = (int)_prng.Below(_servers.Count);
+        _servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count));
+        if (settings.WatchesAddresses) _addresses = new AddressQuestion(this, _servers);
         _timeoutMicros = settings.SessionTimeoutMillis * Instant.MicrosPerMilli;
         _presence = settings.Presence;
     }
@@ -137,8 +138,8 @@ internal sealed partial class ClientCore : IConnectionOwner
     {
         _dialAt = Instant.Never;
         _stage = Stage.Dialling;
-        _at = (_at + 1) % _servers.Count;
-        Server = _servers[_at];
+        if (_settings.Root is { } root) _servers.Add(root.All);
+        Server = _servers.Next();
         // A slow cluster gets more time with each round in vain, or nobody would ever be let in.
         _giveUpAt = _now.Micros + Patience * Math.Min(1 + _failures / _servers.Count, 6);
         _connection = _network.Connect(Server, this);
@@ -195,20 +196,4 @@ internal sealed partial class ClientCore : IConnectionOwner
         if (_stage == Stage.Serving) wake = Math.Min(Math.Min(wake, _makeAgainAt), Math.Min(_pingAt, NextSend()));
         return wake;
     }
-
-    /// <summary>
-    /// Other members that a member tells of. A loopback address of another machine is none here, where it may be another cluster's.
-    /// </summary>
-    private void Learn(string addresses)
-    {
-        foreach (string address in addresses.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
-        {
-            if (_servers.Contains(address) || (IsLoopback(address) && !IsLoopback(Server))) continue;
-            if (_servers.Count < _settings.Servers.Count + ClientLimits.LearnedServers) _servers.Add(address);
-        }
-    }
-
-    private static bool IsLoopback(string address) =>
-        address.StartsWith("127.", StringComparison.Ordinal) || address.StartsWith("localhost:", StringComparison.OrdinalIgnoreCase) ||
-        address.StartsWith("[::1]", StringComparison.Ordinal);
 }

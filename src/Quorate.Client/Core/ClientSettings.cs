@@ -6,6 +6,12 @@ internal sealed class ClientSettings
     /// <summary>HOST:PORT each. Members tell of others where they can be found, and those are tried too.</summary>
     public required IReadOnlyList<string> Servers { get; init; }
 
+    /// <summary>Whether the client asks its member to report each change of the members' addresses.</summary>
+    public bool WatchesAddresses { get; init; }
+
+    /// <summary>For a partition's client, the list of the root's client. A partition can move to a member that was added later.</summary>
+    public ServerList? Root { get; init; }
+
     /// <summary>What operators and other clients see of this one.</summary>
     public string Name { get; init; } = "";
 

@@ -79,7 +79,7 @@ internal sealed partial class ConnectedClient
             if (_partitions.TryGetValue(partition, out var known)) return known;
             int[] over = [.. _partitions.Where(static p => p.Value.IsOver).Select(static p => p.Key)]; // of deleted groups
             foreach (int number in over) _partitions.Remove(number);
-            return _partitions[partition] = Begin([.. Thread.Core.Servers], partition);
+            return _partitions[partition] = Begin(Thread.Core.Servers.All, partition);
         }
     }
 
@@ -99,6 +99,8 @@ internal sealed partial class ConnectedClient
         return new ClientThread(new ClientSettings
         {
             Servers = servers,
+            WatchesAddresses = partition == 0,
+            Root = partition == 0 ? null : Thread.Core.Servers,
             Partition = partition,
             Name = _options.ClientName,
             User = _options.User,

@@ -181,6 +181,7 @@ internal static class OperationTable
         {
             Ask((byte)PeerOperation.Say, "say", Permission.None);
             Ask((byte)PeerOperation.Watch, "list", Permission.None);
+            Ask((byte)PeerOperation.Addresses, "addresses", Permission.None);
         }
 
         private void Messages()

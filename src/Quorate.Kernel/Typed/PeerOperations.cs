@@ -19,6 +19,12 @@ internal enum PeerOperation : byte
     /// what <see cref="PeerLine"/> writes.
     /// </summary>
     Watch = 2,
+
+    /// <summary>
+    /// No arguments. Answer: Done, and Text the client addresses of all members, as in a Welcome. The first such question of a connection
+    /// is answered at once, and each later one when the addresses may have changed. One may wait at a time.
+    /// </summary>
+    Addresses = 3,
 }
 
 /// <summary>What is told of one peer.</summary>

@@ -1,0 +1,43 @@
+namespace Quorate.Client.Core;
+
+/// <summary>Holds the addresses that a client tries in turn: those that it was given, followed by those that members reported.</summary>
+internal sealed class ServerList(IReadOnlyList<string> given, int first)
+{
+    private int _at = first;
+
+    /// <summary>Gets the addresses. The list is replaced and never changed, so any thread may read it.</summary>
+    public IReadOnlyList<string> All { get; private set; } = [.. given];
+
+    public int Count => All.Count;
+
+    public string Next() => All[_at = (_at + 1) % Count];
+
+    /// <summary>Adds the addresses that a member reported, with commas between them.</summary>
+    /// <param name="addresses">The report.</param>
+    /// <param name="member">Where that member was reached. A loopback address of another machine may be another cluster's here.</param>
+    public void Learn(string addresses, string member) =>
+        Add([.. addresses.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Where(address => IsLoopback(member) || !IsLoopback(address))]);
+
+    /// <summary>Adds addresses. At the limit, each replaces the oldest learned one that is not among them.</summary>
+    public void Add(IReadOnlyList<string> addresses)
+    {
+        List<string> all = [.. All];
+        foreach (string address in addresses)
+        {
+            if (all.Contains(address)) continue;
+            if (all.Count == given.Count + ClientLimits.LearnedServers)
+            {
+                int outdated = all.FindIndex(given.Count, known => !addresses.Contains(known));
+                if (outdated < 0) break;
+                all.RemoveAt(outdated);
+            }
+            all.Add(address);
+        }
+        All = all;
+    }
+
+    private static bool IsLoopback(string address) =>
+        address.StartsWith("127.", StringComparison.Ordinal) || address.StartsWith("localhost:", StringComparison.OrdinalIgnoreCase) ||
+        address.StartsWith("[::1]", StringComparison.Ordinal);
+}
