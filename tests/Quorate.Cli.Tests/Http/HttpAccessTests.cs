@@ -59,7 +59,11 @@ public sealed class HttpAccessTests : IDisposable, IAudit
             ActAs(caller, context, key);
 
             // A planted bug applies to one thread, and nothing here leaves it.
-            var answered = access.Guard(new HttpRoute(row.Route, _ => Task.FromResult(ran = true))).Answer(context);
+            var answered = access.Guard(new HttpRoute(row.Route, _ =>
+            {
+                ran = true;
+                return Task.CompletedTask;
+            })).Answer(context);
             Assert.True(answered.IsCompletedSuccessfully);
 
             Assert.Equal((row, allowed, allowed ? 200 : 403), (row, ran, context.Response.StatusCode));
@@ -127,7 +131,11 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     [Fact]
     public async Task A_change_is_audited_with_its_version_and_the_address_of_the_caller()
     {
-        await AskAsync(Audited(Maps, context => Task.FromResult(context.Response.Headers.ETag = "\"18\"")), Request("PUT"));
+        await AskAsync(Audited(Maps, context =>
+        {
+            context.Response.Headers.ETag = "\"18\"";
+            return Task.CompletedTask;
+        }), Request("PUT"));
         Assert.Equal(new AuditedChange(From, From, "http put", "/api/maps/a/k", "done", 18), Assert.Single(_lines));
     }
 

@@ -35,8 +35,7 @@ public sealed class MembershipTests
         await first.RepeatAsync("status --safe-to-stop", "of group single would have too few replicas left");
 
         first.Kill();
-        await using var later = cluster.Connect(options => options.ConnectionString = third.Address);
-        await later.GetGroup("orders").AssertFilledAsync();
+        await client.GetGroup("orders").AssertFilledAsync(); // it was given only the first address, and connected before the others joined
         await third.UntilLevelAsync("warning", "partition 3 has no leader");
     }
 
