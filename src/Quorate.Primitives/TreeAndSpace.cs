@@ -10,7 +10,8 @@ namespace Quorate.Primitives;
 /// how it begins. As long as the space is empty everything is the tree's own, byte for byte: digest, snapshots and transactions.
 /// </summary>
 internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
-    : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine, IPreparingMachine, IFencingMachine
+    : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine, IPreparingMachine, IFencingMachine,
+        IIdIssuingMachine
 {
     private bool _treeEnded;
 
@@ -86,8 +87,12 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
 
     public bool Settle(ReadOnlySpan<byte> settings) => tree.Settle(settings);
 
-    /// <summary>Versions in the space are transaction ids, whose epoch goes on far above; nothing else is counted there.</summary>
+    /// <summary>Skips the tree's numbers. Versions and generated ids in the space follow the epoch instead.</summary>
     public void SkipNumbers(int count) => tree.SkipNumbers(count);
+
+    public void SetFirstEpoch(uint epoch) => Space.SetFirstEpoch(epoch);
+
+    public void RecordRecovery(uint epoch) => Space.RecordRecovery(epoch);
 
     public void CollectSweep(long timeMillis, int max, List<byte[]> requests) => tree.CollectSweep(timeMillis, max, requests);
 

@@ -57,13 +57,13 @@ public class SurvivorTests : INotes
     [Theory]
     [InlineData(1L)]
     [InlineData((900_001L << 32) + 7)]
-    [InlineData(NewCluster.LargestToken)]
+    [InlineData(RecoveryEpochs.LargestToken)]
     public void A_new_cluster_begins_above_the_given_token_and_keeps_the_low_byte_of_its_ballot(long token)
     {
         var disk = new SimDisk(1);
         Write(disk, new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])), Of(2, "one"));
         var table = BeginAnew(disk, seed: 2, token);
-        Assert.True(table.Epoch >= (token >> 32) + NewCluster.EpochJump, $"epoch {table.Epoch}");
+        Assert.True(table.Epoch >= (token >> 32) + RecoveryEpochs.RootJump, $"epoch {table.Epoch}");
         Assert.Equal(2u, table.Epoch % 256);
     }
 

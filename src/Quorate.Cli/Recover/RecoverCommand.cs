@@ -27,7 +27,12 @@ internal static class RecoverCommand
             "go on though a part of the log is damaged: everything behind it is lost" };
         var above = new Option<long>("--above")
         {
-            Description = "the highest fencing token or version in use: all new ones, in every group, are greater", HelpName = "TOKEN",
+            Description = "the highest fencing token, version or generated id in use: all new ones, in every group, are greater",
+            HelpName = "TOKEN",
+        };
+        var high = new Option<bool>("--accept-high-token")
+        {
+            Description = "accept an --above of 2^61 or more, because the cluster has issued such a token",
         };
         var group = new Option<string?>("--group")
         {
@@ -39,14 +44,13 @@ internal static class RecoverCommand
         var command = new Command("recover", "Forms a new cluster from the data of one member: to restore a backup, or when a quorum " +
             "is lost for good. Shows first what it found, and keeps the old data.")
         {
-            data, also, empty, storage, damage, above, group, partition, yes,
+            data, also, empty, storage, damage, above, high, group, partition, yes,
         };
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(storage) is { } level) CommandException.Unless(["disk", "mapped"], "--storage", level);
             long token = parsed.GetValue(above);
-            if (token is < 0 or > NewCluster.LargestToken)
-                throw new CommandException($"--above {token}: a token is a number from 0 to {NewCluster.LargestToken}");
+            CheckAbove(token, parsed.GetValue(high));
             var wanted = new Wanted(Path.GetFullPath(parsed.GetValue(data)!), [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
                 parsed.GetValue(storage) is { } named ? Enum.Parse<StorageLevel>(named, ignoreCase: true) : null,
                 parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token)
@@ -63,6 +67,17 @@ internal static class RecoverCommand
             }
         });
         return command;
+    }
+
+    /// <summary>Keeps an estimate from using up the range of tokens, so that a later recovery can still name the real ones.</summary>
+    internal static void CheckAbove(long token, bool acceptsHigh)
+    {
+        if (token is < 0 or > RecoveryEpochs.LargestToken)
+            throw new CommandException($"--above {token}: the value must be from 0 to {RecoveryEpochs.LargestToken}. Pass the highest " +
+                "token in use, not the highest possible one: skipped tokens can never be used again");
+        if (token > RecoveryEpochs.LargestEstimate && !acceptsHigh)
+            throw new CommandException($"--above {token}: a value of 2^61 or more leaves few tokens for later recoveries. Pass the " +
+                "highest token in use. If the cluster has issued this one, add --accept-high-token");
     }
 
     private sealed record Wanted(
@@ -110,6 +125,7 @@ internal static class RecoverCommand
         using var recovered = new RecoveredPartitions(survivor, partitions, wanted.Above, disk, new SystemSeed(), new Spoken());
         while (!recovered.Pump(BootClock.Now())) bell.WaitOne(10);
         Console.WriteLine($"Done. Start member {survivor.Self.Value} as always; the other members keep their data directories.");
+        Console.WriteLine(RecoverText.AfterPartitions(wanted.Above));
         return 0;
     }
 

@@ -50,9 +50,20 @@ internal static class RecoverText
     }
 
     private static string Tokens(long above) => above > 0
-        ? string.Create(CultureInfo.InvariantCulture, $"Fencing tokens and versions continue above {above}, in every group.")
-        : "Fencing tokens and versions continue far above those in this copy. If the cluster was recovered after\n"
-            + "    this copy was taken, that is NOT enough: pass the highest token in use with --above TOKEN.";
+        ? string.Create(CultureInfo.InvariantCulture, $"Fencing tokens, versions and generated ids continue above {above}, in every group.")
+        : """
+            Fencing tokens, versions and generated ids continue far above those in this copy. That is NOT enough, and you
+                must pass the highest one in use with --above TOKEN, if any of these happened after this copy was taken:
+                  * the cluster was recovered, or `recover --group` was run with --above;
+                  * a group was deleted with --force;
+                  * one group was recovered with --group, emptied or deleted more than 50 times (multi-paxos: 3 times);
+                  * a leader changed more than 50,000 times (multi-paxos: 500 times).
+            """;
+
+    /// <summary>Returns what a recovery of partitions means for the backups that were taken before it.</summary>
+    public static string AfterPartitions(long above) => above > 0
+        ? "Take a new backup: restoring an older one now requires --above."
+        : "Take a new backup: after more than 50 such recoveries of a group (multi-paxos: 3), restoring an older one requires --above.";
 
     private static string StartOthers(Survivor survivor) => Others(survivor) is { Length: > 0 } others
         ? $"\nStart the others ({others}) with empty data directories; empty them also if they were started since they were lost." : "";

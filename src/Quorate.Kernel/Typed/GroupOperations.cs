@@ -449,7 +449,10 @@ internal sealed record GroupRow
     /// owner in the low byte, it takes 256. When all replicas are gone nobody can say how many there were. There are few to give away:
     /// JSON's readers see versions exactly up to epoch 2^21.
     /// </summary>
-    public uint EpochsAhead => Protocol == MultiPaxos ? 65_536u : 4_096;
+    public uint EpochsAhead => Protocol == MultiPaxos ? 65_536u : FewestEpochsAhead;
+
+    /// <summary>The smallest value of <see cref="EpochsAhead"/>. A partition that replaces a lost one begins above this epoch.</summary>
+    public const uint FewestEpochsAhead = 4_096;
 
     /// <summary>No version of this partition is of a later epoch.</summary>
     public uint LastEpochOf(GroupPartition partition) => Math.Max(partition.LastEpoch, EpochOf(partition) + EpochsAhead);

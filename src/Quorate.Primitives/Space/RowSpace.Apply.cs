@@ -36,6 +36,20 @@ internal sealed partial class RowSpace
         else result.Byte((byte)(counts ? AnswerCode.Done : AnswerCode.Busy));
     }
 
+    /// <inheritdoc cref="IIdIssuingMachine.SetFirstEpoch"/>
+    internal void SetFirstEpoch(uint epoch) => _view.IdFloor.FirstEpoch = epoch;
+
+    /// <inheritdoc cref="IIdIssuingMachine.RecordRecovery"/>
+    internal void RecordRecovery(uint epoch)
+    {
+        long version = (long)epoch << 32;
+        Span<byte> value = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(value, epoch);
+        if (!WasUsed) Insert(SpaceKeys.WasUsed, default, version, version, 0, RowMarks.None);
+        if (_rows.Find(SpaceKeys.RecoveredEpoch) is not 0 and var earlier) Remove(earlier, version);
+        Insert(SpaceKeys.RecoveredEpoch, value, version, version, 0, RowMarks.None);
+    }
+
     private void Skip()
     {
         Skipped++;

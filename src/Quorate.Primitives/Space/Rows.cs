@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space.Data;
 using Quorate.Primitives.Space.Transactions;
 
 namespace Quorate.Primitives.Space;
@@ -14,6 +15,7 @@ internal sealed class Rows
     private readonly PendingRows _pending;
     private readonly Fences? _fences;
     private readonly ByteWriter _key = new(256), _own = new(256);
+    private IdFloor? _idFloor;
     private int _scope, _restBytes, _finishBytes;
     private long _rest, _runningMillis, _locksPassed, _locksPassedLast;
     private bool _reads, _isBudgeted, _finishes;
@@ -22,6 +24,9 @@ internal sealed class Rows
         (_applied, _pending, SpaceLimits, Locks, _fences) = (applied, pending, limits, locks, fences);
 
     public SpaceLimits SpaceLimits { get; }
+
+    /// <summary>Gets the floor of the partition's id generators.</summary>
+    internal IdFloor IdFloor => _idFloor ??= new IdFloor(_applied);
 
     /// <summary>Gets the queue of contending transactions, or null for the space's own rows.</summary>
     internal Reservations? Reservations { get; init; }

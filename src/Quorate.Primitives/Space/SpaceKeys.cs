@@ -12,13 +12,16 @@ internal static class SpaceKeys
     /// <summary>Bytes of the longest key within a primitive.</summary>
     public const int MaxKeyBytes = 4 * 1024;
 
-    private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9;
+    private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16;
 
     /// <summary>Marks the space as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Own, Used];
 
     /// <summary>The row that holds the running time.</summary>
     public static ReadOnlySpan<byte> RunningTime => [Own, Time];
+
+    /// <summary>Gets the key of the row that holds the epoch of the last recovery. A state that was never recovered has none.</summary>
+    public static ReadOnlySpan<byte> RecoveredEpoch => [Own, Recovery];
 
     /// <summary>What the keys of all fence marks begin with.</summary>
     public static ReadOnlySpan<byte> Fences => [Own, Fence];

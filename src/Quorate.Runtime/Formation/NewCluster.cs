@@ -16,15 +16,6 @@ internal sealed class NewCluster : IDisposable
     /// <summary>Ids of sessions, numbers of sequential nodes and versions of znodes go on so far above.</summary>
     public const int Jump = 1 << 20;
 
-    /// <summary>
-    /// Terms and epochs, of which each change of leaders takes one, or 256 where they are ballots. An epoch is the upper half of a version,
-    /// and JSON's readers see versions exactly up to epoch 2^21: a cluster can be recovered eight times before that.
-    /// </summary>
-    public const int EpochJump = 1 << 17;
-
-    /// <summary>The largest token that a new cluster can begin above. It leaves half of the usable epochs.</summary>
-    public const long LargestToken = (1L << 61) - 1;
-
     private readonly uint _usedEpoch;
     private readonly Survivor _survivor;
     private readonly IDisk _disk;
@@ -40,12 +31,12 @@ internal sealed class NewCluster : IDisposable
     /// <param name="above">Every token and version of the new cluster, in every partition of every group, is greater than this.</param>
     public NewCluster(Survivor survivor, IDisk disk, ISeed seed, INotes notes, long above = 0)
     {
-        _usedEpoch = EpochOf(above);
+        _usedEpoch = RecoveryEpochs.EpochOf(above);
         _survivor = survivor;
         _disk = disk;
         _store = MemberStore.BeginSuccessor(disk, survivor.Storage, seed, notes);
         Configuration = WithOnlyVoter(survivor.Configuration, survivor.Self, _store.Identity.Directory);
-        Take(survivor.Root, _store, Configuration);
+        Take(survivor.Root, _store, Configuration, new EpochJump(_usedEpoch, RecoveryEpochs.RootJump + (uint)Drawn));
         // An empty catalogue needs the new epochs too: the first group may have been created after this copy was taken.
         if (survivor.Groups is { } groups) TakeGroups(groups);
         var formed = new FormedList(1, Configuration, survivor.Protocol);
@@ -92,20 +83,12 @@ internal sealed class NewCluster : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    /// <summary>Returns the epoch of a token from 0 to <see cref="LargestToken"/>.</summary>
-    internal static uint EpochOf(long token)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(token);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(token, LargestToken);
-        return (uint)(token >> 32);
-    }
-
     private static bool IsSaved(MemberStore store) => store.Seats.Saved == store.Seats.Version;
 
     /// <summary>Its state is the new cluster's from now on. Returns the term that nobody may vote below.</summary>
-    private ulong Take(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration)
+    private ulong Take(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration, EpochJump jump)
     {
-        ulong term = replica.BeginAnew(configuration, Drawn, _usedEpoch);
+        ulong term = replica.BeginAnew(configuration, jump, Drawn);
         _snapshots.Add(replica, into, term);
         return term;
     }
@@ -120,7 +103,9 @@ internal sealed class NewCluster : IDisposable
         var all = groups.All.ToArray(); // as they were
         uint highest = _usedEpoch;
         foreach (var p in all) highest = Math.Max(highest, p.Copy?.Sessions.Table.Epoch ?? 0);
-        catalogue.BeginNumbers(1_000 + Drawn / 256, highest, EpochJump + (uint)Drawn);
+        // Every partition continues above the epochs of all groups: its own may have been deleted and created again up there.
+        uint skipped = RecoveryEpochs.GroupJump + (uint)Drawn;
+        var jump = new EpochJump(catalogue.BeginNumbers(1_000 + Drawn / 256, highest, skipped), skipped);
         foreach (var group in groups.Catalogue.Groups.ToArray())
         {
             var kept = new List<(int, ClusterConfiguration, ulong)>();
@@ -128,7 +113,7 @@ internal sealed class NewCluster : IDisposable
             {
                 var into = group.Storage == GroupRow.Mapped ? _store.OpenMapped() : _store;
                 var formed = WithOnlyVoter(Among(row.Present), _survivor.Self, into.Identity.Directory);
-                kept.Add((row.Number, formed, Take(copy!, into, formed)));
+                kept.Add((row.Number, formed, Take(copy!, into, formed, jump)));
                 into.Seats.Set(new Seat(row.Number, SeatState.Begun, group.Name, group.Protocol, group.EpochOf(row), formed)
                 {
                     EntriesAreVotes = GroupProtocol.Find(group.Protocol, new AgreementOptions()) is { EntriesAreVotes: true },

@@ -14,13 +14,14 @@ internal sealed class OfflineCatalogue(SessionHost root)
 
     private long _said;
 
-    public void BeginNumbers(int leftOut, uint highestEpoch, uint epochsLeftOut) => Say(w =>
+    /// <summary>Skips partition numbers and epochs. Returns the highest epoch that was known before, in any group.</summary>
+    public uint BeginNumbers(int leftOut, uint highestEpoch, uint epochsLeftOut) => Say(w =>
     {
         w.Text("");
         w.Int32(leftOut);
         w.UInt32(highestEpoch);
         w.UInt32(epochsLeftOut);
-    });
+    }).UInt32();
 
     /// <param name="group">Its name.</param>
     /// <param name="kept">Its partitions that go on with their state.</param>
@@ -36,7 +37,8 @@ internal sealed class OfflineCatalogue(SessionHost root)
         }
     });
 
-    private void Say(Action<ByteWriter> arguments)
+    /// <summary>Runs the operation, and returns the fields of its answer.</summary>
+    private ByteReader Say(Action<ByteWriter> arguments)
     {
         var (request, transaction, result) = (new ByteWriter(256), new ByteWriter(256), new ByteWriter(64));
         request.Int32(SpaceRequest.Marker);
@@ -59,5 +61,6 @@ internal sealed class OfflineCatalogue(SessionHost root)
             string why = code == AnswerCode.Invalid ? Encoding.UTF8.GetString(answer.Sized()) : code.ToString();
             throw new InvariantException("CatalogueBeginsAnew", why);
         }
+        return answer;
     }
 }

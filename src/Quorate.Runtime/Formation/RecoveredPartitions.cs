@@ -4,7 +4,7 @@ namespace Quorate.Runtime.Formation;
 
 /// <summary>
 /// Makes a stopped member the only voter of partitions that have lost their quorum, in its own store (partitions.md §4.7). The rest of
-/// the cluster keeps running. Each partition gets a promise far above every term, and then a snapshot far beyond every log, which the
+/// the cluster keeps running. Each partition gets a promise above every term, and then a snapshot far beyond every log, which the
 /// next start takes as the beginning of its log. If this is interrupted, each partition is either recovered or still waits for it.
 /// </summary>
 internal sealed class RecoveredPartitions : IDisposable
@@ -31,7 +31,7 @@ internal sealed class RecoveredPartitions : IDisposable
         foreach (var (group, row, copy) in partitions)
         {
             var configuration = NewCluster.WithOnlyVoter(copy!.Latest, survivor.Self, copy.Owner.Directory);
-            ulong term = copy.BeginAnew(configuration, 0, Math.Max(NewCluster.EpochOf(above), group.LastEpochOf(row)));
+            ulong term = copy.BeginAnew(configuration, RecoveryEpochs.OfPartition(group, row, above), drawn: 0);
             long index = copy.Sessions.AppliedIndex + IndexJump;
             copy.Sessions.EndInstall(new SnapshotIdentity(index, copy.Sessions.AppliedTerm, 0), new ConfigurationAt(index, configuration));
             _promises.Add((row.Number, _snapshots.Add(copy, _store, term)));

@@ -53,13 +53,11 @@ internal sealed class SurvivingReplica
     /// out, and <paramref name="drawn"/> more. Returns the term that nobody may vote below.
     /// </summary>
     /// <param name="configuration">The first configuration in the new cluster.</param>
-    /// <param name="drawn">A random multiple of 256.</param>
-    /// <param name="usedEpoch">An epoch that is known to have been used, even if this copy has not seen it; 0 if there is none.</param>
-    public ulong BeginAnew(ClusterConfiguration configuration, int drawn, uint usedEpoch)
+    /// <param name="jump">Where its epochs continue.</param>
+    /// <param name="drawn">A random number.</param>
+    public ulong BeginAnew(ClusterConfiguration configuration, EpochJump jump, int drawn)
     {
-        // Terms are skipped in multiples of 256, because the low byte of a ballot identifies its owner.
-        long behind = Math.Max(0, usedEpoch - (long)(_begun + HighestTerm));
-        ulong term = HighestTerm + (ulong)((behind + 255) / 256 * 256) + NewCluster.EpochJump + (uint)drawn;
+        ulong term = jump.TermAfter(_begun, HighestTerm);
         Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // where the new configuration stands
         Sessions.Adopt(configuration);
 #if MUTANTS
@@ -67,6 +65,8 @@ internal sealed class SurvivingReplica
 #endif
         Sessions.Table.BeginAnew(_begun + (uint)term, NewCluster.Jump + drawn);
         (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + drawn);
+        (Sessions.Machine as IIdIssuingMachine)?.RecordRecovery(Sessions.Table.Epoch);
+        if (Number != 0) Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (SessionHost.HoldBack.cs)
         return term;
     }
 

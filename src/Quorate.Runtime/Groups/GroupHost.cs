@@ -333,6 +333,7 @@ internal sealed partial class GroupHost
             Share = _window, Time = _member.Sessions.Time, Bulkhead = bulkhead,
         };
         sessions.Table.BeginAbove(seat.Epoch);
+        (machine as IIdIssuingMachine)?.SetFirstEpoch(seat.Epoch);
         var face = _doors.Faces.CreatePartitionFace(machine, sessions, _member, seat.Partition);
         sessions.UseFace(face);
         bool isHeld = !_copies.MayBegin; // an older copy would vote twice

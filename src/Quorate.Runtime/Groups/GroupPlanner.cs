@@ -62,11 +62,23 @@ internal sealed class GroupPlanner(
         }
         foreach (var m in member.Sessions.Configuration.Members)
             if (IsHere(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
+        NoteLostPartitions(now);
         if (client.IsBusy || _configured.Pump(now, g => WhyNotYet() ?? (g.Labels.Count > 0 ? WhyNoLabels() : null))) return;
         foreach (var group in catalogue.Groups)
             if (Plan(now, group)) return; // the next one from the state with this change
         PlanMoves(now);
     }
+
+    /// <summary>Starts the wait of each lost partition even if nothing can be proposed yet, as in a cluster that was recovered.</summary>
+    private void NoteLostPartitions(Instant now)
+    {
+        foreach (var group in catalogue.Groups)
+            foreach (var p in group.Partitions)
+                if (group.State == GroupState.Listed && p.State == GroupState.Leaving) _ = HasWaitedAfterLoss(now, group, p);
+    }
+
+    private bool HasWaitedAfterLoss(Instant now, GroupRow group, GroupPartition p) =>
+        IsLeft(group, p) && LastsFor(now, $"{group.Name}/{p.Number}", "left", HoldAfterLoss);
 
     /// <summary>What every member does for the partitions that it leads.</summary>
     private void LookAtOwn(Instant now, IReadOnlyList<Partition> here)
@@ -278,8 +290,7 @@ internal sealed class GroupPlanner(
         if (p.State == GroupState.Listed) return false;
         if (p.State == GroupState.Leaving && SpeakForRemoved(group, p)) return true;
         string which = $"{group.Name}/{p.Number}";
-        bool isDue = p.State == GroupState.Offered ? IsStuck(now, which, group, [p])
-            : IsLeft(group, p) && LastsFor(now, which, "left", HoldAfterLoss);
+        bool isDue = p.State == GroupState.Offered ? IsStuck(now, which, group, [p]) : HasWaitedAfterLoss(now, group, p);
         if (!isDue) return false;
         int stay = member.Sessions.Configuration.Members.Count(m => !group.Drained.Contains(m.Id.Value)); // some were removed, maybe
         int replicas = Math.Clamp(stay, 1, p.Wanted.Members.Length);

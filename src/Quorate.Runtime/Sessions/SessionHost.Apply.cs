@@ -20,8 +20,9 @@ internal sealed partial class SessionHost
                 Mutants.Swap(Mutant.EpochBitFromConfiguration, ref raises, Configuration.VoterCount > 1);
                 Rules.Reached(Rule.EpochRaised, raises);
                 Rules.Reached(Rule.LoneTermOpened, !raises);
-                Table.OpenTerm(term, raises);
                 var loss = entry.Payload.Length > 9 ? (HistoryLoss)entry.Payload[9] : HistoryLoss.None;
+                CountWaitWithoutLeader(loss);
+                Table.OpenTerm(term, raises);
                 Table.GoOnBehindLoss(loss);
                 if (_standing.OrdersRequests) BeginOrderedTerm();
                 else if (_standing.Role == Role.Leader && _standing.Term == term) OpenLeadership(term, loss);

@@ -7,6 +7,7 @@ namespace Quorate.Runtime.Sessions;
 internal sealed partial class SessionHost
 {
     private bool _holdBackNoted;
+    private long _waitedWithoutLeader; // microseconds
 
     /// <summary>Clients may come.</summary>
     private bool LetsIn()
@@ -26,9 +27,20 @@ internal sealed partial class SessionHost
     /// longest time-out that could have been asked for and twice what a member serves without a leader have passed.</summary>
     private long SilenceOf(Session session)
     {
-        if (!ReferenceEquals(session, Table.HoldBack)) return session.TimeoutMillis * Instant.MicrosPerMilli;
-        return Table.Sessions.Count > 1 ? long.MaxValue / 4 : LongestSilence(session);
+        var holdBack = Table.HoldBack;
+        long waited = holdBack is null ? 0 : _waitedWithoutLeader;
+        if (!ReferenceEquals(session, holdBack)) return session.TimeoutMillis * Instant.MicrosPerMilli - waited;
+        return Table.Sessions.Count > 1 ? long.MaxValue / 4 : LongestSilence(session) - waited;
     }
+
+    /// <summary>
+    /// Credits the first term of a recovered partition with the time since its state was loaded, in which no client can have been served.
+    /// A primary-backup partition gets its first leader only after the root's wait, and would otherwise wait a second time.
+    /// Call this before the term is opened.
+    /// </summary>
+    private void CountWaitWithoutLeader(HistoryLoss loss) => _waitedWithoutLeader =
+        _mesh.Partition != 0 && Table.OpenedTerm == 0 && loss == HistoryLoss.None && Table.HoldBack is { } holdBack
+            ? JudgeMicros - holdBack.TouchedAt : 0;
 
     private long LongestSilence(Session holdBack) => Math.Max(holdBack.TimeoutMillis,
         _options.LongestTimeoutMillis) * Instant.MicrosPerMilli + 2 * LongestServing;

@@ -29,6 +29,8 @@ public sealed class BackupTests
         Assert.Matches(@"data +[1-5] znodes, \d+ other rows", said);
         long[] recovered = Tokens(all);
         Assert.All(recovered, token => Assert.True(token > original.Max(), $"{token} after {original.Max()}"));
+        // Every group jumps from the highest epoch of all groups, and far enough for the documented number of partition recoveries.
+        Assert.All(recovered[1..], token => Assert.InRange((token >> 32) - (original[1..].Max() >> 32), 524_288, 700_000));
 
         // Further than a recovery jumps by itself, so that the random part of the jump cannot make this test pass.
         long highest = recovered.Max() + (1_000_000L << 32);
@@ -50,6 +52,29 @@ public sealed class BackupTests
         Ask(all, "groups", "create", "later", "--partitions", "1");
         long after = Token(all, "later", "night");
         Assert.True(after > before, $"{after} after {before}");
+    }
+
+    [InteropFact(Needs.Quorate)]
+    public void The_tokens_that_follow_the_largest_estimate_can_be_named_in_the_next_restore()
+    {
+        using var all = Ensemble.Start(zookeeper: false, 1, s_setting with { More = [.. s_setting.More, "--set", "groups=raft=1"] });
+        var member = (QuorateMember)all[0];
+        _ = Token(all, "raft", "night");
+        string backup = BackUp(member);
+        Assert.Contains("add --accept-high-token", Refusal(backup, "--above", "2305843009213693952"), StringComparison.Ordinal);
+        Assert.Contains("must be from 0 to 4593671619917905919", Refusal(backup, "--above", "4593671619917905920", "--accept-high-token"),
+            StringComparison.Ordinal);
+        Restore(member, backup, "--above", "2305843009213693951");
+        Assert.InRange(Token(all, "raft", "night"), 1L << 61, 4593671619917905919);
+        Restore(member, backup, "--above", "4593671619917905919", "--accept-high-token");
+        Assert.True(Token(all, "raft", "night") > 4593671619917905919);
+    }
+
+    private static string Refusal(string data, params string[] options)
+    {
+        var (code, _, error) = Child.Run(Mode.Scratch, [Mode.Quorate, "recover", "--data", data, "--yes", .. options], 60);
+        Assert.Equal(2, code);
+        return error;
     }
 
     /// <summary>Takes locks in the default group and in every other one.</summary>

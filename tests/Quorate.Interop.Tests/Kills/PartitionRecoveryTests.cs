@@ -40,6 +40,7 @@ public sealed class PartitionRecoveryTests
         last.Start();
         long after = Put(all, "nuts");
         Assert.True(after > before, $"version {after} after {before}");
+        Assert.InRange((after >> 32) - (before >> 32), 4_096, 9_000); // 50 such jumps must fit into that of a restore
 
         // Both replaced members get their votes back, so the partition no longer depends on the recovered one.
         WaitFor(all, () => holders[1..].All(static m => m.Child!.OutText.Split('\n').Any(HasThreeVotersAfterRecovery)));

@@ -139,6 +139,7 @@ internal sealed partial class KeyedData : IPrimitive
             if (row.Value.Length != sizeof(long)) return "its value is no number: nothing can be added to it";
             number = BinaryPrimitives.ReadInt64LittleEndian(row.Value);
         }
+        number = Math.Max(number, rows.IdFloor.For(rows));
         long more = BinaryPrimitives.ReadInt64LittleEndian(change.Value), sum = unchecked(number + more);
         if (((number ^ sum) & (more ^ sum)) < 0) return $"{number} and {more} come to more than a number of 8 bytes holds";
         number = sum;

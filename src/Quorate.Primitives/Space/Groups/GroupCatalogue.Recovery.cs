@@ -17,11 +17,11 @@ internal sealed partial class GroupCatalogue
     /// <summary>More epochs than a partition can have begun that nobody here has heard of.</summary>
     private const uint UnknownEpochs = 1 << 17;
 
-    private AnswerCode BeginAnew(ref ByteReader r, Rows rows)
+    private AnswerCode BeginAnew(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         string name = r.Text();
         int count = r.Int32();
-        if (name.Length == 0) return BeginNumbers(ref r, rows, count);
+        if (name.Length == 0) return BeginNumbers(ref r, rows, count, answer);
         if (r.Failed || CatalogueRows.Find(rows, name) is not { } group) return AnswerCode.No;
         var kept = new Dictionary<int, (ClusterConfiguration Formed, ulong Term)>();
         for (; count > 0; count--)
@@ -40,7 +40,7 @@ internal sealed partial class GroupCatalogue
         return AnswerCode.Done;
     }
 
-    private static AnswerCode BeginNumbers(ref ByteReader r, Rows rows, int leftOut)
+    private static AnswerCode BeginNumbers(ref ByteReader r, Rows rows, int leftOut, ByteWriter answer)
     {
         uint highest = r.UInt32(), epochs = r.UInt32();
         if (r.Failed || leftOut < 0) return AnswerCode.Invalid; // whoever called says so
@@ -54,6 +54,7 @@ internal sealed partial class GroupCatalogue
         head.Take(leftOut);
         CatalogueRows.Put(rows, head);
         CatalogueRows.PutEpoch(rows, "", next);
+        answer.UInt32(highest);
         return AnswerCode.Done;
     }
 

@@ -1,0 +1,77 @@
+using System.Globalization;
+
+namespace Quorate.Contract.Tests.Primitives;
+
+/// <summary>Follows the Restore section of docs/operations.md with id generators in groups of each kind.</summary>
+public sealed class RestoredIdsTests
+{
+    private static readonly string[] s_groups = ["default", "disk", "backed", "cache"];
+
+    [Fact]
+    public async Task Ids_never_repeat_and_all_groups_share_one_wait()
+    {
+        using var cluster = Cluster.Start(1, "maxSessionTimeout=10s", "groups=disk=1,backed=1:primary-backup,cache=1:storage=memory");
+        var member = cluster[0];
+        Assert.All(await NextIdsAsync(cluster, "early"), id => Assert.Equal(1, id));
+        Assert.Equal(0, member.Stop(60));
+        string backup = member.Data + ".backup";
+        Run("/bin/cp", "-a", member.Data, backup);
+        member.Start();
+        long[] early = await NextIdsAsync(cluster, "early"), late = await NextIdsAsync(cluster, "late");
+        Assert.All(early, id => Assert.True(id > 1)); // also in the memory group, which the restart has emptied
+        Assert.All(late[..^1], id => Assert.Equal(1, id));
+
+        Assert.Equal(0, member.Stop(60));
+        Directory.Delete(member.Data, recursive: true);
+        Directory.Move(backup, member.Data);
+        Run(Cluster.Command, "recover", "--data", member.Data, "--yes");
+        member.Start();
+        Assert.All(await NextIdsAsync(cluster, "early"), id => Assert.True(id > early.Max(), $"{id} after {early.Max()}"));
+        Assert.All(await NextIdsAsync(cluster, "late"), id => Assert.True(id > late.Max(), $"{id} after {late.Max()}"));
+
+        // A group that began its own wait after the default group's would serve more than a session timeout later.
+        var root = await ServingSinceAsync(member, "info  serving clients");
+        foreach (string group in s_groups[1..])
+            Assert.True(await ServingSinceAsync(member, $"group {group},") - root < TimeSpan.FromSeconds(10), member.Words());
+    }
+
+    private static async Task<DateTimeOffset> ServingSinceAsync(QuorateMember member, string subject)
+    {
+        string? line = null;
+        await Wait.UntilAsync(() => (line = member.Child!.OutText.Split('\n').FirstOrDefault(l =>
+            l.Contains(subject, StringComparison.Ordinal) && l.Contains("serving clients", StringComparison.Ordinal))) is not null);
+        return DateTimeOffset.Parse(line!.Split(' ')[0], CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Takes one id in each group with a new client, which has no block yet.</summary>
+    private static async Task<long[]> NextIdsAsync(Cluster cluster, string name)
+    {
+        cluster[0].WaitUntilServing(120);
+        await using var client = cluster.Connect();
+        var ids = new List<long>();
+        foreach (string group in s_groups)
+        {
+            long id = 0;
+            await Wait.UntilAsync(async () =>
+            {
+                try
+                {
+                    id = await client.GetGroup(group).GetIdGenerator(name).NextAsync();
+                    return true;
+                }
+                catch (Exception e) when (e is QuorateException or InvalidOperationException)
+                {
+                    return false; // the group does not exist yet, or does not serve yet
+                }
+            });
+            ids.Add(id);
+        }
+        return [.. ids];
+    }
+
+    private static void Run(params string[] command)
+    {
+        var (code, said, error) = Child.Run(Path.Combine(Mode.Scratch, Guid.NewGuid().ToString("n")), command, 60);
+        Assert.True(code == 0, said + error);
+    }
+}
