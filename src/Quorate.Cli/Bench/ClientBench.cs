@@ -17,7 +17,7 @@ internal sealed class ClientBench(
     private readonly string _connection = string.Join(',', servers);
     private readonly byte[] _value = new byte[Bytes];
 
-    public async Task<List<ClientFigure>> RunAsync(CancellationToken cancelled)
+    public async Task<List<ClientFigure>> RunAsync(bool writesOnly, CancellationToken cancelled)
     {
         var figures = new List<ClientFigure>();
         void Add(string what, double value, string unit)
@@ -33,6 +33,7 @@ internal sealed class ClientBench(
             var maps = all.Select((client, i) => MapOf(client, i)).ToList();
             Add("map set, 100 bytes", await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled)
                 .ConfigureAwait(false), "/s");
+            if (writesOnly) return figures;
             Add("map get, linearizable", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled)
                 .ConfigureAwait(false), "/s");
             maps = [.. maps.Select(map => map.WithReads(ReadConsistency.Session))];

@@ -25,11 +25,12 @@ internal static class ClientCommand
         {
             Description = "how long each is measured", DefaultValueFactory = _ => 5, HelpName = "S",
         };
+        var writesOnly = new Option<bool>("--writes-only") { Description = "measure only the two write rates" };
         var json = new Option<bool>("--json") { Description = "one line of JSON instead of the table" };
         var command = new Command(
             "client", "Loads members through Quorate.Client: maps, locks, followers; and ZooKeeper's protocol beside it.")
         {
-            dev, servers, group, clients, callers, seconds, json,
+            dev, servers, group, clients, callers, seconds, writesOnly, json,
         };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
@@ -45,7 +46,7 @@ internal static class ClientCommand
                 bool asJson = parsed.GetValue(json);
                 Action<string> say = asJson ? _ => { } : what => Console.Error.WriteLine("measured: " + what);
                 var bench = new ClientBench(at, parsed.GetValue(group)!, count, each, length, say);
-                var figures = await bench.RunAsync(cancelled).ConfigureAwait(false);
+                var figures = await bench.RunAsync(parsed.GetValue(writesOnly), cancelled).ConfigureAwait(false);
                 if (asJson) Console.WriteLine(JsonSerializer.Serialize(figures.ToDictionary(f => f.What, f => Math.Round(f.Value, 1))));
                 else
                 {
