@@ -64,7 +64,7 @@ internal sealed partial class TypedConnection : IGatedClient
 
     private void NoteIfWriteOnly(long number, in ClientRequest request)
     {
-        if (_access.WritesUnreadNames && request.Operation!.Has(OperationTraits.HasChanges) && !_access.MayRead(request.Name))
+        if (request.Operation!.Has(OperationTraits.HasChanges) && !_access.MayRead(request.Name))
             (_writeOnly ??= new()).Enqueue(number);
     }
 

@@ -33,14 +33,16 @@ internal sealed partial class TypedConnection
         }
         var asked = ClientRequest.Of(command);
         int cost = UnconfirmedResponses.CostOf(asked);
-        if ((_access.Authorize(asked) ?? WhyNot(command, asked, request.Length, cost)) is { } refusal)
+        var denial = _access.Authorize(asked);
+        bool releases = denial is not null && OwnEntries.IsRemoval(asked, _face.Space, _sessionId);
+        if (((releases ? null : denial) ?? WhyNot(command, asked, request.Length, cost)) is { } refusal)
         {
             _access.AuditRefused(asked, refusal);
             RefuseFrame(ClientFrame.Command, number, refusal.Code, refusal.Reason);
             return true;
         }
         _access.AuditAccepted(asked);
-        NoteIfWriteOnly(number, asked);
+        if (releases || _access.WritesUnreadNames) NoteIfWriteOnly(number, asked);
         if (command.Level >= RulesLevel.V1 && _access.HoldsAsReader(asked))
             request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
         _responses.Add(number, cost);

@@ -72,7 +72,7 @@ internal static class PermissionRules
         var name = FenceName.LockOf(fence.Name);
         Mutants.Swap(Mutant.FenceNeedsNoPermission, ref rights, UserRights.All);
         return fence.Kind == default || rights.Allows(Right.Hold, name) ? null
-            : Describe("hold", fence.Kind, name) + ", which its fence names";
+            : Describe("hold", OperationTable.NameOf(fence.Kind), name) + ", which its fence names";
     }
 
     private static TopicRole RoleOf(in ClientRequest request)
@@ -84,8 +84,11 @@ internal static class PermissionRules
 
     private static string? Unless(UserRights rights, Right anyOf, string verb, in ClientRequest request) =>
         rights.Allows(anyOf, request.Name) ? null : request.Name.IsEmpty ? $"{verb} all {OperationTable.NameOf(request.Kind)}"
-            : Describe(verb, request.Kind, request.Name);
+            : Describe(verb, KindOf(request), request.Name);
 
-    private static string Describe(string verb, PrimitiveKind kind, ReadOnlySpan<byte> name) =>
-        $"{verb} {OperationTable.NameOf(kind)} \"{ClientRequest.Shown(name)}\"";
+    /// <summary>A gossip flag shares its number with a barrier.</summary>
+    private static string KindOf(in ClientRequest request) =>
+        request is { Path: RequestPath.Gossip, Kind: PrimitiveKind.Barrier } ? "flag" : OperationTable.NameOf(request.Kind);
+
+    private static string Describe(string verb, string kind, ReadOnlySpan<byte> name) => $"{verb} {kind} \"{ClientRequest.Shown(name)}\"";
 }

@@ -83,6 +83,30 @@ public sealed class RevocationTests
         await EndsNotAllowedAsync(read);
     }
 
+    [Fact]
+    public async Task A_user_that_lost_its_permission_can_remove_its_registered_entry_and_no_other()
+    {
+        using var authority = new Authority();
+        string secret = UserLine.SecretOf("right"), others = "anyone - read=* write=*\n";
+        string file = authority.Write("users", $"{others}ann {secret} read=* write=*\n");
+        await using var member = await StartAsync(authority, file);
+        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right;sessionTimeout=00:00:30");
+        await using var anyone = QuorateClient.Create(member.ZooKeeper + ";sessionTimeout=00:00:30");
+        using var limit = new CancellationTokenSource(s_limit);
+        var (ofAnn, hosts) = (ann.GetMap<string, string>("hosts"), anyone.GetMap<string, string>("hosts"));
+        var own = await ofAnn.RegisterAsync("own", "v", limit.Token);
+        await using var foreign = await hosts.RegisterAsync("foreign", "v", limit.Token);
+        await using var follow = ofAnn.FollowAsync(limit.Token).GetAsyncEnumerator(limit.Token);
+        Assert.True(await follow.MoveNextAsync());
+        await File.WriteAllTextAsync(file, $"{others}ann {secret}\n");
+        await EndsNotAllowedAsync(follow);
+
+        long version = (await hosts.GetAsync("foreign", limit.Token))!.Version;
+        await Assert.ThrowsAsync<QuorateNotAllowedException>(() => ofAnn.TryRemoveAsync("foreign", version, limit.Token));
+        await own.DisposeAsync();
+        while (await hosts.GetAsync("own", limit.Token) is not null) await Task.Delay(50, limit.Token);
+    }
+
     private static Task<QuorateNotAllowedException> EndsNotAllowedAsync<T>(IAsyncEnumerator<T> stream) =>
         Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
         {
