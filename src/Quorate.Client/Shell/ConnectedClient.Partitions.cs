@@ -61,7 +61,8 @@ internal sealed partial class ConnectedClient
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         name = name.Trim();
-        return new ConnectedGossip(this, name, _lines.GetOrAdd(name, static (said, client) => new(client._options, said), this));
+        var line = _lines.GetOrAdd(name, static (said, client) => new(client._options, client.Thread.Core.Servers, said), this);
+        return new ConnectedGossip(this, name, line);
     }
 
     /// <summary>Null: it was never used.</summary>

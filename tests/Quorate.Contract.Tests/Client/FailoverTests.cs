@@ -44,7 +44,7 @@ public sealed class FailoverTests : IDisposable
         await Task.WhenAll(Enumerable.Range(0, 100).Select(key => maps[0].PutAsync(key, key, null, Stop)));
         Assert.Equal(0, _cluster[0].Stop(60));
         _cluster[2].Continue();
-        foreach (var map in maps[1..])
+        foreach (var map in maps) // the first client continues at a member that it was not given
             await Wait.UntilAsync(async () => await map.SeeAllAsync(Stop).ToArrayAsync(Stop) is { Length: 100 } and [{ Key: 0 }, ..]);
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using Quorate.Client.Core;
 using Quorate.Kernel.Doors;
 using Quorate.Kernel.Typed;
 
@@ -9,13 +10,12 @@ namespace Quorate.Client.Shell;
 /// The connection to one member that answers for a group of protocol `gossip`. When it breaks, the next member is taken. No session and no
 /// clock depend on it, so the thread pool's tasks are good enough.
 /// </summary>
-internal sealed class GossipLine(QuorateClientOptions options, string group) : IAsyncDisposable
+internal sealed class GossipLine(QuorateClientOptions options, ServerList servers, string group) : IAsyncDisposable
 {
-    private readonly string[] _servers = options.ConnectionString.Split(',');
     private readonly SemaphoreSlim _connecting = new(1, 1);
     private readonly GossipRoutes? _routes = options.Through is { } through ? new GossipRoutes(through) : null;
     private Link? _link;
-    private int _at = Random.Shared.Next(1 << 16);
+    private int _at = Random.Shared.Next(servers.GivenCount); // it begins with a member that the user chose
     private volatile bool _isDisposed;
 
     /// <summary>So long a member may wait for a change: half of the time after which it counts as hanging.</summary>
@@ -31,7 +31,7 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
         long until = Environment.TickCount64 + (long)options.SessionTimeout.TotalMilliseconds;
         for (string trouble = "no answer"; ; await Task.Delay(50, cancellationToken).ConfigureAwait(false))
         {
-            for (int i = 0; i < _servers.Length; i++)
+            for (int i = 0; i < servers.Count; i++)
             {
                 Link link;
                 try
@@ -59,7 +59,7 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
             ObjectDisposedException.ThrowIf(_isDisposed, typeof(QuorateClient));
             if (Environment.TickCount64 >= until)
                 throw new QuorateUnavailableException(
-                    $"no member answered for the group \"{group}\"; tried {string.Join(", ", _servers)}. Last: {trouble}");
+                    $"no member answered for the group \"{group}\"; tried {string.Join(", ", servers.All)}. Last: {trouble}");
         }
     }
 
@@ -77,7 +77,9 @@ internal sealed class GossipLine(QuorateClientOptions options, string group) : I
         try
         {
             if (_link is { IsOver: false } made) return made;
-            string address = _servers[_at++ % _servers.Length];
+            var known = servers.All;
+            string address = known[_at %= known.Count];
+            _at++;
             var link = new Link(await ConnectAsync(address, cancellationToken).ConfigureAwait(false), address, options.SessionTimeout / 3);
             try
             {
