@@ -135,7 +135,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         return known ?? Interlocked.CompareExchange(ref _bySlot[slot], known = new(_client, this, slot), null) ?? known;
     }
 
-    private DataRows RowsOf(PrimitiveKind kind, string name) => new(Of(name), kind, name);
+    public DataRows RowsOf(PrimitiveKind kind, string name) => new(Of(name), kind, name);
 
     private static string Checked(string name)
     {

@@ -173,6 +173,14 @@ internal sealed class Rows
 
     // ---- Transactions that span partitions (Transactions/)
 
+    /// <summary>Takes back this call's changes, but keeps the level that it has raised. The locks that follow depend on it.</summary>
+    internal void TakeBackKeepingLevel()
+    {
+        var level = Level;
+        TakeBack();
+        if (level > Level) _pending.SetValue(SpaceKeys.WasUsed, [(byte)level], Version);
+    }
+
     /// <summary>Begins to finish a prepared transaction. It has no budget, and its rows are locked by itself alone.</summary>
     internal void BeginFinish()
     {
@@ -191,6 +199,8 @@ internal sealed class Rows
     /// <param name="alone">To change it; else it must only stay as it is.</param>
     /// <param name="id">The transaction's.</param>
     internal void Lock(ReadOnlySpan<byte> key, bool alone, in TransactionId id) => Locks!.Take(this, Full(key), alone, id);
+
+    internal void ThrowIfHeld(ReadOnlySpan<byte> key, bool changes) => Locks!.ThrowIfHeld(this, Full(key), changes);
 
     internal void Unlock(ReadOnlySpan<byte> key, in TransactionId id) => Locks!.Release(this, Full(key), id);
 
@@ -344,10 +354,14 @@ internal sealed class Rows
         if (_rest < 0 && _isBudgeted) throw new FunctionException("it would have to look at too many rows at once");
     }
 
+    /// <summary>A lock's key includes the name of the primitive. An older leader could never release one that exceeds a key.</summary>
+    private bool IsLegalLock(ReadOnlySpan<byte> key) =>
+        SpaceKeys.IsLock(Scope) && key.Length <= SpaceKeys.MaxLockKeyBytes && Level >= RulesLevel.V1;
+
     private void SpendChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (_reads) throw new FunctionException("a read changes nothing");
-        if (key.Length > SpaceKeys.MaxKeyBytes)
+        if (key.Length > SpaceKeys.MaxKeyBytes && !IsLegalLock(key))
             throw new FunctionException($"a key may have {SpaceKeys.MaxKeyBytes} bytes, and this one has {key.Length}");
         if (value.Length > Limits.MaxEntryBytes) throw new FunctionException("a value is larger than a log entry");
         Spend(ChangeCost);

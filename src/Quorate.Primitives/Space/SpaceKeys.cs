@@ -12,6 +12,9 @@ internal static class SpaceKeys
     /// <summary>Bytes of the longest key within a primitive.</summary>
     public const int MaxKeyBytes = 4 * 1024;
 
+    /// <summary>Bytes of the longest key below <see cref="Locks"/>: a tag, and the kind, name, zero and key of the locked row.</summary>
+    public const int MaxLockKeyBytes = 1 + 1 + SpaceRequest.MaxNameBytes + 1 + MaxKeyBytes;
+
     private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16;
 
     /// <summary>Marks the space as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>

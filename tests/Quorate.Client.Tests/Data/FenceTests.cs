@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Quorate.Client.Shell;
 using Quorate.Client.Tests.Shell;
 
 namespace Quorate.Client.Tests.Data;
@@ -46,6 +47,23 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
         await grant.DisposeAsync();
         await Assert.ThrowsAsync<QuorateLostException>(() => counter.IncrementAsync());
         Assert.Equal(1, await client.GetCounter("mine").GetAsync());
+    }
+
+    [Fact]
+    public async Task The_position_of_a_log_has_the_fence_and_the_reads_of_its_view()
+    {
+        await using var client = member.Connect();
+        var log = client.GetLog<int>("positioned");
+        var first = await client.GetLock("positioned").AcquireAsync();
+        var late = log.FencedBy(new Fence(first.Fence.Name, first.Fence.Token)).GetPosition("p");
+        await first.DisposeAsync();
+        await using var second = await client.GetLock("positioned").AcquireAsync();
+        Assert.Equal(1, await log.FencedBy(second).GetPosition("p").IncrementAsync());
+        await Assert.ThrowsAsync<QuorateLostException>(() => late.IncrementAsync());
+        await Assert.ThrowsAsync<QuorateLostException>(() => log.FencedBy(first).GetPosition("p").IncrementAsync());
+        Assert.Equal(1, await log.GetPosition("p").GetAsync());
+        foreach (var reads in Enum.GetValues<ReadConsistency>())
+            Assert.Equal(reads, Assert.IsType<ConnectedCounter>(log.WithReads(reads).GetPosition("p")).Rows.Reads);
     }
 
     [Fact]

@@ -25,6 +25,27 @@ public class TransactionTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(0, await counter.GetAsync());
     }
 
+    [Theory]
+    [InlineData(long.MaxValue, 1)]
+    [InlineData(long.MinValue, -1)]
+    public async Task Reading_a_counter_that_was_added_past_its_limit_fails(long limit, long step)
+    {
+        await using var client = member.Connect();
+        var counter = client.GetCounter("wrapping");
+        await counter.SetAsync(limit - step);
+        var past = await Assert.ThrowsAsync<InvalidOperationException>(() => client.TransactAsync(async (transaction, token) =>
+        {
+            transaction.Add(counter, step);
+            Assert.Equal(limit, await transaction.GetAsync(counter, token));
+            transaction.Add(counter, step);
+            long read = await transaction.GetAsync(counter, token);
+            transaction.Add(counter, -step);
+            return read;
+        }));
+        Assert.Contains("\"wrapping\"", past.Message, StringComparison.Ordinal);
+        Assert.Equal(limit - step, await counter.GetAsync());
+    }
+
     [Fact]
     public async Task Nothing_is_lost_or_made_while_many_move_it_around()
     {

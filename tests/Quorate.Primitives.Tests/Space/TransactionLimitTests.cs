@@ -25,6 +25,46 @@ public sealed class TransactionLimitTests
         Assert.Equal(AnswerCode.Done, Get(partition, "k99"));
     }
 
+    [Theory]
+    [InlineData(true, SpaceKeys.MaxKeyBytes, true)]
+    [InlineData(true, SpaceKeys.MaxKeyBytes + 1, false)]
+    [InlineData(false, SpaceKeys.MaxKeyBytes - SpaceRequest.MaxNameBytes - 3, true)]
+    [InlineData(false, SpaceKeys.MaxKeyBytes - SpaceRequest.MaxNameBytes - 2, false)]
+    public void The_longest_name_and_key_can_be_prepared_once_all_members_are_upgraded(bool isUpgraded, int keyBytes, bool fits)
+    {
+        string name = new('n', SpaceRequest.MaxNameBytes);
+        var set = Set(new string('k', keyBytes), 1);
+        var partition = new Partition { Level = isUpgraded ? RulesLevel.V1 : RulesLevel.Initial };
+        Assert.Equal(fits ? AnswerCode.Done : AnswerCode.Invalid, Ask(partition, Ada, TransactionOperation.Prepare, w =>
+        {
+            s_id.Write(w);
+            w.Bool(false);
+            w.Int32(1);
+            WritePart(w, name, set);
+        }).Code);
+        partition.Restore(100_000);
+        partition.ChangeLeader();
+        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: true));
+        byte[] answer = partition.Ask(PrimitiveKind.Map, name, (byte)DataOperation.Get, w =>
+        {
+            default(FenceMark).Write(w);
+            w.Sized(set.Key);
+        });
+        Assert.Equal(fits ? AnswerCode.Done : AnswerCode.No, (AnswerCode)answer[0]);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_change_without_an_effect_is_busy_while_another_transaction_holds_its_row(bool expires)
+    {
+        var partition = new Partition();
+        var check = new PlainChange(DataAction.Check, "a"u8.ToArray(), []);
+        var change = expires ? check with { Action = DataAction.Expire } : check;
+        Prepare(partition, Ada, s_id, expires ? [check] : [Set("a", 1), check]);
+        Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Bob, new(Bob, 1), [change]));
+        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: true));
+        Prepare(partition, Bob, new(Bob, 2), [change]);
+    }
+
     /// <summary>Each lock and each change repeats the long name, so finishing takes twice the bytes of preparing.</summary>
     [Theory]
     [InlineData(true)]

@@ -50,6 +50,14 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         return new(client, kind, name) { NameBytes = NameBytes, Fence = client.Fences.Get(fence), Reads = Reads };
     }
 
+    /// <summary>Gets a view with the fence and the read consistency of another primitive's view.</summary>
+    public DataRows ViewedAs(DataRows other) => (other.Fence is { } line ? FencedBy(line.Fence) : this).WithReads(other.Reads);
+
+    public bool IsFenced => Fence is not null;
+
+    /// <summary>Determines whether both views are fenced by the same grant.</summary>
+    public bool HasFenceOf(DataRows other) => Fence is { } own && other.Fence is { } line && own.Is(line.Fence);
+
     public PartitionClient Client => client;
 
     public FollowedRows Follow(KeyRange range, CancellationToken cancellationToken) =>

@@ -25,13 +25,15 @@ internal sealed class FenceLine
         _standing = new SharedWork(SayAsync);
     }
 
+    public Fence Fence => _fence;
+
     public bool Stands => _standsAt is { IsOver: false };
 
     public FenceMark Mark => new() { Kind = _kind, Name = _name, Token = _fence.Token };
 
     public bool IsOf(Fence fence) => FenceNames.AreOfOneLock(fence, _fence);
 
-    public bool Is(Fence fence) => IsOf(fence) && fence.Token == _fence.Token && fence.Place == _fence.Place;
+    public bool Is(Fence fence) => fence.Token == _fence.Token && fence.Place == _fence.Place && IsOf(fence);
 
     public Task StandAsync(DataRows rows, CancellationToken cancellationToken)
     {

@@ -31,7 +31,7 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
     public override QuorateCounter GetPosition(string readers)
     {
         ArgumentException.ThrowIfNullOrEmpty(readers);
-        return client.Group.GetCounter($"{Name}/{readers}");
+        return new ConnectedCounter(client.Group.RowsOf(PrimitiveKind.Counter, $"{Name}/{readers}").ViewedAs(rows));
     }
 
     public override Task<long> AppendAsync(T value, CancellationToken cancellationToken = default) =>

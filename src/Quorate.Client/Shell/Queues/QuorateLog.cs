@@ -35,7 +35,8 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
         throw new NotSupportedException();
 
     /// <summary>
-    /// Where a group of readers stands: read it, go on behind it, and commit under the group's lock. It is the counter "LOG/READERS".
+    /// Where a group of readers stands: read it, go on behind it, and commit under the group's lock. It is the counter "LOG/READERS",
+    /// with the fence and the read consistency of this view.
     /// </summary>
     public virtual QuorateCounter GetPosition(string readers) => throw new NotSupportedException();
 

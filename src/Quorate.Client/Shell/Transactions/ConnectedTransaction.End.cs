@@ -46,7 +46,11 @@ internal sealed partial class ConnectedTransaction
                 row.Check.Write(w);
             });
         int reads = _shares.Sum(static s => s.Parts.Count);
-        if (writes) AddWrites();
+        if (writes)
+        {
+            AddWrites();
+            AddFences();
+        }
         TransactionName? name = writes && _name is { IsCompletedSuccessfully: true } named ? await named.ConfigureAwait(false) : null;
         if (name is null && reads < 2 && _shares.Sum(static s => s.Parts.Count) == reads)
             return AnswerCode.Done; // one row did stand as it was read
@@ -73,6 +77,19 @@ internal sealed partial class ConnectedTransaction
                 w.Int64(0);
                 w.Sized(item);
             });
+    }
+
+    /// <summary>
+    /// Adds a part that changes nothing for each fence that no part of its share carries. It names a row that another part reads or writes,
+    /// so it locks nothing more than the fence.
+    /// </summary>
+    private void AddFences()
+    {
+        foreach (var (view, row) in _fences)
+        {
+            var share = ShareOf(view);
+            if (!share.Parts.Exists(view.HasFenceOf)) share.Add(view, DataOperation.Change, row.WriteKey);
+        }
     }
 
     private TransactionShare ShareOf(DataRows rows) => TransactionShare.Of(rows, _shares);

@@ -14,6 +14,9 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     private readonly Dictionary<RowName, TransactedRow> _byName = [];
     private readonly List<TransactedRow> _rows = [];
     private readonly List<(DataRows Queue, byte[] Item)> _items = [];
+
+    /// <summary>One view for each fence that was used in each slot, and a row that was read or written through it.</summary>
+    private readonly List<(DataRows View, TransactedRow Row)> _fences = [];
     private Task<TransactionName>? _name;
     private bool _isOver;
 
@@ -44,11 +47,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     {
         var rows = RowsOf(counter);
         await ReadAsync(rows, [], cancellationToken).ConfigureAwait(false);
-        lock (_gate)
-        {
-            var row = RowOf(rows, []);
-            return (row.Value is { } value ? new ByteReader(value).Int64() : 0) + row.Added;
-        }
+        lock (_gate) return RowOf(rows, []).Sum();
     }
 
     public override async Task<bool> ContainsAsync<T>(QuorateSet<T> set, T item, CancellationToken cancellationToken = default)
@@ -145,6 +144,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         {
             var row = RowOf(rows, key);
             row.Read(rows, version, value);
+            KeepFence(rows, row);
             return (row.Version, row.Value);
         }
     }
@@ -156,6 +156,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
             ThrowIfOver();
             var row = RowOf(rows, key);
             known = (row.Version, row.Value);
+            if (row.IsKnown) KeepFence(rows, row);
             return row.IsKnown;
         }
     }
@@ -165,8 +166,16 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         lock (_gate)
         {
             ThrowIfOver();
-            change(RowOf(rows, key));
+            var row = RowOf(rows, key);
+            change(row);
+            KeepFence(rows, row);
         }
+    }
+
+    /// <summary>Records a view's fence for the commit. The row itself remembers only its first reader and its last writer.</summary>
+    private void KeepFence(DataRows view, TransactedRow row)
+    {
+        if (view.IsFenced && !_fences.Exists(f => f.View.Client == view.Client && f.View.HasFenceOf(view))) _fences.Add((view, row));
     }
 
     private TransactedRow RowOf(DataRows rows, byte[] key)

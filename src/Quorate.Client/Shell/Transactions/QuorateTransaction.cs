@@ -4,7 +4,7 @@ namespace Quorate;
 
 /// <summary>
 /// What one <see cref="QuorateGroup.TransactAsync"/> reads and writes. Writes are gathered, and so have nothing to await; reads show them,
-/// with version 0. The fence of a view counts here too.
+/// with version 0. The fence of every view that it reads or writes through is checked.
 /// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateTransaction

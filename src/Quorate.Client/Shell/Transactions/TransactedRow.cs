@@ -5,7 +5,7 @@ namespace Quorate.Client.Shell;
 /// <summary>Identifies a row among those of one client. The key is in hexadecimal.</summary>
 internal readonly record struct RowName(PartitionClient At, PrimitiveKind Kind, string Name, string Key);
 
-/// <summary>A row as one transaction has read it, and as it will leave it. Each view that touched it has its say by its fence.</summary>
+/// <summary>A row as one transaction has read it, and as it will leave it.</summary>
 internal sealed class TransactedRow(byte[] key)
 {
     /// <summary>The view through which it was read; null: it was not.</summary>
@@ -45,10 +45,22 @@ internal sealed class TransactedRow(byte[] key)
 
     public void Add(DataRows by, long amount)
     {
-        if (amount > 0 ? Added > long.MaxValue - amount : Added < long.MinValue - amount)
+        if (Overflows(Added, amount))
             throw new OverflowException($"Cannot add {amount} to {by}: the sum of this transaction's additions does not fit in 64 bits.");
         (WrittenBy, Action, Added) = (by, DataAction.Add, Added + amount);
     }
+
+    /// <summary>Gets the value of a counter that was read, including this transaction's additions.</summary>
+    public long Sum()
+    {
+        long read = Value is { } value ? new ByteReader(value).Int64() : 0;
+        return Overflows(read, Added)
+            ? throw new InvalidOperationException($"Cannot add {Added} to {WrittenBy}, which is {read}: the sum does not fit in 64 bits.")
+            : read + Added;
+    }
+
+    private static bool Overflows(long number, long amount) =>
+        amount > 0 ? number > long.MaxValue - amount : number < long.MinValue - amount;
 
     /// <summary>It must be as it was read.</summary>
     public DataChange Check => new()

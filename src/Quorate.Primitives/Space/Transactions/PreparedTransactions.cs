@@ -23,7 +23,13 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         if (rows.Locks!.TryGet(rows, id, out _, out _)) throw new FunctionException($"the transaction {id} is prepared already");
         var code = parts.Run(ref r, rows, answer, waits);
         if (code != AnswerCode.Done || r.Failed) return code;
-        rows.TakeBack();
+        rows.TakeBackKeepingLevel();
+        if (FindHeldPart(bytes, rows, waits) is >= 0 and var held)
+        {
+            answer.Int32(held);
+            answer.Byte((byte)AnswerCode.Busy);
+            return AnswerCode.No;
+        }
         Mutants.Swap(Mutant.QueueItemUnlocked, ref locksQueues, false);
         LockAll(bytes, id, rows, locksQueues);
         rows.Locks.Prepare(rows, id, bytes);
@@ -57,6 +63,38 @@ internal sealed class PreparedTransactions(TransactionParts parts)
 #endif
         rows.Locks.Forget(rows, id);
         return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// Finds a conflict that running the parts has not met: a check without a condition reads nothing, and setting a time to live may
+    /// write nothing, but both lock their rows.
+    /// </summary>
+    /// <returns>The index of the first part whose row another transaction holds, or -1.</returns>
+    private static int FindHeldPart(ReadOnlySpan<byte> bytes, Rows rows, bool waits)
+    {
+        var all = new ByteReader(bytes);
+        for (int i = 0, count = all.Int32(); i < count; i++)
+        {
+            var part = TransactionPart.Read(ref all);
+            if (TransactionParts.IsItem(part)) continue;
+            var r = new ByteReader(part.Arguments);
+            FenceMark.Read(ref r);
+            rows.Turn(part.Kind, part.Name);
+            try
+            {
+                for (int changes = r.Int32(); changes > 0; changes--)
+                {
+                    var change = DataChange.Read(ref r);
+                    if (change is { Action: DataAction.Expire } or { Action: DataAction.Check, Condition: DataCondition.Always })
+                        rows.ThrowIfHeld(change.Key, changes: change.Action == DataAction.Expire);
+                }
+            }
+            catch (LockedException) when (!waits)
+            {
+                return i;
+            }
+        }
+        return -1;
     }
 
     private static void LockAll(ReadOnlySpan<byte> bytes, in TransactionId id, Rows rows, bool locksQueues)
