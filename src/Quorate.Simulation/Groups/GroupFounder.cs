@@ -48,6 +48,13 @@ internal sealed class GroupFounder : INotes
         w.Int32(replicas);
     });
 
+    public void Promote(string group, int partition, int member) => Say(GroupOperation.Promote, w =>
+    {
+        w.Text(group);
+        w.Int32(partition);
+        w.Byte((byte)member);
+    });
+
     public void Leave()
     {
         _core.Close();

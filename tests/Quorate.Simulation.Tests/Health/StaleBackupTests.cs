@@ -1,0 +1,118 @@
+using Quorate.Kernel.Typed;
+using Quorate.Runtime.Health;
+using Quorate.Simulation.Groups;
+using Quorate.Simulation.Served;
+using Quorate.Transport;
+
+namespace Quorate.Simulation.Tests.Health;
+
+/// <summary>A primary-backup partition in memory with a backup that runs but is out of sync (docs/groups.md).</summary>
+[Trait("Tier", "Slow")]
+public class StaleBackupTests
+{
+    private const int First = 1;
+    private bool _dropsFrames;
+
+    [Theory, InlineData(2, 0), InlineData(3, 1)]
+    public void A_backup_that_is_out_of_sync_is_missing_redundancy_until_it_has_caught_up(int replicas, int mayFail)
+    {
+        var (world, backup) = Formed(replicas);
+        FallBehind(world, backup);
+        var primary = world.LeaderOf(First);
+        Assert.All(world.Members, m => Assert.Equal(
+            ($"member {backup.Number} has no vote in partition 1", mayFail, mayFail > 0 || m != primary),
+            (GroupAt(m).Trouble, GroupAt(m).MayFail, ClusterHealth.Of(m.Member).IsSafeToStop)));
+
+        _dropsFrames = false;
+        world.Until(() => world.Members.All(m => GroupAt(m).Trouble.Length == 0 && GroupAt(m).MayFail == replicas - 1), "it is in sync");
+    }
+
+    [Fact]
+    public void A_backup_that_is_in_sync_keeps_the_partition_when_the_others_restart()
+    {
+        var (world, backup) = Formed(3);
+        long applied = AppliedAt(world.LeaderOf(First));
+        RestartOthers(world, backup);
+        AssertContinues(world, applied);
+    }
+
+    [Fact]
+    public void The_partition_is_emptied_with_a_warning_when_only_a_backup_that_is_out_of_sync_is_left()
+    {
+        var (world, backup) = Formed(3);
+        FallBehind(world, backup);
+        RestartOthers(world, backup);
+        world.Until(() =>
+        {
+            Assert.False(backup.Member.Groups!.Find(First) is { Sessions.Serving: true }, "the stale copy serves");
+            return world.Members.All(static m => m.Member.Groups!.All is [{ Number: > First, Sessions.Serving: true }]);
+        }, "a new partition serves");
+        world.Run(1_000_000);
+        Assert.All(world.Members, static m =>
+            Assert.Equal("partition 1 was emptied, because too many members restarted", GroupAt(m).Trouble));
+    }
+
+    [Fact]
+    public void An_operator_can_promote_the_stale_backup_while_the_last_replica_in_sync_is_down()
+    {
+        var (world, backup) = Formed(2);
+        FallBehind(world, backup);
+        long applied = AppliedAt(backup);
+        var primary = world.LeaderOf(First);
+        primary.Kill();
+        _dropsFrames = false;
+        world.Run(30_000_000);
+        Assert.Contains($"groups promote shop --partition 1 --member {backup.Number}", world.Group!.Trouble, StringComparison.Ordinal);
+
+        world.DigestsOf(First).BeginAnew(); // the promotion replaces the entries that only the primary had
+        world.Founder.Promote("shop", First, backup.Number);
+        world.Until(() => world.Founder.Open == 0, "the operator has an answer");
+        Assert.Equal("", world.Founder.Refusal);
+        primary.Start();
+        AssertContinues(world, applied);
+    }
+
+    private static void AssertContinues(NeighbourWorld world, long applied)
+    {
+        world.OthersWrite(3);
+        world.Until(() => world.Members.All(MaintenanceWorld.IsHealthy), "the cluster is healthy");
+        Assert.Equal(First, world.Group!.Partitions[0].Number);
+        Assert.True(AppliedAt(world.LeaderOf(First)) > applied);
+    }
+
+    private static GroupHealth GroupAt(SimMember member) => ClusterHealth.Of(member.Member).Groups[0];
+
+    private static long AppliedAt(SimMember member) => member.Member.Groups!.Find(First)!.Sessions.AppliedIndex;
+
+    private (NeighbourWorld World, SimMember Backup) Formed(int replicas)
+    {
+        var world = ReadinessTests.Formed(3, GroupRow.PrimaryBackup, GroupRow.Memory, replicas);
+        var backup = world.Members.First(m => m.Member.Groups!.All.Count > 0 && m != world.LeaderOf(First));
+        backup.Kill(); // a filter takes effect at the next start
+        backup.FrameFilter = Filter;
+        backup.Start();
+        world.OthersWrite(10);
+        world.Until(() => world.Members.All(MaintenanceWorld.IsHealthy), "the backup is in sync");
+        Assert.NotSame(backup, world.LeaderOf(First));
+        return (world, backup);
+    }
+
+    /// <summary>Readdresses the partition's frames to one that does not exist. The links and the root keep working.</summary>
+    private byte[]? Filter(string from, FrameKind kind, ReadOnlySpan<byte> body) =>
+        _dropsFrames && kind == FrameKind.Partition ? [0, 1, 1, 0, .. body[sizeof(int)..]] : null;
+
+    private void FallBehind(NeighbourWorld world, SimMember backup)
+    {
+        _dropsFrames = true;
+        world.OthersWrite(5);
+        Assert.True(AppliedAt(backup) < AppliedAt(world.LeaderOf(First)));
+    }
+
+    private void RestartOthers(NeighbourWorld world, SimMember backup)
+    {
+        var others = world.Members.Where(m => m != backup).ToList();
+        others.ForEach(static m => m.Kill());
+        _dropsFrames = false;
+        others.ForEach(static m => m.Start());
+    }
+}
