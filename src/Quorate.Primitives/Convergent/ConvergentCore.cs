@@ -20,7 +20,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     private readonly ByteWriter _changes = new(1024);
     private readonly List<PeerState> _peers = [];
     private Prng _chance = new(seed);
-    private long _wake, _handOverVersion, _askToPullAt = Instant.Never;
+    private long _wake, _handOverVersion, _versionAtPeerLoss, _askToPullAt = Instant.Never;
 
     public GossipLimits Limits { get; init; } = GossipLimits.Default;
 
@@ -40,8 +40,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     public bool IsCaughtUp => _peers.TrueForAll(static p => p.Pull.HasCompleted || p.Legacy.HasCompleted || p.Sync.IsSilent);
 
     /// <summary>Gets a value indicating whether there are entries, and no peer has confirmed them or keeps up with the changes.</summary>
-    public bool HoldsUnsharedData =>
-        State.Count > 0 && !_peers.Exists(p => !p.IsStopping && (p.Has(State.Version) || p.HasConfirmedSince(NowMicros - 5 * MeanPause)));
+    public bool HoldsUnsharedData => State.Count > 0 && !_peers.Exists(p => !p.IsStopping && (p.Has(State.Version) || KeepsUp(p)));
 
     /// <summary>
     /// Gets a value indicating whether every peer that can do so has pulled what this replica had at <see cref="Retire"/> (README.md,
@@ -66,7 +65,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     /// <summary>Sets the peers whose links are up. A peer that is left out is forgotten, and starts anew when it returns.</summary>
     public void SetPeers(IReadOnlyList<GossipPeer> peers)
     {
-        _peers.RemoveAll(known => !peers.Any(p => p.Id == known.Id));
+        if (_peers.RemoveAll(known => !peers.Any(p => p.Id == known.Id)) > 0) OnPeerLost();
         foreach (var (id, isLegacy) in peers)
         {
             if (Find(id) is not { } peer) _peers.Add(peer = new PeerState(this, id, _chance.Next()));
@@ -97,7 +96,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     {
         var r = new ByteReader(message);
         var kind = (GossipMessage)r.Byte();
-        if (kind == GossipMessage.Changes) return State.MergeAll(ref r);
+        if (kind == GossipMessage.Changes) return MergeChanges(from, ref r);
         if (Find(from) is not { } peer) return true; // no answer could reach it, and it will ask again
         _wake = 0;
         switch (kind)
@@ -126,6 +125,19 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     internal void Send(byte to, ByteWriter message) => Outbox.Add((to, message.Written.ToArray()));
 
     internal long DrawPause() => MeanPause / 2 + _chance.Below(MeanPause);
+
+    /// <summary>Records that a peer's copy is gone or unreachable. This replica may now have the only copy of anything it holds.</summary>
+    internal void OnPeerLost() => _versionAtPeerLoss = State.Version;
+
+    /// <summary>Determines whether the peer lacks only recent changes whose writers still have them (README.md, rule 16).</summary>
+    private bool KeepsUp(PeerState peer) => peer.Has(_versionAtPeerLoss) && peer.HasConfirmedSince(NowMicros - 5 * MeanPause);
+
+    private bool MergeChanges(byte from, ref ByteReader r)
+    {
+        bool isValid = State.MergeAll(ref r);
+        if (Find(from) is null) OnPeerLost();
+        return isValid;
+    }
 
     private PeerState? Find(byte id)
     {

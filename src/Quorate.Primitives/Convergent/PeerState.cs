@@ -39,10 +39,16 @@ internal sealed class PeerState
     public void Observe(long replica)
     {
         IsAbsent = false;
-        if (replica != _replica) (_replica, _confirmed, IsStopping) = (replica, Nothing, false);
+        if (replica == _replica) return;
+        if (_replica != 0) _core.OnPeerLost();
+        (_replica, _confirmed, IsStopping) = (replica, Nothing, false);
     }
 
-    public void ObserveAbsence() => (IsAbsent, _confirmed) = (true, Nothing);
+    public void ObserveAbsence()
+    {
+        if (!IsAbsent) _core.OnPeerLost();
+        (IsAbsent, _confirmed) = (true, Nothing);
+    }
 
     /// <summary>Records that the peer has everything that this replica held at that version.</summary>
     public void Confirm(long version) => (_confirmed, _confirmedAt) = (Math.Max(_confirmed, version), _core.NowMicros);

@@ -27,7 +27,8 @@ internal interface IGossipGroups : IMeasuredState
 
     /// <summary>
     /// Returns whether this member holds entries that no reachable member has confirmed. The writes of the last few seconds do not count
-    /// while another member keeps up with them, because a member hands those over when it stops.
+    /// while another member keeps up with them, because a member hands those over when it stops. Entries that were here when
+    /// another member was lost always count, because this may be their last copy.
     /// </summary>
     bool HoldsUnsharedData(string group);
 

@@ -58,14 +58,16 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     }
 
     /// <summary>Forgets the entries that a member has acknowledged and not passed on. A kill may lose those.</summary>
-    /// <param name="member">The member that is about to be killed.</param>
-    /// <param name="areOthersReady">Whether all others have caught up. If not, it may also have the last copy of their entries.</param>
-    public void BeforeKill(SimMember member, bool areOthersReady)
+    public void BeforeKill(SimMember member)
     {
         if (_server.Member == member) Disconnect();
-        _acknowledged.RemoveAll(write => (areOthersReady ? write.At == member && write.Life == member.Life : Has(member, write.Key))
+        _acknowledged.RemoveAll(write => write.At == member && write.Life == member.Life
             && !_cluster.Members.Any(other => other != member && Has(other, write.Key)));
     }
+
+    /// <summary>Determines whether only this member has an entry that another member acknowledged.</summary>
+    public bool HasLastCopy(SimMember member) => _acknowledged.Exists(write => write.At != member && Has(member, write.Key)
+        && !_cluster.Members.Any(other => other != member && Has(other, write.Key)));
 
     public void OnStarted(SimMember member) => _startedAtKey[member] = _lastKey;
 

@@ -54,6 +54,9 @@ internal sealed class MaintenanceWorld
     /// <summary>Gets the number of gossip messages with changes that were dropped.</summary>
     public int DroppedChanges => _gossip?.DroppedChanges ?? 0;
 
+    /// <summary>Gets a value indicating whether a member that was next to stop had the last copy of another one's gossip entry.</summary>
+    public bool HasMetLastCopy { get; private set; }
+
     /// <summary>Determines whether a member would print its `ready:` line.</summary>
     public static bool IsReady(SimMember member) => member is { Alive: true, Member: { Serving: true, HasCaughtUp: true } };
 
@@ -65,8 +68,8 @@ internal sealed class MaintenanceWorld
     /// <summary>Adds a member without a vote. It is restarted like the others, and no gate may wait for its promotion.</summary>
     public void AddLearner()
     {
-        var learner = Cluster.AddLearner();
-        _gossip?.Configure(learner);
+        // All members need the same page size, as in the product: a legacy comparison recognizes a cut answer by its size.
+        var learner = Cluster.AddLearner(member => _gossip?.Configure(member));
         Cluster.Until(() => IsReady(learner), "the learner is ready");
     }
 
@@ -94,6 +97,7 @@ internal sealed class MaintenanceWorld
 
     private void Await(MaintenanceGate gate, SimMember last, SimMember next)
     {
+        HasMetLastCopy |= _gossip?.HasLastCopy(next) == true;
         var witness = Cluster.Members[(int)_random.Below(Cluster.Members.Count)];
         Cluster.Until(() => FindLoss() is not null || gate switch
         {
@@ -109,7 +113,7 @@ internal sealed class MaintenanceWorld
     {
         if (_random.Chance(0.5))
         {
-            _gossip?.BeforeKill(member, Cluster.Members.All(m => m == member || IsReady(m)));
+            _gossip?.BeforeKill(member);
             member.Kill();
         }
         else member.Retire();

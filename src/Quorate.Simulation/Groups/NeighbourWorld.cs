@@ -154,12 +154,14 @@ internal sealed class NeighbourWorld : IMemberWorld
     }
 
     /// <summary>Starts a new member and adds it to the cluster without a vote.</summary>
-    public SimMember AddLearner()
+    /// <param name="configure">Runs before the member's first start.</param>
+    public SimMember AddLearner(Action<SimMember>? configure = null)
     {
         var added = new SimMember(this, _members.Count + 1, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next());
         _members.Add(added);
         _listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
         Until(() => Ask(MembershipChange.Add, added) is null, $"n{added.Number} is added");
+        configure?.Invoke(added);
         added.Start();
         return added;
     }

@@ -30,7 +30,14 @@ public class MaintenanceTests
     public void A_rolling_restart_that_waits_for_ready_loses_no_gossip_entry() => SeedRange.Run(5_000, 2, 60, RestartWithGossip);
 
     [Fact]
-    public void A_learner_blocks_no_gate_of_a_rolling_restart() => SeedRange.Run(6_000, 2, 60, static seed =>
+    public void A_learner_blocks_no_gate_of_a_rolling_restart() => SeedRange.Run(6_000, 2, 60, static seed => RestartWithLearner(seed));
+
+    /// <summary>With this seed, a killed member has passed some entries only to the member that is next to stop.</summary>
+    [Fact]
+    public void The_last_holder_of_a_killed_members_gossip_entries_is_not_safe_to_stop() =>
+        Assert.True(RestartWithLearner(6_010).HasMetLastCopy, "the seed no longer reaches this case: choose another one");
+
+    private static MaintenanceWorld RestartWithLearner(ulong seed)
     {
         // The small segments of simulated members have no room for a sixth member.
         var world = new MaintenanceWorld(seed, s_protocols[seed % 4], GroupRow.Memory, hasGossip: true, mostMembers: 3);
@@ -38,7 +45,8 @@ public class MaintenanceTests
         world.Maintain((MaintenanceGate)(seed % 3), replacesDisks: false);
         var learner = world.Cluster.Members[^1].Member;
         Assert.False(learner.Sessions.Configuration.Find(learner.Options.Self)!.Voter);
-    });
+        return world;
+    }
 
     internal static void RestartWithGossip(ulong seed)
     {

@@ -125,6 +125,28 @@ public sealed class GossipSyncTests
         Assert.True(cluster[1].Groups.HoldsUnsharedData("a"));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void Entries_of_a_lost_member_are_unshared_until_another_member_has_pulled_them(bool restarts)
+    {
+        var cluster = new GossipCluster(3);
+        int changes = 0;
+        cluster.Network = (kind, frame) => kind == GossipMessage.Changes && changes++ > 0 ? null : frame;
+        cluster[1].Write(Entry(1), 1);
+        cluster.Run();
+        Assert.Equal((1, 0), (cluster[2].State.Count, cluster[3].State.Count));
+        Assert.False(cluster[2].Groups.HoldsUnsharedData("a"));
+
+        cluster.Network = static (kind, frame) => kind == GossipMessage.Page ? null : frame;
+        if (restarts) cluster[1].Restart();
+        else cluster[1].IsCutOff = true;
+        cluster.Run();
+        Assert.True(cluster[2].Groups.HoldsUnsharedData("a"));
+
+        cluster.Network = static (_, frame) => frame;
+        cluster.Run(2 * Second);
+        Assert.False(cluster[2].Groups.HoldsUnsharedData("a"));
+    }
+
     [Fact]
     public void A_full_link_holds_a_bounded_queue_and_the_dropped_changes_are_pulled()
     {
