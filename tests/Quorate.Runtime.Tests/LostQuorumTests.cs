@@ -19,6 +19,10 @@ public class LostQuorumTests
     [Fact]
     public void A_member_that_was_removed_counts_as_lost() => Assert.False(LostQuorum.HasQuorum(Of(1, Second, Third), Of(1, Replaced)));
 
+    [Theory, InlineData(Third, true), InlineData(Replaced, false)]
+    public void A_quorum_without_this_member_needs_enough_other_copies(ulong third, bool hasQuorum) =>
+        Assert.Equal(hasQuorum, LostQuorum.HasQuorum(Of(1, Second, Third), Of(1, Second, third), excluded: new ReplicaId(1)));
+
     /// <summary>Member 1 is lost. Members 2 and 3 have copies, which may have reached different configurations.</summary>
     [Fact]
     public void All_survivors_choose_the_same_member_to_recover()

@@ -17,13 +17,23 @@ internal static class LostQuorum
         if (survivor.Groups!.MayLack(partition) || partition.Row.Present.Find(survivor.Self) is null)
             return "this member has no vote in it, so its copy may be incomplete";
         // Either may be the newer one: the catalogue learns of changes late, and this copy may have fallen behind.
-        if (HasQuorum(copy.Latest, survivor.Configuration) || HasQuorum(partition.Row.Present, survivor.Configuration))
+        var excluded = IsInForce(copy, partition) ? ReplicaId.None : survivor.Self;
+        if (HasQuorum(copy.Latest, survivor.Configuration, excluded) || HasQuorum(partition.Row.Present, survivor.Configuration))
             return "a quorum of its voters still has data, as far as this member knows";
         return Recoverer(partition.Row.Present, copy.Latest, survivor.Configuration) is { } other && other != survivor.Self
             ? $"member {other.Value} has a copy too, and only that member may recover it, so that it cannot be recovered twice. Run this "
                 + $"command there. To use this copy instead, first remove member {other.Value} or start it with an empty data directory"
             : null;
     }
+
+    /// <summary>
+    /// Determines whether a quorum of the copy's newest configuration is known to be enough for the partition to continue. That is not so
+    /// if the catalog has a newer one. Nor is it with multi-paxos and zab, where it may be a proposal that needs a quorum of the previous
+    /// configuration, and never gets one. Such a configuration prevents a recovery only if it has a quorum without this member: any other
+    /// quorum needs this member's vote, which the recovery withdraws.
+    /// </summary>
+    private static bool IsInForce(SurvivingReplica copy, SurvivingPartition partition) =>
+        partition.Group.Protocol == "raft" && copy.Sessions.ConfigurationIndex >= partition.Row.PresentAt;
 
     /// <summary>
     /// Chooses the one member that may recover a partition: the surviving voter with the lowest id. Stopped members cannot ask each other,
@@ -53,14 +63,14 @@ internal static class LostQuorum
         _ => null,
     };
 
-    internal static bool HasQuorum(ClusterConfiguration partition, ClusterConfiguration root) =>
-        Membership.Membership.CanGoOn(partition, new NotLost(root));
+    internal static bool HasQuorum(ClusterConfiguration partition, ClusterConfiguration root, ReplicaId excluded = default) =>
+        Membership.Membership.CanGoOn(partition, new NotLost(root, excluded));
 
     private static bool IsLost(ConfiguredMember voter, ClusterConfiguration root) =>
         root.Find(voter.Id) is not { } member || (member.Directory != 0 && Seat.IncarnationOf(voter.Directory, member.Directory) is null);
 
-    private readonly struct NotLost(ClusterConfiguration root) : IVoterValues
+    private readonly struct NotLost(ClusterConfiguration root, ReplicaId excluded) : IVoterValues
     {
-        public long ValueOf(ConfiguredMember voter) => IsLost(voter, root) ? 0 : 1;
+        public long ValueOf(ConfiguredMember voter) => voter.Id == excluded || IsLost(voter, root) ? 0 : 1;
     }
 }

@@ -33,6 +33,9 @@ internal sealed class OfflineRecovery : IDisposable
 
     public bool IsAllowed => LostQuorum.WhyNot(_survivor, _partition) is null;
 
+    /// <summary>Gets a value indicating whether the copy's newest configuration has fewer voters than the catalog's.</summary>
+    public bool HasFewerVoters => _partition.Copy!.Latest.VoterCount < _partition.Row.Present.VoterCount;
+
     /// <summary>Gets the rows of the copy.</summary>
     public RowSpace State => ((TreeAndSpace)_partition.Copy!.Sessions.Machine).Space;
 

@@ -36,6 +36,9 @@ internal sealed class PartitionRecoverySimulation
         _witness = new RecoveryWitness(_cluster, _partition);
     }
 
+    /// <summary>Gets a value indicating whether the recovered copy held a proposal to take a lost member's vote away.</summary>
+    public bool HadPendingChange { get; private set; }
+
     /// <exception cref="BreachException">A promise was broken.</exception>
     public void Run()
     {
@@ -49,9 +52,7 @@ internal sealed class PartitionRecoverySimulation
         }
         var root = _cluster.NewCaller("root");
         root.Run(WriteOnce(root));
-
-        // If the recovery is refused everywhere, the partition must still have a quorum, and continue without any loss.
-        if (!_survivors.Exists(Recover)) _witness.ExpectProgress();
+        if (!_survivors.Exists(Recover)) ExpectRegainedQuorum();
         _cluster.Until(() => root.IsDone && _witness.HasResumed, "the partition serves again");
         _cluster.Until(HaveAllCaughtUp, "all replicas have caught up");
         _witness.Judge();
@@ -78,6 +79,18 @@ internal sealed class PartitionRecoverySimulation
         using (var offline = new OfflineRecovery(_cluster, member, _partition))
             if (offline.IsAllowed) throw new BreachException("RecoveryNeedsLoss", $"n{member.Number} may recover, but no voter is lost");
         member.Start();
+    }
+
+    /// <summary>
+    /// A Raft configuration takes effect when it is appended. So a surviving leader that sees an empty member before it steps down takes
+    /// that member's vote away, and two of four voters become two of three. Only then may every copy refuse the recovery, and the
+    /// partition must continue without losing any write.
+    /// </summary>
+    private void ExpectRegainedQuorum()
+    {
+        if (_cluster.Group is not { Protocol: "raft", Partitions: [{ PresentAt: > 0 }] })
+            throw new BreachException("Progress", "no remaining copy may be recovered");
+        _witness.ExpectProgress();
     }
 
     private void Replace(SimMember member)
@@ -109,6 +122,7 @@ internal sealed class PartitionRecoverySimulation
             isAllowed = offline.IsAllowed;
             if (isAllowed)
             {
+                HadPendingChange = offline.HasFewerVoters;
                 _witness.Expect(member, offline.State);
                 wasInterrupted = !offline.Run(_prng.Next(), _prng.Chance(0.5) ? (int)_prng.Between(1, 12) : int.MaxValue);
             }
