@@ -51,9 +51,23 @@ internal sealed partial class RowSpace
     {
         long written = WrittenRunning;
         Mutants.Swap(Mutant.LifeSetBackByLeader, ref written, 0);
-        if (written != _seen.Running || _seen.Clock == 0) _seen = (written, BeganAt(written, clockMillis));
+        if (_seen.Clock == 0) _seen = (written, BeganAt(written, clockMillis) - Math.Max(0, LastReservedAt() - written));
+        else if (written != _seen.Running) _seen = (written, BeganAt(written, clockMillis));
         _now = (written + clockMillis - _seen.Clock, clockMillis);
         return _now.Running;
+    }
+
+    /// <summary>
+    /// Gets the running time at which the newest reservation was made. An earlier leader has counted that far, so a new one continues from
+    /// there. From the written number alone, a reservation would block others for up to <see cref="WriteMillis"/> longer than promised.
+    /// </summary>
+    private long LastReservedAt()
+    {
+        long last = 0;
+        byte[] prefix = [.. SpaceKeys.Reservations, Transactions.Reservations.Reservation];
+        for (var at = _rows.Seek(prefix); _rows.At(at) is not 0 and var row && _rows.Key(row).StartsWith(prefix); at = _rows.Next(at))
+            last = Math.Max(last, _rows[row].Ends - _rows[row].Life);
+        return last;
     }
 
     /// <summary>

@@ -91,17 +91,21 @@ internal sealed class ContentionSimulation
         return fabric.Heal;
     }
 
-    /// <summary>A change of leaders restarts the time to live, and can fail an attempt, so there are several.</summary>
+    private long SumOfTerms() =>
+        _cluster.Members.Sum(static m => (long)m.Member.Standing.Term + m.Member.Groups!.All.Sum(static p => (long)p.Standing.Term));
+
     private void CheckExpiry(Contender forgetful, Contender next)
     {
         forgetful.Caller.Run(forgetful.Reserve());
         _cluster.Until(() => forgetful.Caller.IsDone, "the rows are reserved");
-        for (int before = next.Commits, attempts = 0; next.Commits == before; attempts++)
+        for (long terms = -1; terms != SumOfTerms();) // a new leader counts the time to live from its start
         {
-            if (attempts == 3) throw new BreachException("ReservationsExpire", "a transaction keeps failing although no other one runs");
+            terms = SumOfTerms();
             _cluster.Run(ExpiryMicros + ExpiryMicros / 4);
-            next.Caller.Run(next.Attempt());
-            _cluster.Until(() => next.Caller.IsDone, "a transaction without a ticket is answered");
         }
+        int before = next.Commits;
+        next.Caller.Run(next.Attempt());
+        _cluster.Until(() => next.Caller.IsDone, "a transaction without a ticket is answered");
+        if (next.Commits == before) throw new BreachException("ReservationsExpire", "a transaction fails although no other one runs");
     }
 }

@@ -61,6 +61,23 @@ public sealed class ReservationTests
     }
 
     [Fact]
+    public void A_new_leader_ends_a_reservation_within_its_time_to_live()
+    {
+        var partition = new Partition();
+        partition.Settle();
+        partition.ClockMillis += 20_000; // the first leader counts this time, but does not write it down
+        Reserve(partition, Ada, 0, "a");
+        partition.ChangeLeader();
+        partition.Settle();
+        partition.ClockMillis += Reservations.LifeMillis - 1;
+        partition.Settle();
+        Assert.False(Run(partition, Eve, null, "a"));
+        partition.ClockMillis++;
+        partition.Settle();
+        Assert.True(Run(partition, Eve, null, "a"));
+    }
+
+    [Fact]
     public void A_client_that_never_reserves_is_not_shut_out()
     {
         var partition = new Partition();

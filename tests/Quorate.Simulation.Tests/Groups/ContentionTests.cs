@@ -13,4 +13,8 @@ public class ContentionTests
         simulation.Run();
         Assert.True(simulation.Waits > 0, $"seed {seed}: no transaction waited for a reservation");
     });
+
+    /// <summary>With this seed, a partition changes its leader just after the last reservation was made.</summary>
+    [Fact]
+    public void A_change_of_leaders_only_restarts_the_time_of_a_reservation() => new ContentionSimulation("raft", 9).Run();
 }

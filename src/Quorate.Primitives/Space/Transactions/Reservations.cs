@@ -23,7 +23,10 @@ internal sealed class Reservations(Rows own, Locks locks)
     /// <summary>A session that was refused this often and never reserved has an older client. It would starve, so it is let pass.</summary>
     public const int MostRefusals = 8;
 
-    private const byte Reservation = 1, Client = 2, Reserves = byte.MaxValue;
+    /// <summary>The first byte of a reservation's key.</summary>
+    public const byte Reservation = 1;
+
+    private const byte Client = 2, Reserves = byte.MaxValue;
     private const int RowBytes = 1 + 8, VersionBits = 20;
 
     private readonly List<ulong> _rows = [];
