@@ -241,6 +241,23 @@ public sealed class SpreadTransactionTests
     }
 
     [Fact]
+    public void Another_question_does_not_turn_a_forgotten_commit_into_an_abort()
+    {
+        var root = NewRoot();
+        long before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, isAsked: true).Code);
+        root.ClockMillis += 700_000;
+        root.Settle();
+        Assert.Equal(AnswerCode.No, Ask(root, Bob, TransactionOperation.Ask, s_id.Write).Code); // without a version
+        var answer = Ask(root, Ada, TransactionOperation.Ask, w =>
+        {
+            s_id.Write(w);
+            w.Int64(before);
+        });
+        Assert.Equal((AnswerCode.No, true), (answer.Code, answer.Fields.Bool()));
+    }
+
+    [Fact]
     public void What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten()
     {
         var root = NewRoot();

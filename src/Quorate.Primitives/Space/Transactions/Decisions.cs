@@ -8,7 +8,8 @@ namespace Quorate.Primitives.Space.Transactions;
 /// What the root has decided of transactions that span partitions (transactions.md §2).
 /// <code>
 /// 1, id: Byte a Verdict; then Int32 each partition that has not finished. What never happens is owned by the session that could have
-///        decided it: without that nobody can, and so nothing need be kept.
+///        decided it: without that nobody can, and so nothing need be kept. Instead of partitions it may have Int64 the value of
+///        row 3 when it was written.
 /// 2 and 4: see <see cref="Deciders"/>.
 /// 3: Int64 the version at which the last of those was decided that happened and are not known any more.
 /// </code>
@@ -158,28 +159,41 @@ internal sealed class Decisions(TransactionParts parts)
         if (rows.TryGet(key, out var row))
         {
             if (Happens(row.Value)) return AnswerCode.Done;
-            answer.Bool(row.Value[0] == (byte)Verdict.Forgotten);
+            bool wasForgotten = row.Value.Length > sizeof(long) && BinaryPrimitives.ReadInt64LittleEndian(row.Value[1..]) > since;
+            answer.Bool(wasForgotten || row.Value[0] == (byte)Verdict.Forgotten);
             return AnswerCode.No;
         }
-        bool isForgotten = rows.TryGet([LastForgotten], out var last) && BinaryPrimitives.ReadInt64LittleEndian(last.Value) > since;
+        long? lastForgotten = rows.TryGet([LastForgotten], out var last) ? BinaryPrimitives.ReadInt64LittleEndian(last.Value) : null;
+        bool isForgotten = lastForgotten > since;
         Mutants.Swap(Mutant.ForgottenIsNever, ref isForgotten, false);
         answer.Bool(isForgotten);
 #if MUTANTS
         if (!Mutants.On(Mutant.NeverSaidUnwritten))
 #endif
-        Abort(id, isForgotten ? Verdict.Forgotten : Verdict.Never, rows);
+        Abort(id, AbortRecord(isForgotten, lastForgotten, rows.Level), rows);
         return AnswerCode.No;
     }
 
+    /// <summary>
+    /// Creates the record of an abort. The first question may carry a later version than the transaction's id has, or none. So the record
+    /// keeps what was forgotten by then, and each later question is judged by its own version.
+    /// </summary>
+    private static byte[] AbortRecord(bool isForgotten, long? lastForgotten, RulesLevel level)
+    {
+        if (isForgotten) return [(byte)Verdict.Forgotten];
+        if (lastForgotten is not { } version || level < RulesLevel.V1) return [(byte)Verdict.Never];
+        return [(byte)Verdict.Never, .. BitConverter.GetBytes(version)];
+    }
+
     /// <summary>Ensures that an undecided transaction is never decided: by a record, or by retiring a decider that has too many.</summary>
-    private static void Abort(in TransactionId id, Verdict verdict, Rows rows)
+    private static void Abort(in TransactionId id, byte[] record, Rows rows)
     {
         if (!Deciders.TryGet(rows, id.Session, out long session, out var aborts)) return;
         Span<byte> key = stackalloc byte[IdBytes];
         if (aborts.Length < rows.SpaceLimits.AbortsPerSession * sizeof(long))
         {
             WriteKey(key, id);
-            rows.Put(key, [(byte)verdict], session);
+            rows.Put(key, record, session);
             if (rows.Level < RulesLevel.V1) return;
             var more = new ByteWriter(aborts.Length + sizeof(long));
             more.Bytes(aborts);
