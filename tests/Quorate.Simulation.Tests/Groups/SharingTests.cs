@@ -73,7 +73,7 @@ public class SharingTests
     public void A_snapshot_is_chosen_when_its_turn_comes()
     {
         var world = new NeighbourWorld(3) { RecentBytes = AllOfIt }; // the stall must not hold up entries that are read to be applied
-        var (away, leader, partitions) = LeaveBehind(world, writes: 60);
+        var (away, leader, partitions) = LeaveBehind(world, writes: 100); // so many that each partition needs a snapshot at once
         leader.Disk.Stall(DiskQueue.Reads, world.Schedule.NowMicros + 1_500_000); // the first body gets no further
         away.Start();
         world.Until(() => Sent(world, leader, away).Count == 1, "the first one is under way");
