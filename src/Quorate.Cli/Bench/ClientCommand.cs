@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Quorate.Cli.Bench;
@@ -54,6 +55,10 @@ internal static class ClientCommand
                         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.What,-50} {f.Value,12:#,0.#} {f.Unit}"));
                 }
                 return 0;
+            }
+            catch (Exception error) when (error is SocketException or IOException or QuorateException)
+            {
+                throw new CommandException($"the load failed: {error.Message}", 1);
             }
             finally
             {
