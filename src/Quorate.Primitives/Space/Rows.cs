@@ -31,7 +31,7 @@ internal sealed class Rows
     /// <summary>Gets the queue of contending transactions, or null for the space's own rows.</summary>
     internal Reservations? Reservations { get; init; }
 
-    /// <summary>Gets the leader's monotonic clock in a command, or 0 if nobody leads. It must never be stored.</summary>
+    /// <summary>Gets the leader's monotonic clock in a command, or 0 without a leader. It must never be stored.</summary>
     internal long ClockMillis { get; private set; }
 
     /// <summary>Gets whether locked rows are accessed like all others. Only the member's own work does that.</summary>

@@ -24,7 +24,7 @@ internal sealed class ClientShares
         Closings = new ClosingNotes(notes);
     }
 
-    /// <summary>Connections refused at the door since the start: too many of one address, or too many in all.</summary>
+    /// <summary>Connections refused since the start: too many of one address, or too many in all.</summary>
     public long Rejected { get; private set; }
 
     internal ServingLimits Limits { get; }

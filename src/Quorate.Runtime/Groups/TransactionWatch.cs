@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Groups;
 /// 1. Whoever leads a partition asks the root about each transaction that has waited there for a while. The root's answer is a decision:
 ///    what was undecided never happens from then on.
 /// 2. Whoever leads a partition finishes what the root lists as decided and not finished by it, and then says so.
-/// 3. Whoever leads the root says it for partitions that are not in the catalog: they are gone, or never existed.
+/// 3. The leader of the root does this for partitions that are not in the catalog: they are gone, or never existed.
 /// </code>
 /// </summary>
 internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnClient root)
