@@ -198,6 +198,7 @@ public class PermissionMatrixTests
         {
             "peers say" => [7, .. new byte[7 + 4 + 3 * 4 + 1]],
             "peers list" => new byte[16],
+            "peers addresses" => [],
             "topic take" => [1, .. new byte[7], (byte)TopicRole.Subscriber, 1, 1, 0, 0, 0],
             "topic leave" => new byte[8],
             _ => new byte[13],
