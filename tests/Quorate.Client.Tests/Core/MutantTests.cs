@@ -21,6 +21,7 @@ public class MutantTests
         [Mutant.MessageHeardTwice] = () => new OnceTests().Who_goes_to_a_member_that_is_behind_hears_nothing_twice(),
         [Mutant.MessageSaidTwice] = () =>
             new OnceTests().What_may_be_said_once_ends_with_its_connection_and_all_else_is_asked_again(),
+        [Mutant.CountdownKnownByNumber] = () => new Data.CountdownSightTests().A_zero_between_two_equal_counts_ends_the_wait(),
         [Mutant.FollowShowsOlderPage] = () => new FollowCoreTests().No_page_is_older_than_what_was_seen(),
     };
 
