@@ -77,8 +77,14 @@ internal readonly ref struct ClientRequest
         var r = new ByteReader(Arguments);
         FenceMark.Read(ref r);
         int bits = 0;
-        for (int left = r.Int32(); left > 0 && r.Ok; left--) bits |= DataActions.BitOf(DataChange.Read(ref r).Action);
-        return new(r.Ok ? bits : -1);
+        bool hasCondition = false;
+        for (int left = r.Int32(); left > 0 && r.Ok; left--)
+        {
+            var change = DataChange.Read(ref r);
+            bits |= DataActions.BitOf(change.Action);
+            hasCondition |= change.Condition != DataCondition.Always;
+        }
+        return new(r.Ok ? bits : -1, hasCondition);
     }
 
     /// <summary>Decodes a name for a message or the audit log. An invalid name can be as long as a frame, so it is cut.</summary>
@@ -102,7 +108,7 @@ internal readonly ref struct ClientRequest
 }
 
 /// <summary>The set of actions in one <see cref="DataOperation.Change"/>.</summary>
-internal readonly record struct DataActions(int Bits)
+internal readonly record struct DataActions(int Bits, bool HasCondition)
 {
     /// <summary>Whether there are changes, and all of them only test a condition.</summary>
     public bool OnlyCheck => Bits == BitOf(DataAction.Check);

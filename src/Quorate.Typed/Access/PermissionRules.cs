@@ -14,8 +14,7 @@ internal static class PermissionRules
             var part = ClientRequest.ReadPart(ref parts);
             if (parts.Failed) break;
             if (part.Operation?.Has(OperationTraits.InTransaction) != true) return $"use {part.What} in a transaction";
-            var needed = request.Operation!.Has(OperationTraits.PartsOnlyName) ? Permission.ReadOrWrite
-                : part.Actions().OnlyCheck ? Permission.Read : part.Operation.Permission;
+            var needed = request.Operation!.Has(OperationTraits.PartsOnlyName) ? Permission.ReadOrWrite : NeededFor(part);
             if (Missing(rights, part, needed) is { } missing) return missing;
         }
         return parts.Ok ? Missing(rights, request, request.Operation!.Permission) : "run a transaction that cannot be decoded";
@@ -38,6 +37,14 @@ internal static class PermissionRules
             rights.Allows(Right.Hold, name),
         PrimitiveKind.Transaction => true, // its records are named by the system
         _ => rights.Allows(Right.Write, name),
+    };
+
+    /// <summary>A check without a condition only carries a fence, and reveals nothing about its entry.</summary>
+    private static Permission NeededFor(in ClientRequest part) => part.Actions() switch
+    {
+        { OnlyCheck: true, HasCondition: true } => Permission.Read,
+        { OnlyCheck: true } => Permission.ReadOrWrite,
+        _ => part.Operation!.Permission,
     };
 
     private static string? Missing(UserRights rights, in ClientRequest request, Permission needed)

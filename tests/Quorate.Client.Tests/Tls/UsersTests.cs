@@ -16,7 +16,7 @@ public sealed class UsersTests : IAsyncLifetime
     {
         _file = _authority.Write("users",
             $"# comments stay\nann {s_secret} read=orders write=orders hold=jobs\nmachine certificate read=*\n"
-            + $"admin {s_secret} read=* write=* hold=*\nreport {s_secret} read=*\n");
+            + $"admin {s_secret} read=* write=* hold=*\nreport {s_secret} read=*\nintake {s_secret} write=orders hold=jobs\n");
         _member = new QuorateMember(new QuorateOptions
         {
             Data = Path.Join(_authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", SecureClientPort = "0",
@@ -112,6 +112,22 @@ public sealed class UsersTests : IAsyncLifetime
             }, stop.Token));
         }
         Assert.Equal(3, await admin.GetGroup("far").GetCounter("n").AddAsync(1, stop.Token));
+    }
+
+    [Fact]
+    public async Task A_user_without_read_permission_writes_one_entry_through_a_fenced_and_a_plain_view()
+    {
+        await using var intake = QuorateClient.Create(_member.ZooKeeper + ";user=intake;password=right");
+        await using var grant = await intake.GetLock("jobs").AcquireAsync();
+        var orders = intake.GetMap<string, int>("orders");
+        await intake.TransactAsync((transaction, _) =>
+        {
+            transaction.Set(orders.FencedBy(grant), "k", 1);
+            transaction.Set(orders, "k", 2);
+            return Task.FromResult(true);
+        });
+        await using var report = QuorateClient.Create(_member.ZooKeeper + ";user=report;password=right");
+        Assert.Equal(2, await report.GetMap<string, int>("orders").GetValueOrDefaultAsync("k"));
     }
 
     [Fact]
