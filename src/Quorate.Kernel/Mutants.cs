@@ -108,7 +108,7 @@ enum Mutant
 
     // Transactions that span partitions (design/transactions.md)
     DecidedAfterNever, DecidedByAnybody, NeverSaidUnwritten, DecisionForgotten, ReadRowsUnlocked, LockedRowRead, LockedRowChanged,
-    LockedRowEnds, LockedLifeEnds, FenceUnlocked, FinishedByAnybody, GivenUpUnasked,
+    LockedRowEnds, LockedLifeEnds, FenceUnlocked, FenceMarkStarved, FinishedByAnybody, GivenUpUnasked,
     LocksUncountedAfterRestart, DecisionNamesFirstOnly, DecisionEndsWithSession, DecisionForgottenUnfinished, FinishedTwice,
     AskedOutcomeDropped, ForgottenIsNever, FinishBudgeted, QueueItemUnlocked, ReservationIgnored, RetiredDeciderReturns,
     DecisionScanRestarts, DecisionNamesAnyPartition, AbandonedInSmallBatches, ReleasedLocksUncounted,
@@ -134,7 +134,7 @@ enum Mutant
 
     // Work queues and barriers (design/primitives.md §9)
     QueueTakerPassesWhoWaits, QueueGivingUpCounts, QueueRetriesInStep, QueueCompletedByAnybody, QueueItemHeldFromHearing,
-    QueueAdderPassesWhoWaits, BarrierCountsWhoLeft, BarrierEnteredAgain,
+    QueueAdderPassesWhoWaits, QueueWaiterUnfenced, BarrierCountsWhoLeft, BarrierEnteredAgain,
     CountdownPassesZero, CountdownForgetsZero, CountdownKnownByNumber, OwnRunsEverywhere, QueueGivesBackWithRoomOnly,
 
     // The memory budget (design/sessions.md §4.5)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Kernel.Typed;
 
 namespace Quorate.Storage;
 
@@ -12,10 +13,10 @@ internal sealed class IdentityFile : IDisposable
     private const int SlotBytes = Limits.BlockBytes;
 
     /// <summary>
-    /// All formats have the same layout. Format 2 says that there may be <see cref="Seats"/>; format 3 also says that logs and snapshots
-    /// may follow the rules of release 0.2.0.
+    /// All formats have the same layout. Format 2 says that there may be <see cref="Seats"/>; each later format also says that logs and
+    /// snapshots may follow one more <see cref="RulesLevel"/>.
     /// </summary>
-    private const ushort FirstFormat = 1, GroupsFormat = 2, RulesV1Format = 3, FormatNumber = RulesV1Format;
+    private const ushort FirstFormat = 1, GroupsFormat = 2, FormatNumber = GroupsFormat + (int)RulesLevel.Latest;
 
     private const ulong Magic = 0x3154_4E44_4952_5551; // "QURIDNT1"
     private readonly IDiskFile _file;
@@ -55,8 +56,8 @@ internal sealed class IdentityFile : IDisposable
     /// <summary>The cluster has partition groups, or had: no release without them opens this directory.</summary>
     public bool KnowsGroups => _format >= GroupsFormat;
 
-    /// <summary>Gets a value indicating whether releases before 0.2.0 refuse this directory.</summary>
-    public bool KnowsRulesV1 => _format >= RulesV1Format;
+    /// <summary>Gets the level of rules that a release must implement to open this directory.</summary>
+    public RulesLevel Rules => (RulesLevel)Math.Max(_format - GroupsFormat, 0);
 
     /// <summary>How far the others' directories had come.</summary>
     public SeenDirectories Seen { get; } = new();
@@ -190,7 +191,7 @@ internal sealed class IdentityFile : IDisposable
 
     internal void MarkGroups() => RaiseFormat(GroupsFormat);
 
-    internal void MarkRulesV1() => RaiseFormat(RulesV1Format);
+    internal void MarkRules(RulesLevel level) => RaiseFormat((ushort)(GroupsFormat + (int)level));
 
     private void RaiseFormat(ushort format)
     {

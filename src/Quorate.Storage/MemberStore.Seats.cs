@@ -1,3 +1,5 @@
+using Quorate.Kernel.Typed;
+
 namespace Quorate.Storage;
 
 /// <summary>The replicas that this directory holds beside the root's. They are written down beside the work, one write at a time.</summary>
@@ -55,17 +57,23 @@ internal sealed partial class MemberStore
     public bool UsesGroups { get; set; }
 
     /// <summary>
-    /// Gets or sets a value indicating whether a partition here follows the rules of release 0.2.0. Older releases would misread its
-    /// log, so the next turn makes them refuse this directory.
+    /// Gets the highest level of rules that a partition here follows. Older releases would misread its log, so the next turn makes them
+    /// refuse this directory.
     /// </summary>
-    public bool UsesRulesV1 { get => _usesRulesV1 || Identity.KnowsRulesV1; set => _usesRulesV1 = value; }
+    public RulesLevel RulesInUse => _rules > Identity.Rules ? _rules : Identity.Rules;
 
-    private bool _usesRulesV1;
+    private RulesLevel _rules;
+
+    /// <summary>Raises <see cref="RulesInUse"/> to a level that a partition has applied.</summary>
+    public void UseRules(RulesLevel level)
+    {
+        if (level > _rules) _rules = level;
+    }
 
     private void SaveSeats()
     {
         if (_saving is not null) return;
-        if (UsesRulesV1) Identity.MarkRulesV1();
+        if (_rules > Identity.Rules) Identity.MarkRules(_rules);
         if (UsesGroups) Identity.MarkGroups();
         if (_savingSeats is not null || Seats.Saved == Seats.Version || _now.Micros < _seatsAt) return;
         _savingSeats = new SaveSeats(Folder, Seats.Encode(), Seats.Version);

@@ -71,7 +71,7 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
             byte id = m.Id.Value;
             bool lacks = !IsSelf(m.Id) && member.Facts.IsLinked(m.Id) && (!member.Facts.Has(m.Id, MemberFeatures.Typed)
                 || (hasGroups && !member.Facts.Has(m.Id, MemberFeatures.Groups))
-                || (Rules.IsInUse && !member.Facts.Has(m.Id, MemberFeatures.RulesV1)));
+                || !Rules.HasAnnounced(m.Id, Rules.InUse));
             if (!lacks) (_linkedSince[id], _noted[id]) = (0, false);
             else if (_linkedSince[id] == 0) _linkedSince[id] = now.Micros;
             else if (!_noted[id] && now.Micros - _linkedSince[id] > SilentMicros) Note(id);
@@ -82,7 +82,7 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
     {
         _noted[id] = true;
         bool knowsTyped = member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed);
-        if (knowsTyped && Rules.IsInUse)
+        if (knowsTyped && Rules.InUse > RulesLevel.Initial)
         {
             notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, and this cluster follows the rules of release " +
                 "0.2.0: typed commands fail wherever that member leads or executes them. Install the present release there");

@@ -1,3 +1,4 @@
+using Quorate.Kernel.Typed;
 using Quorate.Primitives.Space;
 using Quorate.Runtime.Faces;
 
@@ -90,7 +91,7 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
         if (Locked.Count > 0 && _sessions.Serving)
             foreach (var client in Locked.ToArray()) client.GoOnLocked(now.Micros);
         if (Space.WasUsed) Cluster.Watch(now);
-        if (Space.WasUsed && !Cluster.Rules.IsInUse) Cluster.Rules.OnApplied(Space.Level);
+        if (Space.WasUsed && Cluster.Rules.InUse < RulesLevel.Latest) Cluster.Rules.OnApplied(Space.Level);
         TellPeers(now);
     }
 

@@ -11,9 +11,9 @@ public class RulesLevelTests
     public void A_new_cluster_follows_the_latest_rules_from_its_first_command()
     {
         var stage = new TypedStage(3);
-        Assert.All(stage.Members, m => Assert.False(m.Member.Store.Identity.KnowsRulesV1));
+        Assert.All(stage.Members, m => Assert.Equal(RulesLevel.Initial, m.Member.Store.Identity.Rules));
         Write(stage, stage.Connect(), 1);
-        AssertLevel(stage, RulesLevel.V1);
+        AssertLevel(stage, RulesLevel.Latest);
     }
 
     [Fact]
@@ -31,7 +31,13 @@ public class RulesLevelTests
         Assert.Null(stage[1].Member.Rules.WhyNot(RulesLevel.V1));
 
         Write(stage, client, 2);
+        AssertLevel(stage, RulesLevel.V1); // no higher than member 2 has announced
+
+        stage[2].Member.Facts.Say(MemberFeatures.RulesV2);
+        stage.Street.Run(1_000);
         AssertLevel(stage, RulesLevel.V1);
+        Write(stage, client, 3);
+        AssertLevel(stage, RulesLevel.V2);
     }
 
     [Fact]
@@ -54,7 +60,7 @@ public class RulesLevelTests
         Write(stage, stage.Connect(leader), 1);
         stage.Follower.Die();
         stage.Street.Run(1_000);
-        Assert.Equal(RulesLevel.V1, leader.Member.Rules.Level);
+        Assert.Equal(RulesLevel.Latest, leader.Member.Rules.Level);
     }
 
     private static TypedStage WithOlderMember2()
@@ -75,6 +81,6 @@ public class RulesLevelTests
     private static void AssertLevel(TypedStage stage, RulesLevel level) => Assert.All(stage.Members.Where(m => m.Alive), m =>
     {
         Assert.Equal(level, m.Machine.Space.Level);
-        Assert.Equal(level == RulesLevel.V1, m.Member.Store.Identity.KnowsRulesV1);
+        Assert.Equal(level, m.Member.Store.Identity.Rules);
     });
 }

@@ -14,7 +14,8 @@ internal enum QueueOperation : byte
     Take = LineOperation.Join,
 
     /// <summary>
-    /// Int64 number of the Take; Bool whether the work failed. If not, the item was never taken. Answer: Done, or NotHeld.
+    /// Int64 number of the Take; Bool whether the work failed. If not, the item was never taken. Answer: Done, or NotHeld. From
+    /// <see cref="RulesLevel.V2"/> on, Done for a Put is followed by a Bool: whether its item had been added.
     /// </summary>
     Leave = LineOperation.Leave,
 

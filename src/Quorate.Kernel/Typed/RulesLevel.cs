@@ -9,9 +9,12 @@ internal enum RulesLevel : byte
     /// <summary>The rules of the releases up to commit a2f511f.</summary>
     Initial = 0,
 
-    /// <summary>The rules of release 0.2.0.</summary>
+    /// <summary>Confirmed fences, reservations, replica counts and the other rules that commit c446329 introduced.</summary>
     V1 = 1,
 
+    /// <summary>A call that waits in a queue keeps its fence, which is checked again at its turn.</summary>
+    V2 = 2,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V1,
+    Latest = V2,
 }

@@ -20,6 +20,7 @@ internal sealed class Fences
     private readonly FenceMarks _marks;
     private readonly InitialFences _initial;
     private readonly OldSpellings _spellings;
+    private readonly WaitingMarks _waiting = new();
     private readonly ByteWriter _key = new(128);
 
     /// <param name="own">A view that ignores row locks.</param>
@@ -55,6 +56,12 @@ internal sealed class Fences
         ThrowIfMalformed(fence);
         return Judge(fence, asker) is { } code ? code == AnswerCode.Fenced : throw Unconfirmed(fence, asker, isMark: false);
     }
+
+    /// <summary>Determines whether a fence that passed earlier still passes without another confirmation.</summary>
+    public bool StillPasses(in FenceMark fence, Rows asker) => Judge(fence, asker) == AnswerCode.Done;
+
+    /// <summary>Determines whether a confirmed token waits for the transactions that were prepared with this fence.</summary>
+    public bool IsMarkWaiting(in FenceMark fence, Rows asker) => _waiting.Contains(KeyOf(fence), asker);
 
     /// <summary>Runs <see cref="DataOperation.Mark"/>.</summary>
     /// <exception cref="UnconfirmedFenceException">The lock is in another partition, which must confirm the token.</exception>
@@ -119,9 +126,23 @@ internal sealed class Fences
 
     private UnconfirmedFenceException Unconfirmed(in FenceMark fence, Rows asker, bool isMark)
     {
-        _marks.ThrowIfLocked(asker, KeyOf(fence)); // the mark could not be raised before that transaction is finished
-        BareNames.ThrowIfLocked(fence, asker);
+        // The mark cannot be raised before those transactions are finished. A command first has its token confirmed, which stops new ones.
+        if (asker.Reads || _waiting.Contains(KeyOf(fence), asker) || _waiting.Contains(BareNames.KeyOf(fence), asker))
+            ThrowIfLocked(fence, asker);
         return new UnconfirmedFenceException(fence, isMark);
+    }
+
+    /// <summary>Makes a new mark wait for the transactions that were prepared under its lock's name, with or without the group.</summary>
+    private void ThrowIfLocked(in FenceMark fence, Rows asker)
+    {
+        ThrowIfLocked(KeyOf(fence), asker);
+        ThrowIfLocked(BareNames.KeyOf(fence), asker);
+    }
+
+    private void ThrowIfLocked(ReadOnlySpan<byte> key, Rows asker)
+    {
+        if (!asker.Reads && _marks.IsLocked(asker, key)) _waiting.Add(key, asker);
+        _marks.ThrowIfLocked(asker, key);
     }
 
     private FenceFloor LocalFloor(in FenceMark fence, Rows asker)
@@ -139,7 +160,9 @@ internal sealed class Fences
         if (isMarked && token < mark.Token) return AnswerCode.Fenced;
         if (FenceName.GroupOf(fence.Name).IsEmpty && BareNames.Refusal(fence, floor, askedAt, asker) is { } refusal) return refusal;
         if (!floor.Admits(token)) throw new FunctionException(FenceName.NeverIssued(fence));
-        BareNames.ThrowIfLocked(fence, asker);
+        ThrowIfLocked(fence, asker);
+        _waiting.Remove(KeyOf(fence));
+        _waiting.Remove(BareNames.KeyOf(fence));
 #if MUTANTS
         if (isMarked && Mutants.On(Mutant.FenceNotRaised)) return AnswerCode.Done;
 #endif

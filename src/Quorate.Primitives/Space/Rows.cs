@@ -137,6 +137,9 @@ internal sealed class Rows
     /// </summary>
     public bool IsFenced(in FenceMark mark) => mark.Kind != default && _fences!.Refuses(mark, this);
 
+    /// <summary>Determines whether a fence that passed earlier still passes without another confirmation.</summary>
+    public bool StillPasses(in FenceMark mark) => _fences!.StillPasses(mark, this);
+
     /// <summary>Marks the token, so that lower tokens of the same lock are refused from now on.</summary>
     /// <returns><see langword="false"/> if a later holder has used its fence in this partition.</returns>
     public bool TryMark(in FenceMark mark) => _fences!.Mark(mark, this) == AnswerCode.Done;
@@ -203,6 +206,8 @@ internal sealed class Rows
     internal void ThrowIfHeld(ReadOnlySpan<byte> key, bool changes) => Locks!.ThrowIfHeld(this, Full(key), changes);
 
     internal void Unlock(ReadOnlySpan<byte> key, in TransactionId id) => Locks!.Release(this, Full(key), id);
+
+    internal bool IsMarkWaiting(in FenceMark mark) => mark.Kind != default && _fences!.IsMarkWaiting(mark, this);
 
     internal void LockFence(in FenceMark mark, in TransactionId id) => _fences!.Lock(mark, this, id);
 

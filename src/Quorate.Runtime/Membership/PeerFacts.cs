@@ -58,6 +58,20 @@ internal static class MemberFeatures
 
     /// <summary>The replicated rules, rows and frames of <see cref="RulesLevel.V1"/>.</summary>
     public const ulong RulesV1 = 32;
+
+    /// <summary>The same for <see cref="RulesLevel.V2"/>.</summary>
+    public const ulong RulesV2 = 64;
+
+    /// <summary>All levels of rules that this release implements.</summary>
+    public const ulong AllRules = RulesV1 | RulesV2;
+
+    /// <summary>Gets the feature that announces a level above <see cref="RulesLevel.Initial"/>.</summary>
+    public static ulong Of(RulesLevel level) => level switch
+    {
+        RulesLevel.V1 => RulesV1,
+        RulesLevel.V2 => RulesV2,
+        _ => throw new ArgumentOutOfRangeException(nameof(level)),
+    };
 }
 
 /// <summary>

@@ -94,10 +94,10 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
             limits: SpaceLimits);
 
     /// <summary>Gets or sets a value indicating whether it announces the rules of 0.2.0 at its next start.</summary>
-    public bool AnnouncesRulesV1 { get; set; } = true;
+    public bool AnnouncesRules { get; set; } = true;
 
     ulong IFaceFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels
-        | (AnnouncesRulesV1 ? MemberFeatures.RulesV1 : 0) | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
+        | (AnnouncesRules ? MemberFeatures.AllRules : 0) | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
 
     ICatalogue? IFaceFactory.CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
 

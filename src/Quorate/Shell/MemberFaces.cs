@@ -40,7 +40,7 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
     public IStateMachine CreateMachine() => machine;
 
     public ulong Features =>
-        MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.RulesV1;
+        MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.AllRules;
 
     public ICatalogue? CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
 

@@ -252,6 +252,36 @@ public sealed class FenceTests
         Assert.Equal(rows, CountRows());
     }
 
+    [Theory, InlineData("east@night"), InlineData("night")]
+    public void Overlapping_transactions_do_not_starve_the_next_holder(string earlier)
+    {
+        Assert.Equal(AnswerCode.Done, Confirm(earlier, 5, Held(5), group: earlier == "night" ? "east" : null));
+        Assert.Equal(AnswerCode.Done, Prepare(new(1, 1), earlier, 5));
+        Assert.Equal(AnswerCode.Unconfirmed, Mark("east@night", 9));
+        Assert.Equal(AnswerCode.Busy, Confirm("east@night", 9, Held(9)));
+        Assert.Equal(AnswerCode.Locked, Mark("east@night", 9));
+        Assert.Equal(AnswerCode.No, Prepare(new(1, 2), earlier, 5, key: 2));
+        Assert.Equal(AnswerCode.Done, Finish(new(1, 1)));
+        Assert.Equal(AnswerCode.Done, Confirm("east@night", 9, Held(9)));
+        Assert.Equal(AnswerCode.Done, Prepare(new(1, 3), "east@night", 9));
+    }
+
+    [Fact]
+    public void A_made_up_token_delays_no_transaction_and_an_abandoned_mark_only_briefly()
+    {
+        Assert.Equal(AnswerCode.Done, Confirm("east@night", 5, Held(5)));
+        Assert.Equal(AnswerCode.Done, Prepare(new(1, 1), "east@night", 5));
+        Assert.Equal(AnswerCode.Unconfirmed, Mark("east@night", 9));
+        Assert.Equal(AnswerCode.Invalid, Confirm("east@night", 9, Held(5)));
+        Assert.Equal(AnswerCode.Done, Prepare(new(1, 2), "east@night", 5, key: 2));
+
+        Assert.Equal(AnswerCode.Busy, Confirm("east@night", 9, Held(9)));
+        _partition.ClockMillis += WaitingMarks.PriorityMillis - 1;
+        Assert.Equal(AnswerCode.No, Prepare(new(1, 3), "east@night", 5, key: 3));
+        _partition.ClockMillis++;
+        Assert.Equal(AnswerCode.Done, Prepare(new(1, 4), "east@night", 5, key: 3));
+    }
+
     private static FenceFloor Held(long token) => new(token, IsHeld: true);
 
     private static FenceMark FenceOf(string name, long token, PrimitiveKind kind = PrimitiveKind.Lock) =>
@@ -288,17 +318,23 @@ public sealed class FenceTests
         w.Sized([1]);
     })[0];
 
-    private AnswerCode Prepare(TransactionId id, string name, long token) =>
+    private AnswerCode Prepare(TransactionId id, string name, long token, byte key = 1) =>
         Command(PrimitiveKind.Transaction, "m", (byte)TransactionOperation.Prepare, w =>
         {
             var part = new ByteWriter();
-            WriteSet(part, FenceOf(name, token), DataCondition.Always);
+            WriteSet(part, FenceOf(name, token), DataCondition.Always, key);
             id.Write(w);
             w.Bool(false);
             w.Int32(1);
             new TransactionPart { Kind = PrimitiveKind.Map, Name = "m"u8, Operation = (byte)DataOperation.Change, Arguments = part.Written }
                 .Write(w);
         });
+
+    private AnswerCode Finish(TransactionId id) => Command(PrimitiveKind.Transaction, "m", (byte)TransactionOperation.Finish, w =>
+    {
+        id.Write(w);
+        w.Bool(true);
+    });
 
     private AnswerCode Confirm(
         string name, long token, FenceFloor floor, long? askedAt = null, PrimitiveKind kind = PrimitiveKind.Lock, string? group = null)
@@ -309,11 +345,11 @@ public sealed class FenceTests
         return Run(then => _partition.Prepare(1, w.Written, then)).Code;
     }
 
-    private static void WriteSet(ByteWriter w, in FenceMark fence, DataCondition condition)
+    private static void WriteSet(ByteWriter w, in FenceMark fence, DataCondition condition, byte key = 1)
     {
         fence.Write(w);
         w.Int32(1);
-        new PlainChange(DataAction.Set, [1], [], condition).Write(w);
+        new PlainChange(DataAction.Set, [key], [], condition).Write(w);
     }
 
     private AnswerCode Command(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments) =>

@@ -64,10 +64,10 @@ public class LifeTests
     public void Members_without_replicas_write_down_that_there_are_groups()
     {
         var world = new NeighbourWorld(4);
-        foreach (var member in world.Members) member.AnnouncesRulesV1 = false; // that level would raise every directory's format, too
+        foreach (var member in world.Members) member.AnnouncesRules = false; // that level would raise every directory's format, too
         world.Form(1, replicas: 3);
         Assert.Single(world.Members, static m => m.Member.Groups!.All.Count == 0);
-        Assert.All(world.Members, static m => Assert.True(m.Store!.Identity is { KnowsGroups: true, KnowsRulesV1: false }));
+        Assert.All(world.Members, static m => Assert.True(m.Store!.Identity is { KnowsGroups: true, Rules: RulesLevel.Initial }));
     }
 
     /// <summary>

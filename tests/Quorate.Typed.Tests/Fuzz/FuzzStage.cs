@@ -148,7 +148,7 @@ internal sealed class FuzzedMember : INetwork, INotes, ISeed, IFaceFactory
     public ClientMemory ClientMemory => _shares!.Memory;
 
     public ulong Features =>
-        MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.RulesV1;
+        MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.AllRules;
 
     public Connection Connect(string address, IConnectionOwner owner) => _peers.Connect(address, owner);
 

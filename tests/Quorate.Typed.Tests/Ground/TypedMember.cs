@@ -113,7 +113,7 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
 
     public IStateMachine CreateMachine() => Machine;
 
-    public ulong Features => _knowsTyped ? MemberFeatures.Typed | MemberFeatures.RulesV1 : 0;
+    public ulong Features => _knowsTyped ? MemberFeatures.Typed | MemberFeatures.AllRules : 0;
 
     public ICatalogue? CatalogueOf(IStateMachine machine) => _isWhole ? new CatalogueView(Machine.Space) : null;
 

@@ -53,9 +53,6 @@ internal sealed class BareNames(FenceMarks marks)
         marks.Put(asker, KeyOf(fence, isAlias: true), new StoredMark(fence.Token, IsConfirmed: true) { Group = group });
     }
 
-    /// <summary>Makes a new mark of any group wait for the transactions that were prepared under the lock's bare name.</summary>
-    public void ThrowIfLocked(in FenceMark fence, Rows asker) => marks.ThrowIfLocked(asker, KeyOf(fence));
-
     private StoredMark? AliasOf(in FenceMark fence, Rows asker) => marks.Find(asker, KeyOf(fence, isAlias: true));
 
     /// <returns>The confirmed mark of the lock with this name in the group, or 0.</returns>
@@ -67,7 +64,8 @@ internal sealed class BareNames(FenceMarks marks)
         return marks.Find(asker, _key.Written) is { IsConfirmed: true } mark ? mark.Token : 0;
     }
 
-    private ReadOnlySpan<byte> KeyOf(in FenceMark fence, bool isAlias = false)
+    /// <summary>Gets the key of the mark, or of the alias, of the lock's name without its group.</summary>
+    public ReadOnlySpan<byte> KeyOf(in FenceMark fence, bool isAlias = false)
     {
         FenceMarks.BeginKey(_key, fence.Kind, isAlias);
         _key.Bytes(FenceName.LockOf(fence.Name));

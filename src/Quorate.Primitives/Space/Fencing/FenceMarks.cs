@@ -84,6 +84,8 @@ internal sealed class FenceMarks(Rows own, Locks locks)
     /// <summary>Throws <see cref="LockedException"/> if a prepared transaction was judged under this mark.</summary>
     public void ThrowIfLocked(Rows asker, ReadOnlySpan<byte> key) => locks.ThrowIfHeld(asker, Open(asker).FullKey(key), changes: true);
 
+    public bool IsLocked(Rows asker, ReadOnlySpan<byte> key) => locks.IsHeld(asker, Open(asker).FullKey(key));
+
     public void Lock(Rows asker, ReadOnlySpan<byte> key, in TransactionId id) =>
         locks.Take(asker, Open(asker).FullKey(key), alone: false, id);
 

@@ -84,7 +84,10 @@ internal enum QueueRow : byte
     /// <summary>Part, id: the same when this row's time is over.</summary>
     Delayed = 6,
 
-    /// <summary>Part, the version at which a taker came: the key of its row, while it waits. That is the order of takers.</summary>
+    /// <summary>
+    /// Part, the version at which a taker came: the key of its row, while it waits, and then its <see cref="FenceMark"/> if it has one.
+    /// That is the order of takers.
+    /// </summary>
     Place = 7,
 }
 

@@ -71,8 +71,9 @@ internal sealed partial class WorkQueue
                 Continue(part, rows);
                 return;
             }
-            if (!TryTakeFirst(ref head, part, rows, out var key, out var taker)) return;
-            Give(ref head, key, taker.Owner, Decode(taker.Value).Terms, rows);
+            var turn = TakeFirst(ref head, part, rows, out var key, out var taker);
+            if (turn == WaiterTurn.SessionEnded) return;
+            if (turn == WaiterTurn.Served) Give(ref head, key, taker.Owner, Decode(taker.Value).Terms, rows);
         }
     }
 

@@ -10,7 +10,7 @@ internal sealed partial class WorkQueue
 {
     private readonly byte[] _place = new byte[QueueKeys.NumberedBytes];
 
-    private AnswerCode Put(ref ByteReader r, Rows rows, ByteWriter answer)
+    private AnswerCode Put(ref ByteReader r, in FenceMark fence, Rows rows, ByteWriter answer)
     {
         int capacity = r.Int32();
         var value = r.Sized();
@@ -25,7 +25,8 @@ internal sealed partial class WorkQueue
         else
         {
             line.Ready = capacity;
-            Wait(ref line, key, new TakenItem { HasValue = true, Value = value, Terms = new TakeTerms(QueuePart.Room, 0, 1, 0) }, rows);
+            var terms = new TakeTerms(QueuePart.Room, 0, 1, 0);
+            Wait(ref line, key, new TakenItem { HasValue = true, Value = value, Terms = terms }, fence, rows);
             SetHead(QueuePart.Room, line, rows);
             LetIn(rows); // the capacity may have grown
         }
@@ -39,12 +40,16 @@ internal sealed partial class WorkQueue
     {
         var line = HeadOf(QueuePart.Room, rows);
         if (line.Waiting == 0 || HeadOf(QueuePart.Items, rows).Items >= line.Ready) return;
-        if (!TryTakeFirst(ref line, QueuePart.Room, rows, out var key, out var row)) return;
+        var turn = TakeFirst(ref line, QueuePart.Room, rows, out var key, out var row);
+        if (turn == WaiterTurn.SessionEnded) return;
         SetHead(QueuePart.Room, line, rows);
-        var waited = Decode(row.Value);
-        Encode(new TakenItem { Token = rows.Version, Terms = waited.Terms });
-        rows.Put(key, _taken.Written, row.Owner, tellsEnd: true);
-        AddItem(QueuePart.Items, 0, waited.Value, rows);
+        if (turn == WaiterTurn.Served)
+        {
+            var waited = Decode(row.Value);
+            Encode(new TakenItem { Token = rows.Version, Terms = waited.Terms });
+            rows.Put(key, _taken.Written, row.Owner, tellsEnd: true);
+            AddItem(QueuePart.Items, 0, waited.Value, rows);
+        }
         if (line.Waiting > 0 && HeadOf(QueuePart.Items, rows).Items < line.Ready) Continue(QueuePart.Room, rows);
     }
 
@@ -55,21 +60,35 @@ internal sealed partial class WorkQueue
         rows.Continue(key);
     }
 
-    /// <summary>
-    /// Takes whoever waits first out of the line. False: its session ended, and the queue will be told soon and goes on then.
-    /// </summary>
-    private bool TryTakeFirst(ref QueueHead head, QueuePart part, Rows rows, out ReadOnlySpan<byte> key, out Row row)
+    /// <summary>Removes the first waiter from the wait queue, unless its session has ended.</summary>
+    private WaiterTurn TakeFirst(ref QueueHead head, QueuePart part, Rows rows, out ReadOnlySpan<byte> key, out Row row)
     {
         QueueKeys.Write(_place, QueueRow.Place, part, head.FirstWaiting);
         key = default;
         row = default;
-        if (!rows.TryGetFrom(_place, out var place)) return false;
+        if (!rows.TryGetFrom(_place, out var place)) return WaiterTurn.SessionEnded;
         head.FirstWaiting = QueueKeys.NumberOf(place.Key);
-        key = place.Value;
-        if (!rows.TryGet(key, out row)) return false;
+        key = place.Value[..QueueKeys.TakerBytes];
+        if (!rows.TryGet(key, out row)) return WaiterTurn.SessionEnded;
         head.Waiting--;
         head.FirstWaiting++;
+        var fence = new ByteReader(place.Value[QueueKeys.TakerBytes..]);
+        bool passes = fence.AtEnd || rows.StillPasses(FenceMark.Read(ref fence));
+        Mutants.Swap(Mutant.QueueWaiterUnfenced, ref passes, true);
         rows.Delete(place.Key);
-        return true;
+        if (passes) return WaiterTurn.Served;
+        rows.Delete(key);
+        return WaiterTurn.Fenced;
+    }
+
+    private enum WaiterTurn
+    {
+        Served,
+
+        /// <summary>Its fence no longer passes, and its row is deleted. Its client then sends the call again to be judged.</summary>
+        Fenced,
+
+        /// <summary>The queue continues when the due list reports the end of that session.</summary>
+        SessionEnded,
     }
 }

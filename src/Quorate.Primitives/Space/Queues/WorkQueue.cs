@@ -25,16 +25,16 @@ internal sealed partial class WorkQueue : IPrimitive
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         // Whoever gives up or gives back is never too late for that.
-        if ((QueueOperation)operation == QueueOperation.Leave) return Leave(arguments.Int64(), arguments.Bool(), rows);
+        if ((QueueOperation)operation == QueueOperation.Leave) return Leave(arguments.Int64(), arguments.Bool(), rows, answer);
         var mark = FenceMark.Read(ref arguments);
         if ((QueueOperation)operation == QueueOperation.Mark && mark.Kind != default)
             return rows.TryMark(mark) ? AnswerCode.Done : Fenced(ref arguments);
         if (rows.IsFenced(mark)) return Fenced(ref arguments);
         switch ((QueueOperation)operation)
         {
-            case QueueOperation.Take: return Take(TakeTerms.Read(ref arguments), rows, answer);
+            case QueueOperation.Take: return Take(TakeTerms.Read(ref arguments), mark, rows, answer);
             case QueueOperation.Add: return Add(ref arguments, rows, answer);
-            case QueueOperation.Put: return Put(ref arguments, rows, answer);
+            case QueueOperation.Put: return Put(ref arguments, mark, rows, answer);
             case QueueOperation.Complete: return Complete(arguments.Int64(), arguments.Int64(), rows);
             case QueueOperation.Retry: return Retry(ref arguments, rows, answer);
             case QueueOperation.Extend: return Extend(arguments.Int64(), arguments.Int64(), rows);
@@ -81,7 +81,7 @@ internal sealed partial class WorkQueue : IPrimitive
         SetHead(part, head, rows);
     }
 
-    private AnswerCode Take(in TakeTerms terms, Rows rows, ByteWriter answer)
+    private AnswerCode Take(in TakeTerms terms, in FenceMark fence, Rows rows, ByteWriter answer)
     {
         if (terms.Part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
         if (terms.MaxAttempts < 1 || terms.LifeMillis is < 0 or > LongestMillis || terms.RetryMillis is < 0 or > LongestMillis)
@@ -93,7 +93,7 @@ internal sealed partial class WorkQueue : IPrimitive
         Mutants.Swap(Mutant.QueueTakerPassesWhoWaits, ref isNext, true);
         bool isGiven = isNext && head.Ready > 0;
         if (isGiven) Give(ref head, key, rows.Session, terms, rows);
-        else Wait(ref head, key, new TakenItem { Terms = terms }, rows);
+        else Wait(ref head, key, new TakenItem { Terms = terms }, fence, rows);
         SetHead(terms.Part, head, rows);
         answer.Int64(isGiven ? rows.Version : 0);
         answer.Sized(key);
@@ -101,23 +101,27 @@ internal sealed partial class WorkQueue : IPrimitive
         return AnswerCode.Done;
     }
 
-    private void Wait(ref QueueHead head, ReadOnlySpan<byte> key, scoped in TakenItem waits, Rows rows)
+    private void Wait(ref QueueHead head, ReadOnlySpan<byte> key, scoped in TakenItem waits, in FenceMark fence, Rows rows)
     {
         Span<byte> place = stackalloc byte[QueueKeys.NumberedBytes];
         QueueKeys.Write(place, QueueRow.Place, waits.Terms.Part, rows.Version);
         if (head.Waiting++ == 0) head.FirstWaiting = rows.Version;
         Encode(waits);
         rows.Put(key, _taken.Written, rows.Session, tellsEnd: true);
-        rows.Put(place, key);
+        _taken.Clear();
+        _taken.Bytes(key);
+        if (fence.Kind != default && rows.Level >= RulesLevel.V2) fence.Write(_taken);
+        rows.Put(place, _taken.Written);
     }
 
-    private AnswerCode Leave(long number, bool hasFailed, Rows rows)
+    private AnswerCode Leave(long number, bool hasFailed, Rows rows, ByteWriter answer)
     {
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, rows.Session, number);
         if (!rows.TryGet(key, out var row)) return AnswerCode.NotHeld;
         rows.Delete(key);
         var taken = Decode(row.Value);
+        if (taken.Terms.Part == QueuePart.Room && rows.Level >= RulesLevel.V2) answer.Bool(taken.Token != 0);
         if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
         else GoBack(taken, hasFailed, rows);
         return AnswerCode.Done;

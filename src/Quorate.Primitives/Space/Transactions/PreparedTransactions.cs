@@ -67,18 +67,20 @@ internal sealed class PreparedTransactions(TransactionParts parts)
 
     /// <summary>
     /// Finds a conflict that running the parts has not met: a check without a condition reads nothing, and setting a time to live may
-    /// write nothing, but both lock their rows.
+    /// write nothing, but both lock their rows. A fence conflicts with a later holder that waits to raise its mark.
     /// </summary>
-    /// <returns>The index of the first part whose row another transaction holds, or -1.</returns>
+    /// <returns>The index of the first part with a conflict, or -1.</returns>
     private static int FindHeldPart(ReadOnlySpan<byte> bytes, Rows rows, bool waits)
     {
         var all = new ByteReader(bytes);
         for (int i = 0, count = all.Int32(); i < count; i++)
         {
             var part = TransactionPart.Read(ref all);
-            if (TransactionParts.IsItem(part)) continue;
             var r = new ByteReader(part.Arguments);
-            FenceMark.Read(ref r);
+            bool yields = rows.IsMarkWaiting(FenceMark.Read(ref r));
+            Mutants.Swap(Mutant.FenceMarkStarved, ref yields, false);
+            if (yields) return i;
+            if (TransactionParts.IsItem(part)) continue;
             rows.Turn(part.Kind, part.Name);
             try
             {
