@@ -19,6 +19,9 @@ internal abstract class Call
     /// </summary>
     internal LinkedListNode<Call>? Impatient { get; set; }
 
+    /// <summary>Gets whether the call is fenced by a grant that is known to be over. Such a command is not sent again.</summary>
+    protected internal virtual bool IsFenceOver => false;
+
     /// <summary>Nobody who could answer was reached; nothing happened, and nothing will.</summary>
     protected internal abstract void OnUnavailable(string reason);
 }

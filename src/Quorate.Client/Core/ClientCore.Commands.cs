@@ -30,10 +30,21 @@ internal sealed partial class ClientCore
             return;
         }
         Await(command);
-        Send(command);
+        _unsent.Enqueue(command); // its fence was held when it was called, so it goes ahead of that grant's release
     }
 
-    private void Send(Command command) => _unsent.Enqueue(command);
+    private void Send(Command command)
+    {
+        if (command.IsFenceOver) Refuse(command, AnswerCode.Fenced, "");
+        else _unsent.Enqueue(command);
+    }
+
+    /// <summary>Refuses the commands whose fences ended while they waited for a connection.</summary>
+    private void RefuseFenced()
+    {
+        for (int left = _unsent.Count; left > 0; left--)
+            if (_unsent.Dequeue() is { IsWanted: true } command) Send(command);
+    }
 
     /// <summary>It is known not to have taken effect: it gets a new number.</summary>
     private void SendAnew(Command command)
@@ -149,9 +160,10 @@ internal sealed partial class ClientCore
         for (long number = _firstOpen; number < _nextNumber; number++)
         {
             if (Slot(number) is not { } command) continue;
-            if (number > last && goesOn && command.IsWanted) Write(command);
+            if (number > last && goesOn && command is { IsWanted: true, IsFenceOver: false }) Write(command);
             else if (Take(number) is { IsWanted: true }) SendAnew(command); // passed over: it never was done
         }
+        RefuseFenced();
         return true;
     }
 

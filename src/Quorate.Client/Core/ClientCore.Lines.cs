@@ -46,6 +46,16 @@ internal sealed partial class ClientCore
         Send(place.Current = new LeaveCommand(this, place, number));
     }
 
+    /// <summary>
+    /// Gives up a place whose fence is over, in such a way that its caller learns whether the join had an effect. One whose join is
+    /// unanswered is given up when the answer says that it waits.
+    /// </summary>
+    public void Withdraw(Place place)
+    {
+        if (place.State == PlaceState.Waiting) Leave(place);
+        else if (place is { State: PlaceState.Joining, Current.Number: 0 }) End(place, PlaceEnd.Fenced, "");
+    }
+
     private void SendJoin(Place place)
     {
         place.State = PlaceState.Joining;
@@ -105,6 +115,7 @@ internal sealed partial class ClientCore
                 }
                 place.State = PlaceState.Waiting;
                 if (place.Until <= _now.Micros) End(place, PlaceEnd.Taken, "");
+                else if (place.IsFenceOver) Leave(place);
                 else WatchFor(place);
                 break;
             case AnswerCode.No: End(place, PlaceEnd.Taken, ""); break;
@@ -167,6 +178,8 @@ internal sealed partial class ClientCore
     {
         internal override bool IsWanted => place.Current == this;
 
+        protected internal override bool IsFenceOver => place.IsFenceOver;
+
         internal override void Write(ByteWriter into)
         {
             (place.Number, place.SentAt) = (Number, core._now.Micros);
@@ -188,7 +201,9 @@ internal sealed partial class ClientCore
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
-            if (IsWanted) core.Forget(place);
+            if (!IsWanted) return;
+            place.ReadLeft(code, ref rest);
+            core.Forget(place);
         }
     }
 }

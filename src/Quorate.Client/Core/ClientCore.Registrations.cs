@@ -66,7 +66,7 @@ internal sealed partial class ClientCore
     {
         if (_makeAgainAt > _now.Micros) return;
         _makeAgainAt = Instant.Never;
-        foreach (var registration in _registrations)
+        foreach (var registration in _registrations.ToArray())
             if (registration is { IsDelayed: true, Current: null, IsLeaving: false }) Make(registration);
     }
 
@@ -101,6 +101,8 @@ internal sealed partial class ClientCore
     {
         internal override bool IsWanted => registration.Current == this;
 
+        protected internal override bool IsFenceOver => registration.IsFenceOver;
+
         internal override void Write(ByteWriter into) => registration.WriteMaking(into);
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
@@ -118,7 +120,9 @@ internal sealed partial class ClientCore
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
-            if (IsWanted) core.Forget(registration);
+            if (!IsWanted) return;
+            if (code == AnswerCode.Locked) core.Remove(registration); // a transaction has held the entry for too long
+            else core.Forget(registration);
         }
     }
 }

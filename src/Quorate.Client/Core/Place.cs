@@ -123,6 +123,9 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
     /// <summary>What its entry says behind the token of a grant, before <see cref="OnGranted"/>.</summary>
     protected internal virtual void ReadEntry(long token, ref ByteReader rest) { }
 
+    /// <summary>Reads the answer to its Leave, before <see cref="OnLeft"/>.</summary>
+    protected internal virtual void ReadLeft(AnswerCode code, ref ByteReader rest) { }
+
     /// <summary>It is held from now on.</summary>
     protected internal abstract void OnGranted();
 

@@ -23,6 +23,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     /// <summary>Where it is a place. Null: it is not known yet where its name lives.</summary>
     private volatile ClientThread? _at;
 
+    private CancellationTokenSource? _ended;
     private int _end;
 
     public string Text { get; } = name;
@@ -34,6 +35,21 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     public required Func<HeldPlace, Grant> Hand { get; init; }
 
     public CancellationToken Lost => _lost.Token;
+
+    /// <summary>Gets a token that is canceled when the grant is lost or released. Its callbacks may run on the client's thread.</summary>
+    public CancellationToken Ended
+    {
+        get
+        {
+            var ended = LazyInitializer.EnsureInitialized(ref _ended, static () => new CancellationTokenSource());
+            return Volatile.Read(ref _end) != 0 ? new CancellationToken(canceled: true) : ended.Token;
+        }
+    }
+
+    /// <summary>Gets the view of a queue through which the caller waits. Its fence limits the wait.</summary>
+    public DataRows? View { get; init; }
+
+    protected internal override bool IsFenceOver => View is { IsFenceOver: true };
 
     public bool IsHeld => Volatile.Read(ref _end) == 0 && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
 
@@ -50,6 +66,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         {
             using var cancelling = cancellationToken.UnsafeRegister(
                 static (entered, cancelled) => ((HeldPlace)entered!).Cancel(cancelled), this);
+            using var fenced = (View?.FenceEnded ?? default).UnsafeRegister(static entered => ((HeldPlace)entered!).OnFenceEnded(), this);
             Blocking.Wait(granted);
             var grant = await granted.ConfigureAwait(false);
             if (grant is not null) telling.Granted(Token);
@@ -97,6 +114,15 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     {
         if (_granted?.TrySetCanceled(cancellationToken) == true) client.End(this, at => at.Core.Leave(this));
     }
+
+    /// <summary>Ends the wait because the grant of its view's fence is over. Called on any thread.</summary>
+    protected virtual void OnFenceEnded()
+    {
+        if (_granted?.TrySetException(View!.FenceLost()) == true) client.End(this, at => at.Core.Leave(this));
+    }
+
+    /// <summary>As <see cref="ClientCore.Withdraw"/>. A place that has not begun yet is refused when it begins.</summary>
+    protected void Withdraw() => _at?.TryPost(at => at.Core.Withdraw(this));
 
     /// <summary>Completes when others can have it, or no member can be asked. Only the first call gives it back.</summary>
     public Task GiveBack()
@@ -153,8 +179,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         {
             PlaceEnd.Closed => client.Closed(),
             PlaceEnd.Lost => LostWaiting(),
-            PlaceEnd.Fenced => new QuorateLostException(
-                $"nothing was taken from the {Kind} \"{Text}\": its fence's grant is not held any more"),
+            PlaceEnd.Fenced => View!.FenceLost(),
             PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
             PlaceEnd.Unavailable => new QuorateUnavailableException($"the {Kind} \"{Text}\": {reason}"),
             PlaceEnd.NoRoom => RoomErrors.Of(reason),
@@ -171,7 +196,14 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         _at!.FireLost(_lost);
     }
 
-    protected internal override void OnLeft() => _left.TrySetResult();
+    protected internal override void OnLeft()
+    {
+        _left.TrySetResult();
+        if (IsFenceOver && _granted is { Task.IsCompleted: false } waiter) OnWithdrawn(waiter);
+    }
+
+    /// <summary>Completes the caller's task after the place was given up because its fence is over.</summary>
+    protected virtual void OnWithdrawn(TaskCompletionSource<Grant?> waiter) => waiter.TrySetException(View!.FenceLost());
 
     protected internal override void OnUnavailable(string reason) => _granted?.TrySetException(client.Unavailable(_at, reason));
 
@@ -184,6 +216,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     {
         if (Interlocked.Exchange(ref _end, 1) != 0) return false;
         if (_lease is not null) Telemetry.Held(-1);
+        Volatile.Read(ref _ended)?.Cancel();
         return true;
     }
 }

@@ -39,6 +39,21 @@ public class RegistrationTests
     }
 
     [Fact]
+    public void Its_removal_is_repeated_after_a_transaction_has_held_the_entry_too_long()
+    {
+        var stage = new Stage();
+        stage.Serve();
+        var (row, making) = Register(stage);
+        stage.Answer(making.Id, AnswerCode.Done);
+        stage.Core.Unregister(row);
+        stage.Pump();
+        var removal = stage.Expect(ClientFrame.Command);
+        stage.RefuseFrame(ClientFrame.Command, removal.Id, AnswerCode.Locked, "its decision waits");
+        Assert.Equal(["made"], row.Heard);
+        Assert.Equal(removal.Arguments().Int64(), stage.Expect(ClientFrame.Command).Arguments().Int64());
+    }
+
+    [Fact]
     public void It_is_removed_by_its_version()
     {
         var stage = new Stage();

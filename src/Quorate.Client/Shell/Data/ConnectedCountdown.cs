@@ -32,8 +32,7 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
         using var telling = Telemetry.Begin(rows.Told("wait"), Name);
         try
         {
-            await rows.StandAsync(cancellationToken).ConfigureAwait(false);
-            using var follow = FollowedRows.Begin(client, rows.Kind, rows.NameBytes, KeyRange.All, cancellationToken);
+            using var follow = await rows.FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
             var sight = new CountdownSight(initialCount);
             while (!sight.HasEnded(await follow.TakeAsync(cancellationToken).ConfigureAwait(false)))
             {

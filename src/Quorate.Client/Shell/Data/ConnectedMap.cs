@@ -82,9 +82,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public override async Task<IAsyncDisposable> RegisterAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
     {
         var call = rows.Begin();
-        byte[] fence = call.Arguments.Written.ToArray();
         int length = WriteEntry(call, key, value);
-        var row = new RegisteredRow(client, rows, fence, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
+        var row = new RegisteredRow(client, rows, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
         client.Calls.Return(call);
         await rows.StandAsync(cancellationToken).ConfigureAwait(false);
         return await row.MakeAsync(cancellationToken).ConfigureAwait(false);

@@ -19,7 +19,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     private ManualResetValueTaskSourceCore<bool> _answer;
     private Exception? _failure;
     private bool _isDone;
-    private CancellationTokenRegistration _cancelling;
+    private CancellationTokenRegistration _cancelling, _fenceEnding;
     private Telemetry.Telling? _telling;
     private DataRows _rows;
     private bool _isReading;
@@ -80,6 +80,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
         else _write.Aim(_rows, operation, cancellationToken.CanBeCanceled);
         if (!_client.TryPost(isRead ? _read : _write, isRead ? _ask : _do)) Fail(_client.Closed());
         _cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((DataCall)call!).Cancel(cancelled), this);
+        _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
         return new ValueTask<bool>(this, _answer.Version);
     }
 
@@ -97,6 +98,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     bool IValueTaskSource<bool>.GetResult(short token)
     {
         _cancelling.Dispose(); // waits for a cancelling that is under way
+        _fenceEnding.Dispose();
         if (_telling is not { } telling) return _answer.GetResult(token);
         using (telling)
         {
@@ -150,8 +152,20 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
         else Fail(_client.Unavailable(At, reason));
     }
 
-    private QuorateLostException? FindLostFence() =>
-        (Parts ?? [_rows]).Select(static rows => rows.FindLostFence()).FirstOrDefault(static lost => lost is not null);
+    private QuorateLostException? FindLostFence() => FindLostView()?.FenceLost();
+
+    private DataRows? FindLostView() =>
+        Parts is { } parts ? parts.FirstOrDefault(static rows => rows.IsFenceOver) : _rows.IsFenceOver ? _rows : null;
+
+    /// <summary>Ends a call that waits for a member, unless it is a write that was sent and may have taken effect.</summary>
+    private void OnFenceEnded()
+    {
+        var (use, lost) = (_answer.Version, _rows.FenceLost());
+        At?.TryPost(at =>
+        {
+            if (_answer.Version == use && !at.Core.IsServed && (_isReading || _write.Number == 0)) Abandon(lost);
+        });
+    }
 
     /// <summary>An answer, its time-out and the caller's cancelling may meet: only the first counts.</summary>
     private bool TrySettle() => Interlocked.Exchange(ref _isSettled, 1) == 0;
@@ -165,7 +179,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
             Bytes.Bytes(rest.Bytes(rest.Remaining));
             _isDone = code == AnswerCode.Done;
         }
-        else _failure = _rows.Refusal(code, rest.Text());
+        else _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
         if (IsWaitedFor) GoOn();
         else At!.Answered(this);
     }
@@ -185,11 +199,13 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
         if (TrySettle()) Throw(failure);
     }
 
-    private void Cancel(CancellationToken cancellationToken)
+    private void Cancel(CancellationToken cancellationToken) => Abandon(new OperationCanceledException(cancellationToken));
+
+    private void Abandon(Exception reason)
     {
         if (!TrySettle()) return;
         _client.End(_isReading ? _read : _write, at => at.Core.Forget(_read));
-        Throw(new OperationCanceledException(cancellationToken));
+        Throw(reason);
     }
 
     private void Throw(Exception failure)
@@ -203,6 +219,12 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     {
         /// <summary>A write that was sent may still happen; one that was not never does.</summary>
         internal override bool IsWanted => Volatile.Read(ref call._isSettled) == 0;
+
+        /// <summary>A transaction that was prepared must be finished, whatever has become of its fences.</summary>
+        protected internal override bool IsFenceOver => (call.Parts is null || Commits) && call.FindLostView() is not null;
+
+        private bool Commits =>
+            (TransactionOperation)Operation is TransactionOperation.Run or TransactionOperation.Prepare or TransactionOperation.Decide;
 
         public void Aim(DataRows rows, DataOperation operation, bool isPatient) =>
             (Kind, Name, Operation, IsPatient) = (rows.Kind, rows.NameBytes, (byte)operation, isPatient);

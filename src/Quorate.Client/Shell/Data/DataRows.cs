@@ -60,8 +60,25 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 
     public PartitionClient Client => client;
 
-    public FollowedRows Follow(KeyRange range, CancellationToken cancellationToken) =>
-        FollowedRows.Begin(client, kind, NameBytes, range, cancellationToken);
+    /// <summary>Begins to follow rows. A fenced view follows them only as long as its fence passes.</summary>
+    public async ValueTask<FollowedRows> FollowAsync(KeyRange range, CancellationToken cancellationToken, bool isListed = true)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        await StandAsync(cancellationToken).ConfigureAwait(false);
+        var follow = FollowedRows.Begin(client, kind, NameBytes, range, cancellationToken, isListed);
+        if (IsFenced) follow.FenceBy(WithReads(ReadConsistency.Session));
+        return follow;
+    }
+
+    /// <summary>Has a member check the fence, by counting an empty range of rows.</summary>
+    public async ValueTask CheckFenceAsync(CancellationToken cancellationToken)
+    {
+        var call = Begin();
+        call.Arguments.Sized([0]);
+        call.Arguments.Sized([0]);
+        await RunAsync(call, DataOperation.Count, "fence", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+    }
 
     /// <summary>A call that was begun and is not made.</summary>
     public void Release(DataCall call) => client.Calls.Return(call);
@@ -89,8 +106,14 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         return fence.Stands ? call.Start(operation, told, cancellationToken) : StandFirstAsync(call, operation, told, cancellationToken);
     }
 
-    /// <summary>Gets the error for a view whose grant this process no longer holds, or null for any other view.</summary>
-    public QuorateLostException? FindLostFence() => Fence is { IsLost: true } fence ? fence.Lost(this) : null;
+    /// <summary>Gets whether the view is fenced by a grant that this process no longer holds.</summary>
+    public bool IsFenceOver => Fence is { IsLost: true };
+
+    /// <summary>Gets a token that is canceled when <see cref="IsFenceOver"/> becomes true. Its callbacks must not block.</summary>
+    public CancellationToken FenceEnded => Fence?.Ended ?? default;
+
+    /// <summary>Creates the error for a fenced view whose fence no longer passes.</summary>
+    public QuorateLostException FenceLost() => Fence!.Lost(this);
 
     /// <summary>Completes when the members know the view's fence, if it has one.</summary>
     public Task StandAsync(CancellationToken cancellationToken)
@@ -129,7 +152,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 
     public Exception Refusal(AnswerCode code, string reason) => code switch
     {
-        AnswerCode.Fenced => Fence!.Lost(this),
+        AnswerCode.Fenced => FenceLost(),
         AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
         AnswerCode.Locked => new QuorateUnavailableException($"{this}: {reason}"),
         AnswerCode.NoRoom => RoomErrors.Of(reason),

@@ -44,6 +44,9 @@ internal sealed class FenceLine
     /// <summary>Asks the clock, where the grant is this process's own.</summary>
     public bool IsLost => _fence.Place is { IsHeld: false };
 
+    /// <summary>Gets a token that is canceled when this process's own grant is over.</summary>
+    public CancellationToken Ended => _fence.Place?.Ended ?? default;
+
     public void ThrowIfLost(DataRows rows)
     {
         if (IsLost) throw Lost(rows);

@@ -4,7 +4,7 @@ using Quorate.Kernel.Typed;
 namespace Quorate.Client.Shell;
 
 /// <summary>An entry that goes with its process, and whoever made it.</summary>
-internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[] fence, byte[] key, byte[] value)
+internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[] key, byte[] value)
     : Registration(rows.Kind, rows.NameBytes), IAsyncDisposable
 {
     private readonly TaskCompletionSource _made = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -34,11 +34,20 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
         await _gone.Task.ConfigureAwait(false);
     }
 
-    protected internal override void WriteMaking(ByteWriter into) =>
-        Write(into, new DataChange { Action = DataAction.Set, Key = key, Value = value, IsOwned = true });
+    protected internal override bool IsFenceOver => rows.IsFenceOver;
 
-    protected internal override void WriteRemoving(ByteWriter into, long version) =>
+    protected internal override void WriteMaking(ByteWriter into)
+    {
+        rows.WriteFence(into);
+        Write(into, new DataChange { Action = DataAction.Set, Key = key, Value = value, IsOwned = true });
+    }
+
+    /// <summary>Sends no fence: the version protects a later holder's entry, and the session's end would remove this one as well.</summary>
+    protected internal override void WriteRemoving(ByteWriter into, long version)
+    {
+        default(FenceMark).Write(into);
         Write(into, new DataChange { Action = DataAction.Remove, Condition = DataCondition.HasVersion, Version = version, Key = key });
+    }
 
     protected internal override void OnMade() => _made.TrySetResult();
 
@@ -81,9 +90,8 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
         if (!_made.Task.IsCompleted) at.Core.Register(this);
     }
 
-    private void Write(ByteWriter into, in DataChange change)
+    private static void Write(ByteWriter into, in DataChange change)
     {
-        into.Bytes(fence);
         into.Int32(1);
         change.Write(into);
     }

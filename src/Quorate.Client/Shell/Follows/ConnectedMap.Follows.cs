@@ -13,7 +13,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     public override async IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        using var follow = await BeginAsync(range, cancellationToken).ConfigureAwait(false);
+        using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
         var changes = new List<MapChange<TKey, TValue>>();
         while (true)
         {
@@ -26,7 +26,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     public override async IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        using var follow = await BeginAsync(range, cancellationToken).ConfigureAwait(false);
+        using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
         var entries = ImmutableSortedDictionary.CreateBuilder<TKey, TValue>(s_order);
         while (true)
         {
@@ -40,7 +40,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     {
         byte[] only = KeyOf(key);
         var part = range.Has(only) ? new KeyRange(only, [.. only, 0], false) : KeyRange.All with { Last = [] };
-        using var follow = await BeginAsync(part, cancellationToken).ConfigureAwait(false);
+        using var follow = await rows.FollowAsync(part, cancellationToken).ConfigureAwait(false);
         var changes = new List<MapChange<TKey, TValue>>();
         while (true)
         {
@@ -48,13 +48,6 @@ internal sealed partial class ConnectedMap<TKey, TValue>
             if (isWhole) yield return changes.Count > 0 ? changes[^1].Entry : null;
             if (isWhole) changes.Clear();
         }
-    }
-
-    private async ValueTask<FollowedRows> BeginAsync(KeyRange part, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        await rows.StandAsync(cancellationToken).ConfigureAwait(false);
-        return FollowedRows.Begin(client, rows.Kind, rows.NameBytes, part, cancellationToken);
     }
 
     /// <summary>True: the last of them ends a version.</summary>

@@ -9,9 +9,7 @@ internal sealed partial class ConnectedSet<T>
     public override async IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        await rows.StandAsync(cancellationToken).ConfigureAwait(false);
-        using var follow = rows.Follow(KeyRange.All, cancellationToken);
+        using var follow = await rows.FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
         var items = ImmutableHashSet.CreateBuilder<T>(new SameItem(this));
         while (true)
             if (ReadStates(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), items) is { } state) yield return state;

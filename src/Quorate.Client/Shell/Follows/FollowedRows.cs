@@ -17,6 +17,8 @@ internal sealed class FollowedRows : IDisposable
     private TaskCompletionSource _news = NewSignal();
     private Exception? _end;
     private bool _isPaused;
+    private DataRows? _fenced;
+    private CancellationTokenRegistration _fenceEnding;
 
     /// <summary>Where it follows. Null: it is not known yet where its name lives.</summary>
     private volatile ClientThread? _at;
@@ -41,6 +43,14 @@ internal sealed class FollowedRows : IDisposable
         return rows;
     }
 
+    /// <summary>Ends the follow when the grant of a view is over, and delivers changes only after its fence has passed again.</summary>
+    /// <param name="view">A view with session reads, which are never older than the changes that were received.</param>
+    public void FenceBy(DataRows view)
+    {
+        _fenced = view;
+        _fenceEnding = view.FenceEnded.UnsafeRegister(_ => End(view.FenceLost()), null);
+    }
+
     /// <summary>What was heard since the last call, one <see cref="RowNews"/> after the other; it holds until the next one.</summary>
     public async ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken)
     {
@@ -50,6 +60,7 @@ internal sealed class FollowedRows : IDisposable
             if (TryTake(out var news, out bool wasPaused))
             {
                 if (wasPaused) Post(at => at.Core.Resume(_hearing));
+                if (_fenced is { } view) await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
                 return _read;
             }
             await news.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -59,6 +70,7 @@ internal sealed class FollowedRows : IDisposable
     public void Dispose()
     {
         _isDisposed = true;
+        _fenceEnding.Dispose();
         _client.End(_hearing, at => at.Core.Pause(_hearing));
     }
 

@@ -40,9 +40,8 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
     public override async IAsyncEnumerable<Message<T>> ReadAsync(
         long from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await rows.StandAsync(cancellationToken).ConfigureAwait(false);
         var pages = rows.WithReads(ReadConsistency.Session); // never older than the position that was heard of
-        using var follow = FollowedRows.Begin(client, rows.Kind, rows.NameBytes, s_last, cancellationToken);
+        using var follow = await rows.FollowAsync(s_last, cancellationToken).ConfigureAwait(false);
         var records = new List<Message<T>>();
         for (long next = Math.Max(from, 1); ;)
         {
@@ -103,9 +102,7 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
 
     public override async Task<IAsyncEnumerable<Message<T>>> SubscribeAsync(CancellationToken cancellationToken = default)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        await rows.StandAsync(cancellationToken).ConfigureAwait(false);
-        var follow = FollowedRows.Begin(client, rows.Kind, rows.NameBytes, KeyRange.All, cancellationToken, isListed: false);
+        var follow = await rows.FollowAsync(KeyRange.All, cancellationToken, isListed: false).ConfigureAwait(false);
         try
         {
             var messages = new List<Message<T>>();

@@ -39,11 +39,12 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         await rows.StandAsync(cancellationToken).ConfigureAwait(false);
         var place = new RoomPlace(client, rows, capacity, value)
         {
-            Hand = static put => new SharedGrant(put), IsOnce = true, IsPatient = cancellationToken.CanBeCanceled,
+            View = rows, Hand = static put => new SharedGrant(put), IsOnce = true, IsPatient = cancellationToken.CanBeCanceled,
         };
         var room = await place.EnterAsync(rows.Told("enqueue"), cancellationToken).ConfigureAwait(false);
+        if (room is null) return; // the item was added just before its fence ended
         if (!place.HasWaited) place.Drop();
-        _ = room!.DisposeAsync().AsTask(); // the members forget who waited: nobody needs to wait for that, and it never throws
+        _ = room.DisposeAsync().AsTask(); // the members forget who waited: nobody needs to wait for that, and it never throws
     }
 
     public override async Task<T> DequeueAsync(CancellationToken cancellationToken = default)
@@ -69,6 +70,9 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
 /// <summary>A place among those who wait for room, with the item that they bring.</summary>
 internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capacity, byte[] value) : HeldPlace(client, rows.Kind, rows.Name)
 {
+    /// <summary>Whether the item had been added when the place was left; null if the members did not say.</summary>
+    private bool? _wasAdded;
+
     /// <summary>Its row has to be removed.</summary>
     public bool HasWaited { get; private set; }
 
@@ -88,6 +92,20 @@ internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capac
     }
 
     protected internal override void ReadEntry(long token, ref ByteReader rest) => HasWaited = rest.Remaining > 0;
+
+    protected internal override void ReadLeft(AnswerCode code, ref ByteReader rest) =>
+        _wasAdded = code == AnswerCode.NotHeld ? false : code == AnswerCode.Done && !rest.AtEnd ? rest.Bool() : null;
+
+    /// <summary>The item may be added at any moment, so the caller waits until the members have removed the place.</summary>
+    protected override void OnFenceEnded() => Withdraw();
+
+    protected override void OnWithdrawn(TaskCompletionSource<Grant?> waiter)
+    {
+        if (_wasAdded == true) waiter.TrySetResult(null);
+        else waiter.TrySetException(_wasAdded == false ? rows.FenceLost() : new QuorateOutcomeUnknownException(
+            $"the grant of its fence ended while an item waited for room in the queue \"{Text}\": it was added once or not at all. " +
+            "Look before you repeat it"));
+    }
 
     protected override Exception LostWaiting() => new QuorateOutcomeUnknownException(
         $"the session was lost while an item waited for room in the queue \"{Text}\": it was added once or not at all. " +

@@ -13,8 +13,9 @@ internal sealed partial class ConnectedWorkQueue<T>
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(parallelism);
         ArgumentNullException.ThrowIfNull(work);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var workers = new Task[parallelism];
+        var workers = new Task[parallelism + 1];
         for (int i = 0; i < parallelism; i++) workers[i] = WorkAsync(work, stopping);
+        workers[parallelism] = StopWithFenceAsync(stopping);
         try
         {
             await Task.WhenAll(workers).ConfigureAwait(false);
@@ -78,6 +79,16 @@ internal sealed partial class ConnectedWorkQueue<T>
             await stopping.CancelAsync().ConfigureAwait(false); // the others too: their caller hears of it when all have ended
             throw;
         }
+    }
+
+    /// <summary>Stops all workers when the grant of the view's fence is over, because they could not complete their items.</summary>
+    private async Task StopWithFenceAsync(CancellationTokenSource stopping)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using (rows.FenceEnded.UnsafeRegister(_ => ended.TrySetResult(), null))
+            await ended.Task.WaitAsync(stopping.Token).ConfigureAwait(false);
+        await stopping.CancelAsync().ConfigureAwait(false);
+        throw rows.FenceLost();
     }
 
     /// <summary>The next item, however long it takes until there is one, or until the members can give one out.</summary>

@@ -72,7 +72,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             {
                 HeldFor = _terms.LifeMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
                 TakenAfter = _terms.LifeMillis * Instant.MicrosPerMilli,
-                Hand = taken => new HeldItem<T>(this, (ItemPlace)taken), IsPatient = cancellationToken.CanBeCanceled,
+                View = rows, Hand = taken => new HeldItem<T>(this, (ItemPlace)taken), IsPatient = cancellationToken.CanBeCanceled,
             };
             var item = (HeldItem<T>)(await place.EnterAsync(rows.Told("take"), cancellationToken).ConfigureAwait(false))!;
             try

@@ -182,6 +182,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         TransactionShare? inRoot, TransactionShare[] others, TransactionId id, long ticket, bool isAsked)
     {
         var call = AtRoot();
+        call.Parts = inRoot?.Parts;
         id.Write(call.Arguments);
         call.Arguments.Bool(isAsked);
         call.Arguments.Int32(others.Length);
