@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Kernel;
 
@@ -16,6 +17,7 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 
     public void Fail() => Failed = true;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> Bytes(int count)
     {
         if (Failed || (uint)count > (uint)Remaining)
@@ -28,14 +30,30 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return span;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public byte Byte() => Bytes(1) is { Length: 1 } s ? s[0] : (byte)0;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Bool() => Byte() != 0;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ushort UInt16() => Bytes(2) is { Length: 2 } s ? BinaryPrimitives.ReadUInt16LittleEndian(s) : (ushort)0;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Int32() => Bytes(4) is { Length: 4 } s ? BinaryPrimitives.ReadInt32LittleEndian(s) : 0;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public uint UInt32() => Bytes(4) is { Length: 4 } s ? BinaryPrimitives.ReadUInt32LittleEndian(s) : 0;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public long Int64() => Bytes(8) is { Length: 8 } s ? BinaryPrimitives.ReadInt64LittleEndian(s) : 0;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong UInt64() => Bytes(8) is { Length: 8 } s ? BinaryPrimitives.ReadUInt64LittleEndian(s) : 0;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> Sized() => Bytes(Int32());
+
     public string Text() => System.Text.Encoding.UTF8.GetString(Sized());
 
     /// <summary>Reads a count and fails when fewer than <paramref name="leastBytesEach"/> bytes an item can follow: no allocation is ever sized by an unchecked number.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Kernel;
 
@@ -40,6 +41,7 @@ internal sealed class ByteWriter
     }
 
     /// <summary>Room for <paramref name="count"/> bytes at the position, which moves behind them. What stood there is undefined.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Take(int count)
     {
         if (_buffer.Length - Length < count) Grow(count);

@@ -190,13 +190,27 @@ internal sealed partial class RowSpace
     /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>
     private bool IsKeptUnchanged(ReadOnlySpan<byte> answer) => answer.Length <= LargeAnswers.KeptBytes || Level < RulesLevel.V1;
 
+    /// <summary>Collects the rows in batches, because a removal invalidates a place and each search costs as much as a removal.</summary>
+    private void RemoveConfirmed(in ApplyContext context, ReadOnlySpan<byte> firstKey, long confirmed)
+    {
+        Span<int> batch = stackalloc int[32];
+        for (int count = batch.Length; count == batch.Length;)
+        {
+            count = 0;
+            for (var place = _rows.Seek(firstKey); count < batch.Length && _rows.At(place) is not 0 and var row; place = _rows.Next(place))
+            {
+                if (!SpaceKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) || kept > confirmed) break;
+                batch[count++] = row;
+            }
+            foreach (int row in batch[..count]) Remove(row, context.Zxid);
+        }
+    }
+
     private void Keep(in ApplyContext context, long number, long confirmed, ReadOnlySpan<byte> answer)
     {
         Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
         SpaceKeys.WriteAnswer(key, context.Session, 0);
-        while (_rows.At(_rows.Seek(key)) is not 0 and var row
-            && SpaceKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) && kept <= confirmed)
-            Remove(row, context.Zxid);
+        RemoveConfirmed(context, key, confirmed);
         if (number <= 0) return;
         Span<byte> last = stackalloc byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(last, number);

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Quorate.Primitives.Tree;
 
@@ -140,15 +141,31 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
 
     private ReadOnlySpan<byte> KeyOf(int row) => bytes.Span(rows[row].Key, rows[row].KeyLength);
 
+    /// <summary>Compares like SequenceCompareTo. Most keys differ within their first words, which needs no call.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    {
+        const int MostInlineBytes = 32;
+        int last = Math.Min(left.Length, right.Length) - sizeof(ulong);
+        if ((uint)last > MostInlineBytes) return left.SequenceCompareTo(right);
+        for (int at = 0; ; at = Math.Min(at + sizeof(ulong), last))
+        {
+            ulong a = BinaryPrimitives.ReadUInt64BigEndian(left[at..]), b = BinaryPrimitives.ReadUInt64BigEndian(right[at..]);
+            if (a != b) return a < b ? -1 : 1;
+            if (at == last) return left.Length - right.Length;
+        }
+    }
+
     /// <summary>How many of the node's rows come before the key, or, with <paramref name="orEqual"/>, not behind it.</summary>
     private int LowerBound(ref Node node, int from, long group, ReadOnlySpan<byte> key, bool orEqual)
     {
         int low = 0, high = node.Count;
         while (low < high)
         {
-            int middle = low + high >> 1, row = node.Slots[from + middle];
-            int order = TGroup.Of(rows[row]).CompareTo(group);
-            if (order == 0) order = KeyOf(row).SequenceCompareTo(key);
+            int middle = low + high >> 1;
+            ref var row = ref rows[node.Slots[from + middle]];
+            int order = TGroup.Of(row).CompareTo(group);
+            if (order == 0) order = Compare(bytes.Span(row.Key, row.KeyLength), key);
             if (order < 0 || (order == 0 && orEqual)) low = middle + 1;
             else high = middle;
         }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Numerics;
 
 namespace Quorate.Primitives.Tree;
@@ -44,6 +45,7 @@ internal sealed partial class ByteSlabs
 
     private ref SlabState SlabOf(uint at) => ref _states[at >> (SlabBits - UnitBits)];
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Span(uint at, int length) =>
         length == 0 ? default
         : length > MaxPiece ? _own[at].AsSpan(0, length)

@@ -11,23 +11,28 @@ internal static class Hash64
     [MethodImpl(MethodImplOptions.AggressiveOptimization)] // whole at its first call: large data is hashed before it is warm
     public static ulong Of(ReadOnlySpan<byte> bytes, ulong seed)
     {
-        ulong h = Fold(seed ^ K0, (ulong)bytes.Length ^ K1);
+        ulong h = Fold(seed ^ K0, (ulong)bytes.Length ^ K1), b = Tail(bytes);
         while (bytes.Length >= 16)
         {
             h = Fold(BinaryPrimitives.ReadUInt64LittleEndian(bytes) ^ h, BinaryPrimitives.ReadUInt64LittleEndian(bytes[8..]) ^ K1);
             bytes = bytes[16..];
         }
-        ulong a = 0, b = 0;
-        if (bytes.Length >= 8)
-        {
-            a = BinaryPrimitives.ReadUInt64LittleEndian(bytes);
-            bytes = bytes[8..];
-        }
-        for (int i = 0; i < bytes.Length; i++) b |= (ulong)bytes[i] << (8 * i);
+        ulong a = bytes.Length >= 8 ? BinaryPrimitives.ReadUInt64LittleEndian(bytes) : 0;
         return Fold(a ^ h ^ K2, b ^ K1 ^ (h >> 29));
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Mix(ulong h, ulong value) => Fold(h ^ K0 ^ (value << 32 | value >> 32), value ^ K1) + h * K2;
+
+    /// <summary>Reads the bytes after the last multiple of eight as a little-endian number.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong Tail(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length >= 8) return BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]) >> 8 >> (56 - 8 * (bytes.Length & 7));
+        ulong tail = 0;
+        for (int i = 0; i < bytes.Length; i++) tail |= (ulong)bytes[i] << (8 * i);
+        return tail;
+    }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Fold(ulong a, ulong b)
