@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Primitives.Space;
 using Quorate.Runtime.Memory;
 
 namespace Quorate.Typed;
@@ -25,7 +26,7 @@ internal sealed partial class TypedConnection
     private long _readSince = long.MaxValue;
 
     /// <param name="Key">Of the row, whole.</param>
-    /// <param name="Lock">Who has it, as <see cref="Primitives.Space.RowSpace.LockOf"/> says.</param>
+    /// <param name="Lock">Who has it, as <see cref="RowSpace.LockOf"/> says.</param>
     /// <param name="Since">Monotone microseconds.</param>
     /// <param name="Command">Its number; 0: a read.</param>
     /// <param name="Read">The whole frame.</param>
@@ -69,7 +70,7 @@ internal sealed partial class TypedConnection
         {
             if (_stage != Stage.Open) return;
             if (now - one.Since >= LongestLockMicros) RefuseLocked(one);
-            else if (_face.Space.LockOf(one.Key) == one.Lock && one.Lock != 0) KeepLocked(one);
+            else if (_face.Space.LockOf(one.Key) == one.Lock && one.Lock != 0 && !BlocksWindow(one)) KeepLocked(one);
             else if (one.Command != 0) RefuseFrame(ClientFrame.Command, one.Command, AnswerCode.Locked, "");
             else if (HasRoom) AnswerAgain(one);
             else RefuseWaiting(one, AnswerCode.Busy, "this client has not read its earlier responses");
@@ -78,6 +79,13 @@ internal sealed partial class TypedConnection
         Flush();
         if (_locked.Count == 0) LeaveLocks();
     }
+
+    /// <summary>
+    /// Determines whether a command that waits for its turn must be sent again under a new number. The client could otherwise run out of
+    /// numbers, and could not send the commit that this command waits for.
+    /// </summary>
+    private bool BlocksWindow(in Locked one) =>
+        one.Command != 0 && _lastNumber - one.Command >= MostUnconfirmed * 3 / 4 && one.Key.AsSpan().StartsWith(SpaceKeys.Reservations);
 
     private void AnswerAgain(in Locked read)
     {

@@ -24,6 +24,8 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     public SpreadTransactions Transactions { get; }
 
+    public ReservationGate Reservations { get; } = new();
+
     public ValueFormat Values { get; }
 
     public ReadConsistency Reads => _options.Reads;

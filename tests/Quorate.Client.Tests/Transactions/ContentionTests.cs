@@ -49,6 +49,41 @@ public class ContentionTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal((44, 140), (runs, await counter.GetAsync()));
     }
 
+    [Fact, Trait("Tier", "Slow")]
+    public async Task More_contending_transactions_than_command_numbers_all_commit_after_few_runs()
+    {
+        const int Many = 1_500;
+        await using var client = member.Connect();
+        var variable = client.GetVariable<int>("herd");
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        int runs = 0;
+        await Task.WhenAll(Enumerable.Range(0, Many).Select(_ => client.TransactAsync(async (transaction, token) =>
+        {
+            Interlocked.Increment(ref runs);
+            transaction.Set(variable, ((await transaction.GetAsync(variable, token))?.Value ?? 0) + 1);
+            return true;
+        }, limit.Token)));
+        Assert.Equal(Many, (await variable.GetAsync())?.Value);
+        Assert.InRange(runs, Many, 10 * Many);
+    }
+
+    [Fact, Trait("Tier", "Slow")]
+    public async Task An_outage_of_the_transaction_ahead_ends_the_wait_of_all_at_the_gate()
+    {
+        var gate = new ReservationGate();
+        RowName[] rows = [default];
+        var answer = new TaskCompletionSource();
+        var ahead = gate.PassAsync(rows, () => answer.Task, default);
+        int reserved = 0;
+        Task[] behind = [.. Enumerable.Range(0, 3).Select(_ => gate.PassAsync(rows, () => Task.FromResult(reserved++), default))];
+        await Task.WhenAll(behind).WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(0, reserved);
+        answer.SetResult();
+        await ahead;
+        await gate.PassAsync(rows, () => Task.FromResult(reserved++), default);
+        Assert.Equal(1, reserved);
+    }
+
     [Theory]
     [InlineData(1, 2)]
     [InlineData(7, 128)]

@@ -9,7 +9,7 @@ internal sealed partial class ConnectedGroup
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        var contention = new Contention();
+        var contention = new Contention(_client.Reservations);
         try
         {
             while (true)

@@ -6,7 +6,7 @@ namespace Quorate.Client.Shell;
 /// Decides what one call of TransactAsync does between its attempts (transactions.md §6). After repeated conflicts it reserves the rows
 /// that it has used and waits for its turn, so that younger transactions cannot invalidate its next run.
 /// </summary>
-internal sealed class Contention
+internal sealed class Contention(ReservationGate gate)
 {
     internal const int LongestPauseMillis = 128;
 
@@ -47,7 +47,9 @@ internal sealed class Contention
             if (row.UsedBy is not null && _rows.Count < TransactionLog.MostReservedRows) _rows.TryAdd(name, row);
         try
         {
-            await ReserveAsync(_rows.Values, cancellationToken).ConfigureAwait(false);
+            // A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.
+            await gate.PassAsync(Ticket == 0 ? _rows.Keys : [], () => ReserveAsync(_rows.Values, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (Exception e) when (e is QuorateException or InvalidOperationException)
         {
