@@ -39,6 +39,7 @@ internal sealed partial class TypedConnection
             Turn(Verdict.NotServing, 2, full);
         if (_stage == Stage.Gone) return true;
         _stage = Stage.Handshaking;
+        _access.AuditIn(_face.Cluster.Fences?.GroupOf(_sessions));
         _timeout = _shares.Limits.Negotiate(timeout);
         if (session == 0) _sessions.Open(this, _timeout);
         else _sessions.Attach(this, session, password, KeepsTimeout); // its client counts the one that it was given first

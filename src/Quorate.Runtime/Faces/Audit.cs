@@ -7,7 +7,14 @@ namespace Quorate.Runtime.Faces;
 /// <param name="Name">Of what was to be changed.</param>
 /// <param name="Outcome">done, or why not.</param>
 /// <param name="Zxid">The version of the change; 0: there is none.</param>
-internal readonly record struct AuditedChange(string Who, string From, string What, string Name, string Outcome, long Zxid = 0);
+internal readonly record struct AuditedChange(string Who, string From, string What, string Name, string Outcome, long Zxid = 0)
+{
+    /// <summary>Gets the group of the data, or <see langword="null"/> for the default group.</summary>
+    public string? Group { get; init; }
+
+    /// <summary>Gets the id that the steps of a transaction across partitions share, or <see langword="null"/>.</summary>
+    public string? Transaction { get; init; }
+}
 
 /// <summary>Keeps who changed what. Called on any thread, and never waits.</summary>
 internal interface IAudit
@@ -20,11 +27,16 @@ internal interface IAudit
 /// <summary>What one client has under way, in the order in which it will be decided.</summary>
 internal sealed class AuditedClient(IAudit audit, Connection connection)
 {
-    private readonly Queue<(string Who, string What, string Name)> _open = new();
-    private SortedList<long, (string Who, string What, string Name)>? _postponed;
+    private readonly Queue<Request> _open = new();
+    private SortedList<long, Request>? _postponed;
+
+    private readonly record struct Request(string Who, string What, string Name, string? Transaction);
+
+    /// <summary>Gets or sets the group that the client is connected to; empty or <see langword="null"/> for the default group.</summary>
+    public string? Group { get; set; }
 
     /// <summary>One with an empty <paramref name="what"/> changes nothing, and has its place in the order.</summary>
-    public void Begin(string who, string what, string name) => _open.Enqueue((who, what, name));
+    public void Begin(string who, string what, string name, string? transaction = null) => _open.Enqueue(new(who, what, name, transaction));
 
     /// <summary>The oldest one was decided.</summary>
     public void End(string outcome, long zxid)
@@ -45,7 +57,8 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
     }
 
     /// <summary>It was refused, and is none of those that wait.</summary>
-    public void Refuse(string who, string what, string name, string outcome) => Say((who, what, name), outcome, 0);
+    public void Refuse(string who, string what, string name, string outcome, string? transaction = null) =>
+        Say(new(who, what, name, transaction), outcome, 0);
 
     /// <summary>The client is gone: nobody here hears what became of the rest.</summary>
     public void Leave()
@@ -54,10 +67,13 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
         while (_open.TryDequeue(out var change)) Say(change, IAudit.Unknown, 0);
     }
 
-    private void Say((string Who, string What, string Name) change, string outcome, long zxid)
+    private void Say(Request change, string outcome, long zxid)
     {
         if (change.What.Length == 0) return;
         string from = connection.RemoteAddress;
-        audit.Changed(new AuditedChange(change.Who.Length > 0 ? change.Who : from, from, change.What, change.Name, outcome, zxid));
+        audit.Changed(new AuditedChange(change.Who.Length > 0 ? change.Who : from, from, change.What, change.Name, outcome, zxid)
+        {
+            Group = string.IsNullOrEmpty(Group) ? null : Group, Transaction = change.Transaction,
+        });
     }
 }

@@ -85,8 +85,11 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;
 
     /// <summary>Records an accepted write. Its line is written by the matching <see cref="AuditOutcome"/>, in the same order.</summary>
-    public void AuditAccepted(in ClientRequest request) =>
-        _audited?.Begin(_who, AccessGate.IsAudited(request, isRefused: false) ? request.What : "", request.AuditedName());
+    public void AuditAccepted(in ClientRequest request) => _audited?.Begin(
+        _who, AccessGate.IsAudited(request, isRefused: false) ? request.What : "", request.AuditedName(), request.AuditedTransaction());
+
+    /// <summary>Names the group that the following requests apply to.</summary>
+    public void AuditIn(string? group) => _audited?.Group = group;
 
     public void AuditOutcome(AnswerCode code, long zxid) => _audited?.End(OutcomeOf(code, ""), zxid);
 
@@ -107,7 +110,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public void AuditRefused(in ClientRequest request, Refusal refusal)
     {
         if (refusal.Code != AnswerCode.Busy && refusal != Refusal.SendAgain && AccessGate.IsAudited(request, isRefused: true))
-            _audited?.Refuse(_who, request.What, request.AuditedName(), IAudit.Refused + refusal.Reason);
+            _audited?.Refuse(_who, request.What, request.AuditedName(), IAudit.Refused + refusal.Reason, request.AuditedTransaction());
     }
 
     /// <summary>Records a gossip write, which is answered at once: with a code, and with a reason unless the code is Done.</summary>

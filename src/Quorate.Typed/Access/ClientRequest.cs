@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Quorate.Kernel.Typed;
 
@@ -90,6 +91,17 @@ internal readonly ref struct ClientRequest
     /// <summary>Decodes a name for a message or the audit log. An invalid name can be as long as a frame, so it is cut.</summary>
     public static string Shown(ReadOnlySpan<byte> name) =>
         Encoding.UTF8.GetString(name[..Math.Min(name.Length, SpaceRequest.MaxNameBytes)]);
+
+    /// <summary>Gets the audit log's <c>transaction</c>: the first two parts of the id that GetIdAsync returns.</summary>
+    public string? AuditedTransaction()
+    {
+        bool hasId = (TransactionOperation)_code
+            is TransactionOperation.Prepare or TransactionOperation.Decide or TransactionOperation.Finish or TransactionOperation.Ask;
+        if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction || !hasId) return null;
+        var r = new ByteReader(Arguments);
+        var id = TransactionId.Read(ref r);
+        return r.Ok ? string.Create(CultureInfo.InvariantCulture, $"{id.Session:x}-{id.Number:x}") : null;
+    }
 
     /// <summary>Gets the audit log's <c>name</c>. A transaction is listed under the names of all its parts.</summary>
     public string AuditedName()

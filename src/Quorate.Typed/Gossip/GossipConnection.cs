@@ -188,6 +188,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     private bool Greet(long id, ref ByteReader r)
     {
         _group = r.Text();
+        _access.AuditIn(_group);
         (string user, string password) = (r.Text(), r.Text());
         if (r.Failed) return false;
         if (user.Length == 0 || !_access.BeginLogin(user, password, result => OnLogin(id, user, result))) Welcome(id);

@@ -117,6 +117,8 @@ internal sealed class AuditLog : IAudit
             json.WriteString("name", change.Name);
             json.WriteString("outcome", change.Outcome);
             if (change.Zxid != 0) json.WriteString("zxid", "0x" + change.Zxid.ToString("x", CultureInfo.InvariantCulture));
+            if (change.Group is not null) json.WriteString("group", change.Group);
+            if (change.Transaction is not null) json.WriteString("transaction", change.Transaction);
             json.WriteEndObject();
         }
         _batch.Write("\n"u8);

@@ -131,6 +131,37 @@ public sealed class UsersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_quick_topic_of_a_group_is_permitted_by_its_name_with_the_group()
+    {
+        await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
+        var topic = ann.GetGroup("far").GetTopic<int>("orders", TopicKind.Quick);
+        Assert.Equal("far/orders", topic.Name);
+        Assert.Equal("user ann lacks the right to write topic \"far/orders\"", await Refusal(() => topic.PublishAsync(1)));
+    }
+
+    [Fact]
+    public async Task The_audit_lines_of_a_transaction_across_groups_have_its_id_and_their_groups()
+    {
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        string id;
+        await using (var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right"))
+        {
+            await admin.Groups.CreateAsync("far", new QuorateGroupOptions { Partitions = 1 }, stop.Token);
+            id = await admin.TransactAsync((transaction, token) =>
+            {
+                transaction.Add(admin.GetCounter("near"), 1);
+                transaction.Add(admin.GetGroup("far").GetCounter("away"), 1);
+                return transaction.GetIdAsync(token);
+            }, stop.Token);
+        }
+        await _member.StopAsync(); // what waits is written
+        string lines = await File.ReadAllTextAsync(Path.Join(_authority.Directory, "audit"));
+        string done = "\"outcome\":\"done\",\"zxid\":\"0x[0-9a-f]+\"", end = $"\"transaction\":\"{id[..id.LastIndexOf('-')]}\"}}";
+        Assert.Matches($"\"transaction prepare\",\"name\":\"away\",{done},\"group\":\"far\",{end}", lines);
+        Assert.Matches($"\"transaction decide\",\"name\":\"near\",{done},{end}", lines);
+    }
+
+    [Fact]
     public async Task The_mark_of_a_fence_from_another_partition_is_audited_as_done()
     {
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
