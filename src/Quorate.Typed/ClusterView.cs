@@ -1,6 +1,7 @@
 using Quorate.Kernel.Typed;
 using Quorate.Runtime;
 using Quorate.Runtime.Fencing;
+using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Messages;
 
@@ -54,8 +55,11 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
 
     public string? WhyNotForced(string group) => member.Groups?.DeadEnds.WhyNotForced(group);
 
-    public string? WhyNotPossible(GroupOperation operation, ReadOnlySpan<byte> arguments) =>
-        member.Groups?.Admission.WhyNot(operation, new ByteReader(arguments));
+    public string? WhyNotPossible(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) =>
+        member.Groups?.Admission.WhyNot(operation, arguments, groups);
+
+    public IReadOnlyList<GroupRow> ListWithHealth() =>
+        [.. ClusterHealth.Of(member).Groups.Select(static g => g.Row with { Trouble = g.Trouble })];
 
     public string? WhyNoLabels => member.Groups?.Planner.WhyNoLabels();
 

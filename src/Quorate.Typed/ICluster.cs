@@ -36,7 +36,13 @@ internal interface ICluster
     string? WhyNotForced(string group) => null;
 
     /// <summary>Explains why the present members cannot carry out a command on groups, or returns <see langword="null"/>.</summary>
-    string? WhyNotPossible(GroupOperation operation, ReadOnlySpan<byte> arguments) => null;
+    /// <param name="operation">The command.</param>
+    /// <param name="arguments">Its arguments.</param>
+    /// <param name="groups">The groups as the leader foresees them, or <see langword="null"/> for those that this member knows.</param>
+    string? WhyNotPossible(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) => null;
+
+    /// <summary>Lists the groups, each with everything that this member knows to be wrong with it.</summary>
+    IReadOnlyList<GroupRow> ListWithHealth() => [];
 
     /// <summary>Which member might not be able to read a group that names labels, and what to do; null: all can.</summary>
     string? WhyNoLabels => null;

@@ -11,7 +11,7 @@ internal sealed partial class TypedConnection
         if (command.Operation == (byte)GroupOperation.Delete) return WhyNotForced(new ByteReader(command.Arguments));
         string? outdated = command.Operation != (byte)GroupOperation.Create ? null
             : _face.Cluster.WhyNoGroups ?? (GroupRow.NamesLabels(command.Arguments) ? _face.Cluster.WhyNoLabels : null);
-        return outdated ?? _face.Cluster.WhyNotPossible((GroupOperation)command.Operation, command.Arguments);
+        return outdated ?? _face.Cluster.WhyNotPossible((GroupOperation)command.Operation, new ByteReader(command.Arguments));
     }
 
     private string? WhyNotForced(ByteReader arguments)

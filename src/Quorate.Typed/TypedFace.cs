@@ -31,6 +31,8 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
         space.Fences.IsLocal = cluster.HasLock;
         space.Fences.BareNames.OwnGroup = () => cluster.Fences?.GroupOf(sessions);
         space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
+        space.GroupChecks.WhyNot = cluster.WhyNotPossible;
+        space.GroupChecks.WithHealth = cluster.ListWithHealth;
     }
 
     public int ConnectionCount => _clients.Count;

@@ -31,7 +31,7 @@ internal static class GroupsCommand
         command.Subcommands.Add(Promote(talking, timeout));
         talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
         {
-            var listed = await client.Groups.ListAsync(cancelled).ConfigureAwait(false);
+            var listed = await ((ConnectedGroups)client.Groups).ListWithHealthAsync(cancelled).ConfigureAwait(false);
             var groups = await Task.WhenAll(listed.Select(g => LookAsync(client, g))).WaitAsync(cancelled).ConfigureAwait(false);
             if (!talking.IsJson(parsed)) Show(groups);
             else foreach (var group in groups) Shown.Line(json => GroupJson.Write(json, group));

@@ -82,9 +82,7 @@ internal sealed partial class ClientCore
         var group = count > 0 ? GroupRow.Decode(r.Sized()) : null;
         if (r.Failed || (count > 0 && group is null)) Conclude(route, RouteEnd.Refused, "the answer cannot be read");
         else if (group is null) Conclude(route, RouteEnd.Missing, "");
-        else if (group.Protocol == GroupRow.Gossip)
-            Conclude(route, RouteEnd.Refused,
-                $"it is of protocol {GroupRow.Gossip}, which has no partitions: GetGossip has what it can do");
+        else if (group.Protocol == GroupRow.Gossip) Conclude(route, RouteEnd.Gossip, "");
         else if (group.State == GroupState.Leaving) Conclude(route, RouteEnd.Leaving, group.Trouble);
         else if (group.State == GroupState.Listed && group.Partitions.Count > 0 && route.GoOn(group)) _routes.Remove(route);
         else

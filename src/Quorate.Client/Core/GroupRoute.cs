@@ -22,6 +22,9 @@ internal enum RouteEnd : byte
 
     /// <summary>The members do not know what a group is.</summary>
     Refused,
+
+    /// <summary>It is a gossip group, which has no partitions.</summary>
+    Gossip,
 }
 
 /// <summary>A call that waits to hear where its name lives.</summary>

@@ -43,6 +43,13 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
     public override async Task<IReadOnlyList<QuorateGroupView>> ListAsync(CancellationToken cancellationToken = default) =>
         [.. (await ReadAsync("", cancellationToken).ConfigureAwait(false)).Select(View)];
 
+    /// <summary>Lists the groups with everything that the connected member knows to be wrong, not only what the catalog records.</summary>
+    public async Task<IReadOnlyList<QuorateGroupView>> ListWithHealthAsync(CancellationToken cancellationToken)
+    {
+        var groups = await ReadAsync(GroupRow.AllWithHealth, cancellationToken).ConfigureAwait(false);
+        return groups.Count > 0 ? [.. groups.Select(View)] : await ListAsync(cancellationToken).ConfigureAwait(false); // an older member
+    }
+
     public override Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
         DeleteAsync(name, force: false, cancellationToken);
 

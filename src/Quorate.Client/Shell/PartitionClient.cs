@@ -156,6 +156,8 @@ internal sealed class PartitionClient
             $"the group \"{Group.Name}\" was deleted. Its name is free when \"quorate groups\" does not show it any more"),
         RouteEnd.Making => new QuorateUnavailableException($"the group \"{Group.Name}\" is still being made" +
             $"{(reason.Length > 0 ? ": " + reason : "")}. \"quorate groups\" shows how far it is"),
+        RouteEnd.Gossip => new GossipGroupException(
+            $"the group \"{Group.Name}\" is of protocol gossip, which has no partitions: use GetGossip, or \"quorate gossip\""),
         RouteEnd.NotAllowed => new QuorateNotAllowedException(reason),
         RouteEnd.Refused => new QuorateException($"the members do not say where the group \"{Group.Name}\" is: {reason}"),
         _ => _client.Unavailable(reason),
@@ -216,3 +218,6 @@ internal sealed class PartitionClient
 
 /// <summary>For our own HTTP side, which has a code for it.</summary>
 internal sealed class NoGroupException(string message) : QuorateException(message);
+
+/// <summary>Reports that a gossip group was used like a group with partitions. The HTTP API has a status code for it.</summary>
+internal sealed class GossipGroupException(string message) : QuorateException(message);

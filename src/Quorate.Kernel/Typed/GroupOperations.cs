@@ -362,6 +362,12 @@ internal sealed record GroupRow
 {
     public const string CatalogueName = "groups";
 
+    /// <summary>
+    /// The name for which <see cref="GroupOperation.Read"/> returns all groups with the trouble that the member sees. No group can have
+    /// it, so an older member returns none.
+    /// </summary>
+    public const string AllWithHealth = "*";
+
     /// <summary>The protocol whose partitions have a row of their own in the catalogue.</summary>
     public const string PrimaryBackup = "primary-backup";
 

@@ -18,6 +18,10 @@ internal sealed partial class RowSpace
     private readonly Rows _view;
     private readonly Dictionary<PrimitiveKind, IPrimitive> _primitives;
     private readonly ByteWriter _key = new(256), _due = new(256);
+
+    /// <summary>The member may read through this view in the middle of a function, which uses the other one.</summary>
+    private readonly Rows _memberView;
+
     private ulong _digest;
 
     /// <param name="primitives">The functions of each kind; by default those of this release.</param>
@@ -29,13 +33,16 @@ internal sealed partial class RowSpace
         _pending = new PendingRows(_rows);
         _locks = new Locks(new Rows(_rows, _pending, limits), _rows, _pending);
         Fences = new Fences(new Rows(_rows, _pending, limits), _locks);
+        _memberView = new Rows(_rows, _pending, limits, _locks, Fences);
         _view = new Rows(_rows, _pending, limits, _locks, Fences)
         {
-            Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks),
+            Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks), GroupChecks = GroupChecks,
         };
     }
 
     public Fences Fences { get; }
+
+    public Groups.GroupChecks GroupChecks { get; } = new();
 
     /// <summary>
     /// Hears of each changed row, in the order of the log and within one version in the order of keys; a session's end included.
@@ -190,8 +197,8 @@ internal sealed partial class RowSpace
     /// <summary>Gets the rows of one primitive as applied here, for the member's own work: without a budget, and ignoring locks.</summary>
     internal Rows RowsOf(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
-        _view.BeginMemberRead(kind, name);
-        return _view;
+        _memberView.BeginMemberRead(kind, name);
+        return _memberView;
     }
 
     internal int Count => _rows.Count;

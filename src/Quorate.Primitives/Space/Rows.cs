@@ -31,6 +31,9 @@ internal sealed class Rows
     /// <summary>Gets the queue of contending transactions, or null for the space's own rows.</summary>
     internal Reservations? Reservations { get; init; }
 
+    /// <summary>Gets what the member knows about groups, or null for the space's own rows.</summary>
+    internal Groups.GroupChecks? GroupChecks { get; init; }
+
     /// <summary>Gets the leader's monotonic clock in a command, or 0 without a leader. It must never be stored.</summary>
     internal long ClockMillis { get; private set; }
 

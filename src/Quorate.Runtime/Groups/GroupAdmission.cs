@@ -12,17 +12,25 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     private MembersNow Members => planner.Members(id => planner.IsHere(id) ? 0 : 1);
 
     /// <summary>Checks the arguments of a client's <see cref="GroupOperation"/>.</summary>
+    /// <param name="operation">The operation.</param>
+    /// <param name="arguments">Its arguments.</param>
+    /// <param name="foreseen">
+    /// The groups as the leader foresees them when it checks the command again, because simultaneous commands may not fit together.
+    /// </param>
     /// <returns>The refusal, or <see langword="null"/> if the command may go to the catalogue.</returns>
-    public string? WhyNot(GroupOperation operation, ByteReader arguments) => operation switch
+    public string? WhyNot(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? foreseen = null) => operation switch
     {
-        GroupOperation.Create => WhyNotCreated(ref arguments),
-        GroupOperation.SetReplicas => WhyNotResized(arguments.Text(), arguments.Int32()),
+        GroupOperation.Create when foreseen is not null && IsConfigured(arguments) => null,
+        GroupOperation.Create => WhyNotCreated(ref arguments, foreseen ?? catalogue.Groups),
+        GroupOperation.SetReplicas => WhyNotResized(arguments.Text(), arguments.Int32(), foreseen ?? catalogue.Groups),
         _ => null,
     };
 
     /// <summary>Checks that every replica of a member can move away, or may go without a successor.</summary>
+    /// <param name="id">The member.</param>
+    /// <param name="starting">The members whose drains are not in the catalog yet.</param>
     /// <returns>The reason why one cannot, or <see langword="null"/>.</returns>
-    public string? WhyNotDrained(ReplicaId id)
+    public string? WhyNotDrained(ReplicaId id, IReadOnlyList<byte> starting)
     {
         var groups = new List<GroupRow>();
         foreach (var group in catalogue.Groups)
@@ -34,7 +42,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
                 return $"partition {stopped.Number} of group {group.Name} cannot move, because too few of its members are reachable. " +
                     "Start them, or delete the group";
             }
-            groups.Add(group with { Drained = [.. group.Drained, id.Value] });
+            groups.Add(group with { Drained = [.. group.Drained.Union(starting.Append(id.Value))] });
         }
         return new Moves(groups, Members).WhyNotEmptied(id);
     }
@@ -46,21 +54,46 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
         return p.Present.Members.Count(m => planner.IsHere(m.Id)) < needed;
     }
 
-    /// <summary>Unreachable members may return with any labels, and deleted groups free their capacity: both count as usable.</summary>
-    private string? WhyNotCreated(ref ByteReader r)
+    /// <summary>A group that the settings name waits until it fits, because there is no caller to refuse.</summary>
+    private bool IsConfigured(ByteReader arguments)
+    {
+        string name = arguments.Text();
+        return member.Options.Groups.Any(g => g.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Deleted groups free their capacity, so it counts as usable.</summary>
+    private string? WhyNotCreated(ref ByteReader r, IReadOnlyList<GroupRow> groups)
     {
         if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 and <= GroupRow.MostPartitions } wanted) return null;
         if (wanted.Replicas is < 0 or > GroupRow.MostReplicas || wanted.Protocol == GroupRow.Gossip) return null;
-        if (catalogue.Groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase))) return null;
-        wanted = wanted with { Drained = [.. catalogue.Groups.SelectMany(static g => g.Drained)] };
-        var members = planner.Undrained(wanted).Members;
-        if (!members.All(m => planner.IsHere(m.Id))) wanted = wanted with { Labels = [] };
-        var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
-        var staying = catalogue.Groups.Where(static g => g.State != GroupState.Leaving).ToList();
-        var plan = Placement.Of(wanted, started, static _ => true, staying, catalogue.Next, Members.Sites);
+        if (groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase))) return null;
+        wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
+        var staying = WithPlans(groups.Where(static g => g.State != GroupState.Leaving));
+        var plan = PlanOf(wanted, staying);
         if (plan.Missing.Length == 0) return WhyNoMemory(wanted.Name, plan, staying);
         string drained = wanted.Drained.Count > 0 ? $". Member {wanted.Drained[0]} is being drained, and does not count" : "";
         return $"cannot create group \"{wanted.Name}\": {plan.Missing}{drained}";
+    }
+
+    /// <summary>Unreachable members may return with any labels, so they count as usable.</summary>
+    private Plan PlanOf(GroupRow wanted, IReadOnlyList<GroupRow> others)
+    {
+        var members = planner.Undrained(wanted).Members;
+        if (!members.All(m => planner.IsHere(m.Id))) wanted = wanted with { Labels = [] };
+        var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
+        return Placement.Of(wanted, started, static _ => true, others, catalogue.Next, Members.Sites);
+    }
+
+    /// <summary>Gives each group that was admitted, and is not placed yet, the partitions that it will probably get.</summary>
+    private List<GroupRow> WithPlans(IEnumerable<GroupRow> groups)
+    {
+        var all = groups.ToList();
+        for (int i = 0; i < all.Count; i++)
+        {
+            if (all[i] is not { State: GroupState.Wanted, Partitions.Count: 0 } wanted) continue;
+            all[i] = wanted with { Partitions = [.. PlanOf(wanted, all).Partitions.Select(static (p, n) => new GroupPartition(n, p, []))] };
+        }
+        return all;
     }
 
     /// <summary>Assumes that the other members have the same budget as this one.</summary>
@@ -74,12 +107,12 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
             + $"{MemoryLimits.Text(member.Options.Memory.Data)} allows {most}. Use fewer partitions, add members, or raise memoryBudget";
     }
 
-    private string? WhyNotResized(string name, int replicas)
+    private string? WhyNotResized(string name, int replicas, IReadOnlyList<GroupRow> groups)
     {
         string? why = member.Rules.WhyNot(RulesLevel.V1);
         if (why is null && replicas is > 0 and <= GroupRow.MostReplicas
-            && catalogue.Groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
-            why = new Moves(catalogue.Groups, Members).WhyNotGrown(group with { Replicas = replicas });
+            && groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
+            why = new Moves(WithPlans(groups), Members).WhyNotGrown(group with { Replicas = replicas });
         return why is null ? null : $"cannot change the replicas of group \"{name}\": {why}";
     }
 }

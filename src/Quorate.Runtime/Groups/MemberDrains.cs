@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
 
 namespace Quorate.Runtime.Groups;
@@ -9,21 +10,28 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
     /// <summary>Part of every answer that reports a drain in progress. `quorate members remove --timeout` waits on it.</summary>
     public const string InProgress = "is being drained";
 
+    /// <summary>The drains that were admitted, with the numbers of their commands, which may not be applied yet.</summary>
+    private readonly List<(byte Id, long Command)> _starting = [];
+
     /// <summary>Starts to drain a member that an operator removes, unless that cannot succeed. A refusal changes nothing.</summary>
-    /// <returns>The refusal or the progress, or <see langword="null"/> if the member holds no replica.</returns>
+    /// <returns>The refusal or the progress, or <see langword="null"/> if the member holds nothing that the others need.</returns>
     public string? WhyNotEmpty(ReplicaId id)
     {
         var holding = catalogue.Groups.Where(g => g.Partitions.Any(p => p.Names(id))).ToList();
-        if (holding.Count == 0) return null;
+        string? unshared = holding.Count == 0 ? WhyGossipNeeds(id) : null;
+        if (holding.Count == 0 && unshared is null) return null;
         if (member.Membership.WhyNot(MembershipChange.Remove, id, "") is { } refusal) return refusal;
+        if (unshared is not null) return $"member {id.Value} {InProgress}: {unshared}. Repeat this command until it succeeds";
         string? trouble = holding.Find(static g => g.Trouble.Length > 0)?.Trouble;
         if (!holding.TrueForAll(g => g.Drained.Contains(id.Value)))
         {
 #if MUTANTS
             if (Mutants.On(Mutant.RefusedRemovalDrains)) Drain(id, true);
 #endif
-            if (admission.WhyNotDrained(id) is { } why) return $"member {id.Value} cannot be removed, and nothing was changed: {why}";
-            Drain(id, true);
+            _starting.RemoveAll(drain => !client.IsPending(drain.Command));
+            if (admission.WhyNotDrained(id, _starting.ConvertAll(static drain => drain.Id)) is { } why)
+                return $"member {id.Value} cannot be removed, and nothing was changed: {why}";
+            _starting.Add((id.Value, Drain(id, true)));
             trouble = null;
         }
         return $"member {id.Value} {InProgress}, and still holds {holding.Sum(g => g.Partitions.Count(p => p.Names(id)))} replicas of " +
@@ -31,8 +39,23 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
             $"quorate members keep {id.Value}";
     }
 
+    /// <summary>Explains why a running member may have gossip data that no other has. A removed member can no longer hand it over.</summary>
+    private string? WhyGossipNeeds(ReplicaId id)
+    {
+        var survey = member.Health.Survey;
+        if (!survey.IsReachable(id)) return null;
+        foreach (var group in catalogue.Groups)
+        {
+            if (group is not { Protocol: GroupRow.Gossip, State: GroupState.Listed }) continue;
+            if (!survey.OfGossip(group).Any(r => r.Id != id && r.Condition == ReplicaCondition.Current))
+                return $"no other member has caught up in group {group.Name}";
+        }
+        return survey.HoldsUnsharedGossip(id) ? "it has changes of gossip groups that no other member has yet" : null;
+    }
+
     /// <summary>Starts or cancels the drain of a member without any check.</summary>
-    public void Drain(ReplicaId id, bool drains, Action<AnswerCode>? heard = null, Action? lost = null) =>
+    /// <returns>The number of the command.</returns>
+    public long Drain(ReplicaId id, bool drains, Action<AnswerCode>? heard = null, Action? lost = null) =>
         client.Say(GroupOperation.Drain, w =>
         {
             w.Byte(id.Value);

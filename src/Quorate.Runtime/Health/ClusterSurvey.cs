@@ -48,6 +48,9 @@ internal sealed class ClusterSurvey(Member member)
             : ReportOf(m.Id)?.HasCaughtUp(group.Name, group.Epoch) == false ? ReplicaCondition.Behind : ReplicaCondition.Current)),
     ];
 
+    /// <summary>Determines whether a member has reported gossip data that no other member has.</summary>
+    public bool HoldsUnsharedGossip(ReplicaId id) => ReportOf(id) is { HoldsUnsharedGossip: true };
+
     /// <summary>Gets the directory id of a reachable member at the storage level of a group, for replicas that are not reported.</summary>
     private ulong DirectoryOf(ReplicaId id, GroupRow group)
     {

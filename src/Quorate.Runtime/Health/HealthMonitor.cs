@@ -51,14 +51,19 @@ internal sealed class HealthMonitor
         _gossip.Clear();
         for (int i = 0; i < groups.All.Count; i++) _replicas.Add(ReportOf(groups.All[i]));
         var rows = groups.Catalogue.Groups;
+        bool holdsUnshared = false;
         for (int i = 0; i < rows.Count; i++)
-            if (rows[i] is { Protocol: GroupRow.Gossip } row && HasCaughtUp(groups, row)) _gossip.Add((row.Name, row.Epoch));
-        if (Report.Has(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip)))
+        {
+            if (rows[i] is not { Protocol: GroupRow.Gossip } row) continue;
+            if (HasCaughtUp(groups, row)) _gossip.Add((row.Name, row.Epoch));
+            holdsUnshared = holdsUnshared || groups.Gossip?.HoldsUnsharedData(row.Name) == true;
+        }
+        if (Report.Has(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared))
         {
             _member.Facts.SayAgainWhereDropped();
             return;
         }
-        Report = MemberReport.Of(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip));
+        Report = MemberReport.Of(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared);
         _member.Facts.Say(Report);
     }
 

@@ -27,10 +27,14 @@ internal sealed class MemberReport
     /// <summary>Gets the report of a member that holds nothing. It is not sent.</summary>
     public static MemberReport Empty { get; } = new([], [], []);
 
+    /// <summary>Gets whether <see cref="Groups.IGossipGroups.HoldsUnsharedData"/> is true for any group.</summary>
+    public bool HoldsUnsharedGossip { get; private init; }
+
     /// <summary>Gets the encoded report.</summary>
     public ReadOnlySpan<byte> Bytes => _bytes;
 
-    public static MemberReport Of(ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip)
+    public static MemberReport Of(
+        ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip, bool holdsUnshared = false)
     {
         var w = new ByteWriter(256);
         w.Int32(replicas.Length);
@@ -49,7 +53,8 @@ internal sealed class MemberReport
             w.Text(name);
             w.UInt32(epoch);
         }
-        return new MemberReport(replicas.ToArray(), gossip.ToArray(), w.Written.ToArray());
+        if (holdsUnshared) w.Bool(true);
+        return new MemberReport(replicas.ToArray(), gossip.ToArray(), w.Written.ToArray()) { HoldsUnsharedGossip = holdsUnshared };
     }
 
     /// <summary>Decodes a report. Trailing bytes are ignored, so that a later release can add fields.</summary>
@@ -69,12 +74,12 @@ internal sealed class MemberReport
         }
         var gossip = new (string, uint)[r.Count(LeastGossipBytes)];
         for (int i = 0; i < gossip.Length; i++) gossip[i] = (r.Text(), r.UInt32());
-        return r.Ok ? new MemberReport(replicas, gossip, bytes.ToArray()) : null;
+        return r.Ok ? new MemberReport(replicas, gossip, bytes.ToArray()) { HoldsUnsharedGossip = !r.AtEnd && r.Bool() } : null;
     }
 
     /// <summary>Determines whether this report has exactly the specified content.</summary>
-    public bool Has(ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip) =>
-        replicas.SequenceEqual(_replicas) && gossip.SequenceEqual(_gossip);
+    public bool Has(ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip, bool holdsUnshared) =>
+        replicas.SequenceEqual(_replicas) && gossip.SequenceEqual(_gossip) && holdsUnshared == HoldsUnsharedGossip;
 
     /// <summary>Finds the member's replica of a partition.</summary>
     public ReplicaReport? Find(int partition)

@@ -23,6 +23,20 @@ public sealed partial class GroupLimitTests
     }
 
     [Fact]
+    public async Task Of_simultaneous_creations_that_fit_only_one_at_a_time_the_others_are_refused()
+    {
+        using var cluster = Procedures.StartCluster(3);
+        var clients = cluster.Members().Select(member => cluster.Connect(options => options.ConnectionString = member.Address)).ToArray();
+        await Task.WhenAll(clients.Select(client => client.Groups.ListAsync()));
+        var failures = await Task.WhenAll(clients.Select((client, i) => Record.ExceptionAsync(
+            () => client.Groups.CreateAsync($"g{i}", new QuorateGroupOptions { Partitions = 33 }).WaitAsync(Wait.Timeout))));
+        Assert.Single(failures, failure => failure is null);
+        Assert.Equal(2, failures.Count(failure => failure is InvalidOperationException && failure.Message.Contains("do not fit")));
+        Assert.Single(await clients[0].Groups.ListAsync());
+        foreach (var client in clients) await client.DisposeAsync();
+    }
+
+    [Fact]
     public async Task A_name_has_64_characters_a_group_has_8_partitions_by_default_and_a_cluster_has_1024_groups()
     {
         using var cluster = Procedures.StartCluster(1, "storage=memory");

@@ -28,6 +28,7 @@ public sealed class GroupLossTests
         Assert.True(await PutAsync(cluster[0], "cache") > before);
         await cluster[0].UntilLevelAsync("warning", "was emptied"); // also after it has begun again
         await cluster[0].UntilMetricAsync("quorate_status_level", 1);
+        Commands.Run($"groups --json --servers {cluster[0].Address}").Expect(0, "was emptied");
     }
 
     [Fact]

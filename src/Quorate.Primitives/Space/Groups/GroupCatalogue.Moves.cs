@@ -113,6 +113,7 @@ internal sealed partial class GroupCatalogue
 
     private static AnswerCode SetReplicas(ref ByteReader r, Rows rows)
     {
+        var arguments = r;
         string name = r.Text();
         int replicas = r.Int32();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
@@ -125,6 +126,8 @@ internal sealed partial class GroupCatalogue
             : group.State != GroupState.Listed ? "the group is still being created: wait for it, or delete it"
             : Refusal(name, group.Protocol, group.PartitionCount, replicas);
         if (why is not null) throw new FunctionException($"cannot change the replicas of group \"{name}\": {why}");
+        if (rows.GroupChecks!.WhyNot(GroupOperation.SetReplicas, arguments, CatalogueRows.All(rows)) is { } full)
+            throw new FunctionException(full);
         if (group!.Replicas != replicas) Change(rows, group with { Replicas = replicas });
         return AnswerCode.Done;
     }

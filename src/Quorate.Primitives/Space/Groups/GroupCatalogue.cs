@@ -50,7 +50,8 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         if ((GroupOperation)operation != GroupOperation.Read)
             throw new FunctionException("this member's release does not know this question about groups");
         string name = arguments.Text();
-        var found = name.Length == 0 ? CatalogueRows.All(rows) : CatalogueRows.Find(rows, name) is { } one ? [one] : [];
+        var found = name == GroupRow.AllWithHealth ? rows.GroupChecks!.WithHealth()
+            : name.Length == 0 ? CatalogueRows.All(rows) : CatalogueRows.Find(rows, name) is { } one ? [one] : [];
         answer.Int32(found.Count);
         foreach (var group in found) answer.Sized(group.Encode());
         return AnswerCode.Done;
@@ -70,6 +71,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
 
     private static AnswerCode Create(ref ByteReader r, Rows rows, ByteWriter answer)
     {
+        var arguments = r;
         if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // whoever called says so
         string name = wanted.Name, protocol = wanted.Protocol;
         var head = CatalogueRows.Head(rows);
@@ -95,7 +97,9 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             answer.Int64(rows.Version);
             return AnswerCode.Done;
         }
-        byte[] drained = [.. CatalogueRows.All(rows).SelectMany(static g => g.Drained).Distinct()];
+        var others = CatalogueRows.All(rows);
+        if (rows.GroupChecks!.WhyNot(GroupOperation.Create, arguments, others) is { } full) throw new FunctionException(full);
+        byte[] drained = [.. others.SelectMany(static g => g.Drained).Distinct()];
         CatalogueRows.Put(rows, wanted with { Epoch = highest + 1, Drained = drained });
         answer.Int64(rows.Version);
         return AnswerCode.Done;

@@ -18,13 +18,6 @@ internal static class GroupViews
         return [.. health.Groups.Select(g => Of(g.Row, g.Trouble, [.. held[g.Row.Name]], member.Options.Self))];
     }
 
-    /// <summary>Replaces the trouble that the catalogue records by what this member's status shows.</summary>
-    public static async Task<IReadOnlyList<QuorateGroupView>> WithHealthAsync(QuorateMember member, IReadOnlyList<QuorateGroupView> groups)
-    {
-        var known = await member.AskAsync(static m => ClusterHealth.Of(m).Groups).ConfigureAwait(false);
-        return [.. groups.Select(g => known.FirstOrDefault(k => k.Row.Name == g.Name) is { } k ? g with { Trouble = k.Trouble } : g)];
-    }
-
     private static GroupStatus Of(GroupRow row, string trouble, PartitionFigures[] held, ReplicaId self) => new()
     {
         Name = row.Name, Protocol = row.Protocol, Partitions = row.PartitionCount, Trouble = trouble,

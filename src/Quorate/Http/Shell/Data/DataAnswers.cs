@@ -45,6 +45,7 @@ internal sealed class DataAnswers(int most)
         ObjectDisposedException or QuorateUnavailableException => 503,
         QuorateNotAllowedException => 503, // a member of an older release does not accept this member's login
         NoGroupException => 404,
+        GossipGroupException => 400,
         QuorateOutcomeUnknownException => 504,
         QuorateException => 502,
         FormatException or ArgumentException or InvalidOperationException => 400,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Quorate.Client.Shell;
 using Quorate.Runtime.Memory;
 
 namespace Quorate.Http.Data;
@@ -50,8 +51,7 @@ internal sealed class DataApi
 
     private static async Task ListGroupsAsync(HttpContext context, MemberClient member)
     {
-        var listed = await member.Open().Groups.ListAsync().ConfigureAwait(false);
-        var groups = await GroupViews.WithHealthAsync(member.Member, listed).ConfigureAwait(false);
+        var groups = await ((ConnectedGroups)member.Open().Groups).ListWithHealthAsync(default).ConfigureAwait(false);
         await MapApi.SendAsync(context, json => GroupJson.Write(json, groups)).ConfigureAwait(false);
     }
 
