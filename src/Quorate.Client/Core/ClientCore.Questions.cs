@@ -236,6 +236,12 @@ internal sealed partial class ClientCore
             EndUnanswered(command, reason);
             return;
         }
+        if (call is Place { IsOnce: true, Current.Number: not 0 } counted)
+        {
+            Leave(counted);
+            counted.OnEnded(PlaceEnd.Lost, reason); // it may still take effect until the members have ended its session
+            return;
+        }
         if (call is Registration registration) Unregister(registration);
         if (call is Place place) Leave(place);
         else if (call is Question question) Forget(question);

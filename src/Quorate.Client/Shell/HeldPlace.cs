@@ -178,7 +178,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         else _granted?.TrySetException(end switch
         {
             PlaceEnd.Closed => client.Closed(),
-            PlaceEnd.Lost => LostWaiting(),
+            PlaceEnd.Lost => LostWaiting(reason),
             PlaceEnd.Fenced => View!.FenceLost(),
             PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
             PlaceEnd.Unavailable => new QuorateUnavailableException($"the {Kind} \"{Text}\": {reason}"),
@@ -190,7 +190,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     protected internal override void OnLost()
     {
         _left.TrySetResult();
-        _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWaiting()); // it was another place's until now
+        _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWaiting("")); // it was another place's until now
         if (!TryEnd()) return;
         Telemetry.Lost();
         _at!.FireLost(_lost);
@@ -208,8 +208,10 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     protected internal override void OnUnavailable(string reason) => _granted?.TrySetException(client.Unavailable(_at, reason));
 
     /// <summary>The session was lost, and the place is not entered again.</summary>
-    protected virtual Exception LostWaiting() =>
-        new QuorateLostException($"the session was lost while this client waited for the {Kind} \"{Text}\"");
+    protected virtual Exception LostWaiting(string reason) =>
+        new QuorateLostException($"{SessionLost(reason)} while this client waited for the {Kind} \"{Text}\"");
+
+    protected static string SessionLost(string reason) => reason.Length > 0 ? $"the session was lost ({reason})" : "the session was lost";
 
     /// <summary>It is given back or lost, whichever comes first. False: it was already.</summary>
     private bool TryEnd()

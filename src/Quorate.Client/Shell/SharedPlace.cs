@@ -10,6 +10,6 @@ internal sealed class SharedPlace(PartitionClient client, HeldPlace writer) : He
 
     protected override bool MayBeginAgain => false;
 
-    protected override Exception LostWaiting() =>
+    protected override Exception LostWaiting(string reason) =>
         new QuorateLostException($"the lock \"{Text}\" was lost, and nothing of it is held: neither for writing nor for reading");
 }

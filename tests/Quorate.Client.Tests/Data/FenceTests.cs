@@ -38,6 +38,34 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
+    public async Task An_empty_range_records_and_checks_the_fence_and_a_caught_refusal_stops_its_transaction()
+    {
+        await using var client = member.Connect();
+        var map = client.GetMap<string, int>("empty");
+        var first = await client.GetLock("empty").AcquireAsync();
+        var late = map.FencedBy(new Fence(first.Fence.Name, first.Fence.Token));
+        await late.SetAsync("k", 1);
+        await first.DisposeAsync();
+        await using var second = await client.GetLock("empty").AcquireAsync();
+        var nothing = map.FencedBy(second).From("k").Until("k");
+        Assert.Equal(0, await nothing.CountAsync());
+
+        await Assert.ThrowsAsync<QuorateLostException>(() => late.SetAsync("k", 2));
+        await Assert.ThrowsAsync<QuorateLostException>(async () => await late.From("k").Until("a").ReadAllAsync().ToListAsync());
+        await Assert.ThrowsAsync<QuorateLostException>(() => late.Until("").DeleteAsync());
+        await Assert.ThrowsAsync<QuorateLostException>(() => client.TransactAsync(async (transaction, token) =>
+        {
+            await Assert.ThrowsAsync<QuorateLostException>(() => transaction.GetAsync(late, "k", token));
+            transaction.Set(map, "k", 3);
+            return true;
+        }));
+        await nothing.DeleteAsync();
+        await map.Until("").DeleteAsync();
+        Assert.Empty(await nothing.ReadAllAsync().ToListAsync());
+        Assert.Equal(1, await map.GetValueOrDefaultAsync("k"));
+    }
+
+    [Fact]
     public async Task A_grant_that_is_over_refuses_without_asking_anybody()
     {
         await using var client = member.Connect();

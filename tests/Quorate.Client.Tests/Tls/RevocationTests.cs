@@ -84,6 +84,25 @@ public sealed class RevocationTests
     }
 
     [Fact]
+    public async Task A_removed_user_is_not_told_that_nothing_happened_while_its_waiting_calls_still_count()
+    {
+        using var authority = new Authority();
+        string secret = UserLine.SecretOf("right"), file = authority.Write("users", $"ann {secret} read=* write=*\n");
+        await using var member = await StartAsync(authority, file);
+        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
+        using var limit = new CancellationTokenSource(s_limit);
+        var full = ann.GetQueue<int>("full", capacity: 1);
+        await full.EnqueueAsync(1, limit.Token);
+        var (adding, arriving) = (full.EnqueueAsync(2, limit.Token), ann.GetBarrier("pair", 2).SignalAndWaitAsync(limit.Token));
+        await ann.GetCounter("after both").IncrementAsync(limit.Token);
+
+        await File.WriteAllTextAsync(file, $"bob {secret}\n");
+
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => adding);
+        await Assert.ThrowsAsync<QuorateLostException>(() => arriving);
+    }
+
+    [Fact]
     public async Task A_user_that_lost_its_permission_can_remove_its_registered_entry_and_no_other()
     {
         using var authority = new Authority();

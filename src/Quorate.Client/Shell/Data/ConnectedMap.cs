@@ -98,7 +98,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         RowPages.CountAsync(rows, range, "count", cancellationToken);
 
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
-        range.IsEmpty ? Task.CompletedTask : rows.RemoveAsync(range.First, range.End, "delete", cancellationToken);
+        range.IsEmpty ? rows.RemoveAsync(KeyRange.None.First, KeyRange.None.End, "delete", cancellationToken)
+            : rows.RemoveAsync(range.First, range.End, "delete", cancellationToken);
 
     private async Task<long> SetAsync(TKey key, TValue value, long life, CancellationToken cancellationToken)
     {

@@ -136,12 +136,14 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     {
         At = at;
         at.Core.Do(_write);
+        EndIfFenceOver(at);
     }
 
     private void Ask(ClientThread at)
     {
         At = at;
         if (Volatile.Read(ref _isSettled) == 0) at.Core.Ask(_read);
+        EndIfFenceOver(at);
     }
 
     /// <summary>Ends a call that had no effect, unless it can wait for its lost partition to begin again.</summary>
@@ -157,14 +159,19 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     private DataRows? FindLostView() =>
         Parts is { } parts ? parts.FirstOrDefault(static rows => rows.IsFenceOver) : _rows.IsFenceOver ? _rows : null;
 
-    /// <summary>Ends a call that waits for a member, unless it is a write that was sent and may have taken effect.</summary>
     private void OnFenceEnded()
     {
-        var (use, lost) = (_answer.Version, _rows.FenceLost());
+        short use = _answer.Version;
         At?.TryPost(at =>
         {
-            if (_answer.Version == use && !at.Core.IsServed && (_isReading || _write.Number == 0)) Abandon(lost);
+            if (_answer.Version == use) EndIfFenceOver(at);
         });
+    }
+
+    /// <summary>Ends a call that waits for a member, unless it is a write that was sent and may have taken effect.</summary>
+    private void EndIfFenceOver(ClientThread at)
+    {
+        if (!at.Core.IsServed && _rows is { IsFenceOver: true } rows && (_isReading || _write.Number == 0)) Abandon(rows.FenceLost());
     }
 
     /// <summary>An answer, its time-out and the caller's cancelling may meet: only the first counts.</summary>

@@ -71,14 +71,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }
 
     /// <summary>Has a member check the fence, by counting an empty range of rows.</summary>
-    public async ValueTask CheckFenceAsync(CancellationToken cancellationToken)
-    {
-        var call = Begin();
-        call.Arguments.Sized([0]);
-        call.Arguments.Sized([0]);
-        await RunAsync(call, DataOperation.Count, "fence", cancellationToken).ConfigureAwait(false);
-        call.Recycle();
-    }
+    public Task CheckFenceAsync(CancellationToken cancellationToken) => RowPages.CountAsync(this, KeyRange.None, "fence", cancellationToken);
 
     /// <summary>A call that was begun and is not made.</summary>
     public void Release(DataCall call) => client.Calls.Return(call);

@@ -5,6 +5,9 @@ internal sealed record KeyRange(byte[] First, byte[]? Last, bool IsBackwards)
 {
     public static readonly KeyRange All = new([], null, false);
 
+    /// <summary>An empty range that can be sent to a member, for which an empty last key would mean the end of all rows.</summary>
+    public static readonly KeyRange None = new([0], [0], false);
+
     public bool IsEmpty => Last is not null && Last.AsSpan().SequenceCompareTo(First) <= 0;
 
     /// <summary>As members read it.</summary>

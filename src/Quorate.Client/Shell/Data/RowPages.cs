@@ -31,7 +31,7 @@ internal static class RowPages
         DataRows rows, KeyRange range, bool withValues, int most, string told, RowReader<T> read, List<T> into,
         CancellationToken cancellationToken)
     {
-        if (range.IsEmpty) return null;
+        if (range.IsEmpty) range = KeyRange.None; // the member still checks the fence and the permissions
         var call = rows.Begin();
         Ask(call.Arguments, range, withValues, most);
         await rows.RunAsync(call, DataOperation.Read, told, cancellationToken).ConfigureAwait(false);
@@ -42,8 +42,8 @@ internal static class RowPages
 
     public static async Task<long> CountAsync(DataRows rows, KeyRange range, string told, CancellationToken cancellationToken)
     {
-        long count = 0;
-        while (!range.IsEmpty)
+        if (range.IsEmpty) range = KeyRange.None;
+        for (long count = 0; ;)
         {
             var call = rows.Begin();
             call.Arguments.Sized(range.First);
@@ -51,10 +51,9 @@ internal static class RowPages
             await rows.RunAsync(call, DataOperation.Count, told, cancellationToken).ConfigureAwait(false);
             count += Counted(call.Bytes, out byte[] next);
             call.Recycle();
-            if (next.Length == 0) break;
+            if (next.Length == 0) return count;
             range = range with { First = next };
         }
-        return count;
     }
 
     private static void Ask(ByteWriter into, KeyRange range, bool withValues, int most)

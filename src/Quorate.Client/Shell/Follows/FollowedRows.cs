@@ -35,7 +35,7 @@ internal sealed class FollowedRows : IDisposable
     public static FollowedRows Begin(
         PartitionClient client, PrimitiveKind kind, byte[] name, KeyRange range, CancellationToken cancellationToken, bool isListed = true)
     {
-        if (range.IsEmpty) range = KeyRange.All with { First = [0], Last = [0] }; // an empty last key means the end of all rows
+        if (range.IsEmpty) range = KeyRange.None;
         RequestSize.Check(range.First.Length + range.End.Length, "the keys that bound a follow or watch have");
         var hearing = new Hearing(kind, name, range) { IsPatient = cancellationToken.CanBeCanceled, IsListed = isListed };
         var rows = new FollowedRows(client, hearing);

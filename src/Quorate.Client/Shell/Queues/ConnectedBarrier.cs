@@ -26,6 +26,7 @@ internal sealed class BarrierPlace(PartitionClient client, string name, int part
 {
     protected internal override void WriteJoining(ByteWriter into, string client) => into.Int32(participants);
 
-    protected override Exception LostWaiting() => new QuorateLostException(
-        $"the session was lost while this client waited at the barrier \"{Text}\": the others may have gone on with it, or wait for it");
+    protected override Exception LostWaiting(string reason) => new QuorateLostException(
+        $"{SessionLost(reason)} while this client waited at the barrier \"{Text}\": " +
+        "the others may have gone on with it, or wait for it");
 }

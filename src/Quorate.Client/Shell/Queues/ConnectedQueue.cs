@@ -107,7 +107,7 @@ internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capac
             "Look before you repeat it"));
     }
 
-    protected override Exception LostWaiting() => new QuorateOutcomeUnknownException(
-        $"the session was lost while an item waited for room in the queue \"{Text}\": it was added once or not at all. " +
+    protected override Exception LostWaiting(string reason) => new QuorateOutcomeUnknownException(
+        $"{SessionLost(reason)} while an item waited for room in the queue \"{Text}\": it was added once or not at all. " +
         "Look before you repeat it");
 }

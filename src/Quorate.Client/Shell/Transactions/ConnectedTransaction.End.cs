@@ -24,6 +24,7 @@ internal sealed partial class ConnectedTransaction
     {
         KeyValuePair<RowName, TransactedRow>[]? used = null;
         lock (_gate) _isOver = true;
+        if (writes && _refused is { } view) throw view.FenceLost();
         while (await TryCommitAsync(writes, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)
         {
             lock (_gate) used ??= [.. _byName];

@@ -20,6 +20,9 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     private Task<TransactionName>? _name;
     private bool _isOver;
 
+    /// <summary>A view whose fence has refused a read. The transaction cannot commit, even if its work has caught the exception.</summary>
+    private volatile DataRows? _refused;
+
     public override async Task<string> GetIdAsync(CancellationToken cancellationToken = default)
     {
         Task<TransactionName> name;
@@ -134,7 +137,16 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         if (TryRead(rows, key, out var known)) return known;
         var call = rows.Begin();
         call.Arguments.Sized(key);
-        bool isThere = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        bool isThere;
+        try
+        {
+            isThere = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateLostException)
+        {
+            _refused = rows;
+            throw;
+        }
         var r = new ByteReader(call.Bytes.Written);
         long version = isThere ? r.Int64() : 0;
         byte[]? value = isThere ? r.Sized().ToArray() : null;
