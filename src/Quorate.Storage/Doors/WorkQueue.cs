@@ -6,7 +6,11 @@ namespace Quorate.Storage.Doors;
 internal sealed class WorkQueue : IDisposable
 {
     private readonly Queue<DiskWork> _works = new();
-    private readonly object _gate = new();
+    private readonly Lock _gate = new();
+
+    /// <summary>Set outside the lock, because the thread often preempts its waker and would then spin on that lock.</summary>
+    private readonly AutoResetEvent _wake = new(false);
+
     private readonly Action<DiskWork> _done;
     private readonly IDisk _disk;
     private readonly Thread _thread;
@@ -24,11 +28,13 @@ internal sealed class WorkQueue : IDisposable
 
     public void Add(DiskWork work)
     {
+        bool isIdle;
         lock (_gate)
         {
+            isIdle = !_running && _works.Count == 0;
             _works.Enqueue(work);
-            Monitor.Pulse(_gate);
         }
+        if (isIdle) _wake.Set();
     }
 
     /// <summary>Runs the work on the calling thread when nothing is in the queue and the last ones took less than so long; false when it must be queued.</summary>
@@ -43,11 +49,8 @@ internal sealed class WorkQueue : IDisposable
     /// <summary>What is queued is still run; the thread ends behind it.</summary>
     public void Dispose()
     {
-        lock (_gate)
-        {
-            _stopped = true;
-            Monitor.Pulse(_gate);
-        }
+        lock (_gate) _stopped = true;
+        _wake.Set(); // it is not disposed, because work may still be added; its handle has a finalizer
         if (Thread.CurrentThread != _thread) _thread.Join();
     }
 
@@ -55,19 +58,14 @@ internal sealed class WorkQueue : IDisposable
     {
         while (true)
         {
-            DiskWork work;
+            DiskWork? work;
             lock (_gate)
             {
-                _running = false;
-                while (_works.Count == 0)
-                {
-                    if (_stopped) return;
-                    Monitor.Wait(_gate);
-                }
-                work = _works.Dequeue();
-                _running = true;
+                _running = _works.TryDequeue(out work);
+                if (!_running && _stopped) return;
             }
-            Run(work);
+            if (work is null) _wake.WaitOne();
+            else Run(work);
         }
     }
 
