@@ -17,6 +17,9 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
     private readonly Nodes _nodes = new();
     private int _root, _free, _levels;
 
+    /// <summary>The leaf in which the last search ended, or 0. Rows are often removed right after they were found.</summary>
+    private int _sought;
+
     /// <summary>
     /// A leaf: the numbers of its rows. An inner node: its children, and from <see cref="Fanout"/> on the first row of each.
     /// </summary>
@@ -93,7 +96,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
             ref var inner = ref _nodes[node];
             node = inner.Slots[Math.Max(0, LowerBound(ref inner, Fanout, group, key, orEqual: true) - 1)];
         }
-        ref var leaf = ref _nodes[node];
+        ref var leaf = ref _nodes[_sought = node];
         int slot = LowerBound(ref leaf, 0, group, key, orEqual: false);
         return slot < leaf.Count ? new Place(node, slot) : new Place(leaf.Next, 0);
     }
@@ -120,6 +123,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
     /// <summary>Called while the row still has the group and the key that it was added with.</summary>
     public void Remove(int row)
     {
+        if (TryRemoveFromSought(row)) return;
         Remove(_root, _levels, row, TGroup.Of(rows[row]), KeyOf(row));
         while (_levels > 1 && _nodes[_root].Count == 1)
         {
@@ -136,7 +140,19 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
     public void Clear()
     {
         _nodes.Clear();
-        _root = _free = _levels = 0;
+        _root = _free = _levels = _sought = 0;
+    }
+
+    /// <summary>Removes a row without a search if no other node changes: its leaf keeps its first row, and is not merged.</summary>
+    private bool TryRemoveFromSought(int row)
+    {
+        if (_sought == 0) return false;
+        ref var leaf = ref _nodes[_sought];
+        int slot = ((Span<int>)leaf.Slots)[..leaf.Count].IndexOf(row);
+        if (slot <= 0 || leaf.Count - 1 <= LeafWidth / 4) return false;
+        Close(ref leaf, slot, 0);
+        leaf.Count--;
+        return true;
     }
 
     private ReadOnlySpan<byte> KeyOf(int row) => bytes.Span(rows[row].Key, rows[row].KeyLength);
@@ -297,6 +313,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
 
     private void GiveNode(int node)
     {
+        if (node == _sought) _sought = 0;
         _nodes[node] = new Node { Next = _free };
         _free = node;
     }
