@@ -39,7 +39,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
             $"quorate members keep {id.Value}";
     }
 
-    /// <summary>Explains why a running member may have gossip data that no other has. A removed member can no longer hand it over.</summary>
+    /// <summary>Explains why a running member may have gossip data that no other has. It cannot hand that over once removed.</summary>
     private string? WhyGossipNeeds(ReplicaId id)
     {
         var survey = member.Health.Survey;

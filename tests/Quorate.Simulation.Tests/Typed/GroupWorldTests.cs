@@ -7,6 +7,7 @@ namespace Quorate.Simulation.Tests.Typed;
 /// All that is promised of typed primitives in the root, in the partition of a group; beside it stands another group, which is deleted at
 /// the end. The protocols of both change with the seed.
 /// </summary>
+[Trait("Tier", "Slow")]
 public class GroupWorldTests(ITestOutputHelper output)
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Groups, FaultMicros = 6_000_000 };

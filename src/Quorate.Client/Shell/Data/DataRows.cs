@@ -71,7 +71,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }
 
     /// <summary>Has a member check the fence, by counting an empty range of rows.</summary>
-    public Task CheckFenceAsync(CancellationToken cancellationToken) => RowPages.CountAsync(this, KeyRange.None, "fence", cancellationToken);
+    public Task CheckFenceAsync(CancellationToken cancellationToken) =>
+        RowPages.CountAsync(this, KeyRange.None, "fence", cancellationToken);
 
     /// <summary>A call that was begun and is not made.</summary>
     public void Release(DataCall call) => client.Calls.Return(call);
