@@ -275,7 +275,8 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         SpaceKeys.WriteScope(_key, request.Kind, request.Name);
         Scope = _key.Length;
         _key.Bytes(r.Sized());
-        if (_key.Length > ConvergentState.MaxKeyBytes || r.Remaining > MostBytes)
+        int cursorBytes = frame == GossipFrame.List ? 1 : 0; // a page begins at the previous page's last key plus a zero byte
+        if (_key.Length > ConvergentState.MaxKeyBytes + cursorBytes || r.Remaining > MostBytes)
             return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value less than 1 MiB");
         if (Groups?.WhyUnavailable(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
         if (Core is null) return new(AnswerCode.No, Deleted);

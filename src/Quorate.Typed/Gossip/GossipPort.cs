@@ -42,6 +42,7 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
     public void Pump(Instant now)
     {
         _metered.RemoveAll(static client => !client.Recharge());
+        if (_watches.Count == 0) NextWake = Instant.Never; // the last watch has left with its connection
         if (_watches.Count == 0 || Groups is not { } groups || (groups.Changes == _changes && now.Micros < NextWake)) return;
         _changes = groups.Changes;
         long next = Instant.Never;

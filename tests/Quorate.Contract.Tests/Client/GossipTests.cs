@@ -67,6 +67,15 @@ public sealed class GossipTests(SharedCluster shared) : SharedClusterTest(shared
     }
 
     [Fact]
+    public async Task A_listing_continues_after_a_page_that_ends_with_the_longest_key()
+    {
+        var map = At(0).GetMap<string, int>(Name);
+        string[] keys = [.. Enumerable.Range(1_000, 300).Select(i => $"{i}".PadRight(4094 - Name.Length, 'k'))];
+        foreach (string key in keys) await map.PutAsync(key, 1, null, Stop);
+        Assert.Equal(keys, await map.SeeAllAsync(Stop).Select(entry => entry.Key).ToArrayAsync(Stop));
+    }
+
+    [Fact]
     public async Task A_value_has_at_most_1048567_bytes_less_16_for_each_that_it_replaces()
     {
         var register = At(0).GetRegister<byte[]>(Name);

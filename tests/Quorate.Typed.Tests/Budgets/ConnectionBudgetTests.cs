@@ -210,4 +210,27 @@ public sealed class ConnectionBudgetTests
         greedy.Close();
         stage.Until(() => memory.Watches == 0);
     }
+
+    [Fact]
+    public void The_deadline_of_a_gossip_watch_leaves_with_its_client()
+    {
+        var stage = new GateStage();
+        var (client, memory) = (stage.Gossip(GateStage.Admin), stage.Stage[1].ZooKeeper.Shares.Memory);
+        long position = new ByteReader(client.Gossip(GossipFrame.Watch, "m").Rest).Int64();
+        client.Send((byte)GossipFrame.Watch, w =>
+        {
+            w.Int64(1_000);
+            w.Byte((byte)PrimitiveKind.Map);
+            w.Text("m");
+            w.Text("");
+            w.Int64(position);
+            w.Int32(500);
+        });
+        stage.Until(() => memory.Watches > 0);
+        client.Close();
+        stage.Until(() => memory.Watches == 0);
+        var late = stage.Stage.Street.Now with { Micros = stage.Stage.Street.Now.Micros + 600_000 };
+        long[] wakes = [.. Enumerable.Range(0, 10).Select(_ => stage.Stage[1].Member.Pump(late))];
+        Assert.True(wakes[^1] > late.Micros, "the member keeps asking for a turn");
+    }
 }
