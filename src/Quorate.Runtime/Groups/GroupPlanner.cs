@@ -1,4 +1,5 @@
 using Quorate.Kernel.Typed;
+using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
 
 namespace Quorate.Runtime.Groups;
@@ -149,8 +150,12 @@ internal sealed class GroupPlanner(
     {
         if (group.State == GroupState.Leaving)
         {
-            string awaited = group.IsForced ? "" : Standstill.Of(group, id => !IsHere(id), static (_, _) => false);
-            return awaited.Length == 0 ? "" : $"{awaited}. Only if that cannot be: quorate groups delete {group.Name} --force";
+            if (group.IsForced) return "";
+            string awaited = Standstill.Of(group, id => !IsHere(id), static (_, _) => false);
+            if (awaited.Length > 0) return $"{awaited}. Only if that cannot be: quorate groups delete {group.Name} --force";
+            int[] stuck = [.. group.Partitions.Where(p => !IsLeft(group, p) && !DeadEnds.CanEnd(group, p)).Select(static p => p.Number)];
+            return stuck.Length == 0 ? "" : $"{Phrases.Partitions(stuck)} cannot end, because too many replicas are unreachable or have " +
+                $"lost their data. If they do not return, free the name with: quorate groups delete {group.Name} --force";
         }
         string waits = losses.TroubleOf(group); // of a partition that lies in memory it says more than the others
         if (waits.Length == 0) waits = primaries.TroubleOf(now, group);

@@ -177,17 +177,15 @@ public class ResizeTests
         }
     }
 
-    /// <summary>Admission is a check and not a reservation (partitions.md §6).</summary>
     [Fact]
-    public void Of_two_concurrent_groups_that_do_not_fit_together_the_second_waits_and_says_why()
+    public void Of_two_concurrent_groups_that_do_not_fit_together_the_second_is_refused()
     {
         var world = Formed(3, 2);
         world.Founder.Create("bank", "raft", 1);
         world.Founder.Create("depot", "raft", Placement.MostReplicas - 2);
-        GroupRow? Second() => world.Members[0].Member.Groups!.Catalogue.Groups.FirstOrDefault(static g => g.Name == "depot");
-        world.Until(() => Second() is { Trouble.Length: > 0 }, "the second group has a reason to wait");
-        Assert.Equal(("", GroupState.Wanted), (world.Founder.Refusal, Second()!.State));
-        Assert.Contains("do not fit", Second()!.Trouble, StringComparison.Ordinal);
+        world.Until(() => world.Founder.Open == 0, "both are answered");
+        Assert.Matches("cannot create group \"depot\".*do not fit", world.Founder.Refusal);
+        Assert.DoesNotContain(world.Members[0].Member.Groups!.Catalogue.Groups, static g => g.Name == "depot");
     }
 
     private static NeighbourWorld Formed(int members, int partitions, string protocol = "raft", int replicas = 0,

@@ -32,10 +32,10 @@ public class MaintenanceTests
     [Fact]
     public void A_learner_blocks_no_gate_of_a_rolling_restart() => SeedRange.Run(6_000, 2, 60, static seed => RestartWithLearner(seed));
 
-    /// <summary>With this seed, a killed member has passed some entries only to the member that is next to stop.</summary>
+    /// <summary>Runs seeds until a killed member has passed some entries only to the member that is next to stop.</summary>
     [Fact]
     public void The_last_holder_of_a_killed_members_gossip_entries_is_not_safe_to_stop() =>
-        Assert.True(RestartWithLearner(6_010).HasMetLastCopy, "the seed no longer reaches this case: choose another one");
+        Assert.Contains(Enumerable.Range(6_000, 300), static seed => RestartWithLearner((ulong)seed).HasMetLastCopy);
 
     private static MaintenanceWorld RestartWithLearner(ulong seed)
     {

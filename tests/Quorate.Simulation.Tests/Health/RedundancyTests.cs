@@ -55,6 +55,10 @@ public class RedundancyTests
         Assert.False(HealthAt(holders[2]).IsSafeToStop); // it has the last copy
         world.Until(() => world.Notes.Exists(static line =>
             line.Contains("disconnected: partition 1 does not serve at this member", StringComparison.Ordinal)), "the log names it");
+
+        world.Founder.Delete(world.Group!.Name);
+        world.Until(() => world.Group is { State: GroupState.Leaving } group && group.Trouble.Contains("--force", StringComparison.Ordinal),
+            "the deleted group says how to free its name");
     }
 
     [Fact]
