@@ -57,9 +57,22 @@ internal sealed partial class TypedConnection : IGatedClient
         byte code = frame == ClientFrame.Ask ? r.Byte() : default;
         if (r.Failed) return true; // the frame's decoder reads the same fields, and rejects it
         var path = frame == ClientFrame.Ask ? RequestPath.Ask : RequestPath.Watch;
-        if (_access.Authorize(new ClientRequest(path, kind, name, code, r.Bytes(r.Remaining))) is not { } refusal) return true;
+        var request = new ClientRequest(path, kind, name, code, r.Bytes(r.Remaining));
+        if (((frame == ClientFrame.Watch ? WhyNotWait(request) : null) ?? _access.Authorize(request)) is not { } refusal) return true;
         RefuseFrame(frame, id, refusal.Code, refusal.Reason);
         return false;
+    }
+
+    /// <summary>
+    /// Authorizes a waiting call again. A client waits by watching its own row, and gives the wait up if that watch is refused. So the
+    /// watch needs the permission of the call, which all kinds with waiters number alike.
+    /// </summary>
+    private Refusal? WhyNotWait(in ClientRequest watch)
+    {
+        var join = new ClientRequest(RequestPath.Command, watch.Kind, watch.Name, (byte)LineOperation.Join, default);
+        if (join.Operation?.Has(OperationTraits.HasChanges) != false || _access.Authorize(join) is not { } refusal) return null;
+        var key = new ByteReader(watch.Arguments).Sized();
+        return _face.Space.TryGetRow(watch.Kind, watch.Name, key, out var row) && row.Owner == _sessionId ? refusal : null;
     }
 
     private void NoteIfWriteOnly(long number, in ClientRequest request)

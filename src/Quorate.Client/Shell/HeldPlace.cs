@@ -174,11 +174,11 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     protected internal override void OnEnded(PlaceEnd end, string reason)
     {
         if (end == PlaceEnd.Closed && TryBeginAgain()) return;
-        if (end == PlaceEnd.Taken) _granted?.TrySetResult(null);
-        else _granted?.TrySetException(end switch
+        if (end == PlaceEnd.Taken) EndWait(null);
+        else if (end == PlaceEnd.Lost) EndWait(LostWaiting(reason));
+        else OnRefused(end switch
         {
             PlaceEnd.Closed => client.Closed(),
-            PlaceEnd.Lost => LostWaiting(reason),
             PlaceEnd.Fenced => View!.FenceLost(),
             PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
             PlaceEnd.Unavailable => new QuorateUnavailableException($"the {Kind} \"{Text}\": {reason}"),
@@ -196,14 +196,17 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         _at!.FireLost(_lost);
     }
 
-    protected internal override void OnLeft()
+    protected internal override void OnLeft() => _left.TrySetResult();
+
+    /// <summary>Ends the caller's wait without a grant: with an exception, or otherwise with <see langword="null"/>.</summary>
+    protected void EndWait(Exception? failure)
     {
-        _left.TrySetResult();
-        if (IsFenceOver && _granted is { Task.IsCompleted: false } waiter) OnWithdrawn(waiter);
+        if (failure is null) _granted?.TrySetResult(null);
+        else _granted?.TrySetException(failure);
     }
 
-    /// <summary>Completes the caller's task after the place was given up because its fence is over.</summary>
-    protected virtual void OnWithdrawn(TaskCompletionSource<Grant?> waiter) => waiter.TrySetException(View!.FenceLost());
+    /// <summary>Reports that the members have refused the place. It may still be leaving.</summary>
+    protected virtual void OnRefused(Exception refusal) => EndWait(refusal);
 
     protected internal override void OnUnavailable(string reason) => _granted?.TrySetException(client.Unavailable(_at, reason));
 

@@ -21,6 +21,12 @@ internal interface IAudit
 {
     const string Done = "done", Refused = "refused: ", Unknown = "unknown: the client left before it was decided";
 
+    /// <summary>The name of an HTTP client with the operator's key, and of the application around a member.</summary>
+    const string Operator = "operator";
+
+    /// <summary>Gets the name under which a certificate is recorded. It must not pass for the operator.</summary>
+    static string NameOf(string certificate) => certificate == Operator ? "CN=" + certificate : certificate;
+
     void Changed(in AuditedChange change);
 }
 

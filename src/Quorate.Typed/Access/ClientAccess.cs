@@ -15,7 +15,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     private PasswordCheck? _check;
 
     /// <summary>The name in the audit log. The client's address is used if it is empty.</summary>
-    private string _who = connection.Certificate;
+    private string _who = IAudit.NameOf(connection.Certificate);
 
     /// <summary>Whether a password is being verified. The connection decodes nothing more until that is done.</summary>
     public bool IsLoggingIn => _check is not null;

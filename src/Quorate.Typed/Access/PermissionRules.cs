@@ -58,7 +58,7 @@ internal static class PermissionRules
             Permission.Hold => Unless(rights, Right.Hold, "hold", request),
             Permission.Manage => Unless(rights, Right.Manage, "manage", request),
             Permission.ReadOrHold => Unless(rights, Right.Read | Right.Hold, "read", request),
-            Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read", request),
+            Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read or write", request),
             Permission.ReadAndWrite => Unless(rights, Right.Write, "write", request) ?? Unless(rights, Right.Read, "read", request),
             Permission.SomeData => rights.UsesSomeData ? null
                 : "read or write any name, which a transaction requires if it has an id or spans partitions",

@@ -16,7 +16,7 @@ internal sealed partial class ZooKeeperConnection
     {
         get
         {
-            if (_connection.Certificate.Length > 0) return _connection.Certificate;
+            if (_connection.Certificate.Length > 0) return IAudit.NameOf(_connection.Certificate);
             var identities = Identities.Read(_identities);
             while (identities.Next())
                 if (!identities.Scheme.SequenceEqual("ip"u8)) return $"{Encoding.UTF8.GetString(identities.Scheme)}:{UserOf(identities.Id)}";

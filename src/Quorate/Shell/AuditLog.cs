@@ -16,8 +16,6 @@ namespace Quorate.Shell;
 /// </summary>
 internal sealed class AuditLog : IAudit
 {
-    public const string Operator = "operator";
-
     private const int Waiting = 65_536, BatchBytes = 256 * 1024;
     private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
@@ -49,7 +47,7 @@ internal sealed class AuditLog : IAudit
 
     /// <summary>A change that an operator, or the application around a member, asked of it.</summary>
     public static Task AroundAsync(AuditLog? audit, string what, string name, Task change) =>
-        ObserveAsync(change, outcome => audit?.Changed(new AuditedChange(Operator, Caller.Value ?? "", what, name, outcome)));
+        ObserveAsync(change, outcome => audit?.Changed(new AuditedChange(IAudit.Operator, Caller.Value ?? "", what, name, outcome)));
 
     /// <summary>Awaits an operator's change, and reports its outcome in the words of the audit log. Failures are thrown as well.</summary>
     public static async Task ObserveAsync(Task change, Action<string> report)

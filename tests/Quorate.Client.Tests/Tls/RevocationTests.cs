@@ -103,6 +103,35 @@ public sealed class RevocationTests
     }
 
     [Fact]
+    public async Task The_waiting_calls_of_a_user_that_keeps_only_read_permission_are_withdrawn()
+    {
+        using var authority = new Authority();
+        string secret = UserLine.SecretOf("right"), others = "anyone - read=* write=* hold=*\n";
+        string file = authority.Write("users", $"{others}ann {secret} read=* write=* hold=*\n");
+        await using var member = await StartAsync(authority, file);
+        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
+        await using var anyone = QuorateClient.Create(member.ZooKeeper);
+        using var limit = new CancellationTokenSource(s_limit);
+        await using var held = await anyone.GetLock("w").AcquireAsync(limit.Token);
+        await using var leads = await anyone.GetElection("w").CampaignAsync(cancellationToken: limit.Token);
+        await ann.GetQueue<int>("w", capacity: 1).EnqueueAsync(1, limit.Token);
+        Task[] waits =
+        [
+            ann.GetLock("w").AcquireAsync(limit.Token), ann.GetElection("w").CampaignAsync(cancellationToken: limit.Token),
+            ann.GetQueue<int>("w", capacity: 1).EnqueueAsync(2, limit.Token), ann.GetWorkQueue<int>("w").TakeAsync(limit.Token),
+            ann.GetBarrier("w", 2).SignalAndWaitAsync(limit.Token),
+        ];
+        await ann.GetCounter("after all").IncrementAsync(limit.Token);
+
+        await File.WriteAllTextAsync(file, $"{others}ann {secret} read=*\n");
+
+        foreach (var wait in waits)
+            Assert.Matches("lacks the right to (hold|write)", (await Assert.ThrowsAsync<QuorateNotAllowedException>(() => wait)).Message);
+        Assert.Equal(1, await anyone.GetQueue<int>("w", capacity: 1).DequeueAsync(limit.Token));
+        Assert.Equal(0, await anyone.GetQueue<int>("w", capacity: 1).CountAsync(limit.Token));
+    }
+
+    [Fact]
     public async Task A_user_that_lost_its_permission_can_remove_its_registered_entry_and_no_other()
     {
         using var authority = new Authority();

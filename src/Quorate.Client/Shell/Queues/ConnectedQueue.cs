@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Quorate.Client.Core;
 using Quorate.Kernel.Typed;
 
 namespace Quorate.Client.Shell;
@@ -42,7 +43,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
             View = rows, Hand = static put => new SharedGrant(put), IsOnce = true, IsPatient = cancellationToken.CanBeCanceled,
         };
         var room = await place.EnterAsync(rows.Told("enqueue"), cancellationToken).ConfigureAwait(false);
-        if (room is null) return; // the item was added just before its fence ended
+        if (room is null) return; // the item was added just before its wait was ended
         if (!place.HasWaited) place.Drop();
         _ = room.DisposeAsync().AsTask(); // the members forget who waited: nobody needs to wait for that, and it never throws
     }
@@ -73,6 +74,9 @@ internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capac
     /// <summary>Whether the item had been added when the place was left; null if the members did not say.</summary>
     private bool? _wasAdded;
 
+    /// <summary>Why the place is leaving. The caller receives it only if the item was not added meanwhile.</summary>
+    private Exception? _refusal;
+
     /// <summary>Its row has to be removed.</summary>
     public bool HasWaited { get; private set; }
 
@@ -99,12 +103,19 @@ internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capac
     /// <summary>The item may be added at any moment, so the caller waits until the members have removed the place.</summary>
     protected override void OnFenceEnded() => Withdraw();
 
-    protected override void OnWithdrawn(TaskCompletionSource<Grant?> waiter)
+    protected override void OnRefused(Exception refusal)
     {
-        if (_wasAdded == true) waiter.TrySetResult(null);
-        else waiter.TrySetException(_wasAdded == false ? rows.FenceLost() : new QuorateOutcomeUnknownException(
-            $"the grant of its fence ended while an item waited for room in the queue \"{Text}\": it was added once or not at all. " +
-            "Look before you repeat it"));
+        if (State == PlaceState.Leaving) _refusal = refusal;
+        else EndWait(refusal);
+    }
+
+    protected internal override void OnLeft()
+    {
+        base.OnLeft();
+        if ((_refusal ?? (IsFenceOver ? rows.FenceLost() : null)) is not { } reason) return;
+        EndWait(_wasAdded == true ? null : _wasAdded == false ? reason : new QuorateOutcomeUnknownException(
+            $"an item stopped waiting for room in the queue \"{Text}\": it was added once or not at all. Look before you repeat it",
+            reason));
     }
 
     protected override Exception LostWaiting(string reason) => new QuorateOutcomeUnknownException(

@@ -55,7 +55,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     private User UserOf(HttpContext context) => anyone || IsAuthorized(context) || ShowsKey(context) ? User.Unrestricted : User.Unknown;
 
     private string Who(HttpContext context) => IsAuthorized(context) && context.User.Identity?.Name is { Length: > 0 } name ? name
-        : ShowsKey(context) ? AuditLog.Operator : "";
+        : ShowsKey(context) ? IAudit.Operator : "";
 
     private static ApiError? WhyForeignPage(Operation row, HttpContext context)
     {
