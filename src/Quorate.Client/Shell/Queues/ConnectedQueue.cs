@@ -45,7 +45,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         var room = await place.EnterAsync(rows.Told("enqueue"), cancellationToken).ConfigureAwait(false);
         if (room is null) return; // the item was added just before its wait was ended
         if (!place.HasWaited) place.Drop();
-        _ = room.DisposeAsync().AsTask(); // the members forget who waited: nobody needs to wait for that, and it never throws
+        _ = room.DisposeAsync().AsTask(); // removes the waiter's row; this never throws, and the caller need not wait for it
     }
 
     public override async Task<T> DequeueAsync(CancellationToken cancellationToken = default)
