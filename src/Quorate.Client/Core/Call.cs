@@ -88,6 +88,9 @@ internal abstract class Command(PrimitiveKind kind, byte[] name, byte operation)
     /// <summary>False when its caller has no use for it any more; it is not sent then, or not sent again.</summary>
     internal abstract bool IsWanted { get; }
 
+    /// <summary>Gets whether no caller would repeat this command, so that it stays queued while the members refuse the login.</summary>
+    internal virtual bool OutlastsRefusedLogin => false;
+
     internal virtual void Write(ByteWriter into) { }
 
     internal abstract void OnAnswer(AnswerCode code, ref ByteReader rest);

@@ -197,6 +197,8 @@ internal sealed partial class ClientCore
     {
         internal override bool IsWanted => place.Current == this;
 
+        internal override bool OutlastsRefusedLogin => true;
+
         internal override void Write(ByteWriter into) => place.WriteLeaving(into, number);
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)

@@ -259,11 +259,14 @@ internal sealed partial class ClientCore
         foreach (var follow in _follows.Values.ToArray()) EndUnavailable(follow, reason);
         foreach (var place in _places.ToArray())
             if (place.State is PlaceState.Joining or PlaceState.Waiting) EndUnavailable(place, reason);
+        foreach (var registration in _registrations.ToArray())
+            if (registration is { WasThere: false, IsLeaving: false }) EndUnavailable(registration, reason);
         while (_impatient.First is { } first) EndUnavailable(first.Value, reason);
         for (int left = _unsent.Count; left > 0; left--)
         {
             var command = _unsent.Dequeue();
-            if (command.IsWanted) EndUnanswered(command, reason);
+            if (command is { IsWanted: true, OutlastsRefusedLogin: true }) _unsent.Enqueue(command);
+            else if (command.IsWanted) EndUnanswered(command, reason);
         }
     }
 

@@ -103,6 +103,8 @@ internal sealed partial class ClientCore
 
         protected internal override bool IsFenceOver => registration.IsFenceOver;
 
+        internal override bool OutlastsRefusedLogin => true;
+
         internal override void Write(ByteWriter into) => registration.WriteMaking(into);
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
@@ -115,6 +117,8 @@ internal sealed partial class ClientCore
         : Command(registration.Kind, registration.Name, (byte)DataOperation.Change)
     {
         internal override bool IsWanted => registration.Current == this;
+
+        internal override bool OutlastsRefusedLogin => true;
 
         internal override void Write(ByteWriter into) => registration.WriteRemoving(into, registration.Version);
 

@@ -31,6 +31,8 @@ internal sealed partial class ClientCore
         /// <summary>Nobody needs it for an entry that is left or lost.</summary>
         internal override bool IsWanted => reader.State == PlaceState.Held;
 
+        internal override bool OutlastsRefusedLogin => true;
+
         internal override void Write(ByteWriter into) => into.Int64(reader.Number);
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)

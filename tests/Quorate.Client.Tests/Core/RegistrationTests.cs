@@ -54,6 +54,27 @@ public class RegistrationTests
     }
 
     [Fact]
+    public void A_refused_login_ends_a_new_registration_and_keeps_the_removal_of_an_old_one()
+    {
+        var stage = new Stage();
+        stage.Serve();
+        var (old, making) = Register(stage);
+        stage.Answer(making.Id, AnswerCode.Done);
+        stage.Break();
+        var fresh = new HeardRow { IsPatient = true };
+        stage.Core.Register(fresh);
+        stage.Core.Unregister(old);
+        stage.Accept();
+        stage.Expect(ClientFrame.Hello);
+        stage.Refuse(Verdict.NotAllowed, "no such user");
+        Assert.Contains(fresh.Heard, static heard => heard.StartsWith("unavailable", StringComparison.Ordinal));
+
+        stage.Serve(last: making.Id);
+        stage.Answer(stage.Expect(ClientFrame.Command).Id, AnswerCode.Done);
+        Assert.Equal(["made", "gone"], old.Heard);
+    }
+
+    [Fact]
     public void It_is_removed_by_its_version()
     {
         var stage = new Stage();

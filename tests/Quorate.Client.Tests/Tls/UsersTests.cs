@@ -131,6 +131,14 @@ public sealed class UsersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_registration_with_a_cancellation_token_reports_a_refused_login()
+    {
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=wrong");
+        await Assert.ThrowsAsync<QuorateNotAllowedException>(() => ann.GetMap<int, int>("orders").RegisterAsync(1, 1, stop.Token));
+    }
+
+    [Fact]
     public async Task The_quick_topic_of_a_group_is_permitted_by_its_name_with_the_group()
     {
         await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
