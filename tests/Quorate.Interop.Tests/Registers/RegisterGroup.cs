@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text.Json;
 using Quorate.Interop.Tests.Ground;
 
@@ -106,7 +107,7 @@ internal sealed class RegisterGroup : IDisposable
                 using var answer = Http.GetAsync(Uri(member, "/health")).GetAwaiter().GetResult();
                 if (answer.IsSuccessStatusCode) return;
             }
-            catch (HttpRequestException)
+            catch (Exception e) when (e is HttpRequestException or SocketException)
             {
                 // It does not listen yet.
             }
@@ -134,8 +135,9 @@ internal sealed class RegisterGroup : IDisposable
             using var answer = await Http.SendAsync(request);
             return ((int)answer.StatusCode, answer.Headers.ETag is { } tag ? long.Parse(tag.Tag.Trim('"'), CultureInfo.InvariantCulture) : 0, await answer.Content.ReadAsStringAsync());
         }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException or IOException)
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException or IOException or SocketException)
         {
+            // HttpClient does not wrap the SocketException of a connection that is reset right after it was established.
             return (0, 0, e.Message);
         }
     }
