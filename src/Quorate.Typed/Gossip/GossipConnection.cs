@@ -281,7 +281,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         if (Groups?.WhyUnavailable(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
         if (Core is null) return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MostWatches)
-            return new(AnswerCode.Invalid, $"a client watches at most {MostWatches} names of a group at once");
+            return new(AnswerCode.Invalid, $"a client has at most {MostWatches} watches and follows in a group at once");
         bool isModest = _watches * ClientMemory.FollowBytes < ClientMemory.ModestBytes;
         if (frame == GossipFrame.Watch && !shares.Memory.Admits(ClientMemory.FollowBytes, isModest))
             return new(AnswerCode.Invalid, ClientMemory.WatchesFull);

@@ -88,6 +88,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
 
     /// <summary>Returns why this member does not answer the group's clients now, or null if it does.</summary>
     public string? WhyUnavailable(string group) => _isRetiring ? "this member is stopping: use another member"
+        : host.IsRemoved ? "this member was removed from the cluster: use another member"
         : WhyClosed(group) is null ? null
         : $"the gossip group \"{group}\" is closed at this member after an internal failure: use another member, and see this one's log";
 

@@ -11,6 +11,9 @@ internal interface IGossipHost
 
     INotes Notes { get; }
 
+    /// <summary>Gets whether the member knows that it was removed from the cluster. The other members then send it no changes.</summary>
+    bool IsRemoved => false;
+
     /// <summary>Returns all gossip groups if they may have changed since the last call, and otherwise null.</summary>
     IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups();
 

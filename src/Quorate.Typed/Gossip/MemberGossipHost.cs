@@ -20,6 +20,7 @@ internal sealed class MemberGossipHost(Member member, ICatalogue catalogue) : IG
     public ISeed Seed => member.Seed;
 
     public INotes Notes => member.Notes;
+    public bool IsRemoved => member.Removed;
 
     /// <summary>
     /// A restarted member applies its log only when it has a quorum. Until its catalogue is as new as the saved list, that list says which

@@ -71,6 +71,7 @@ internal sealed class GossipMember : IGossipHost, INotes
     public INotes Notes => this;
     public List<string> Log { get; } = [];
     public bool IsCutOff { get; set; }
+    public bool IsRemoved { get; set; }
     public bool HasFullLinks { get; set; }
 
     public void Restart() => (Groups, _knowsGroups) = (new GossipGroups(this, _cluster.Limits), false);

@@ -96,6 +96,15 @@ public sealed class GossipSyncTests
     }
 
     [Fact]
+    public void A_removed_member_sends_its_clients_elsewhere()
+    {
+        var cluster = new GossipCluster(2);
+        Assert.Null(cluster[1].Groups.WhyUnavailable("a"));
+        cluster[1].IsRemoved = true;
+        Assert.Contains("was removed", cluster[1].Groups.WhyUnavailable("a"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_member_that_cannot_hand_over_says_so()
     {
         var cluster = new GossipCluster(2) { Network = static (_, _) => null };
