@@ -262,6 +262,8 @@ internal sealed partial class ClientCore
         foreach (var registration in _registrations.ToArray())
             if (registration is { WasThere: false, IsLeaving: false }) EndUnavailable(registration, reason);
         while (_impatient.First is { } first) EndUnavailable(first.Value, reason);
+        for (long number = _firstOpen; number < _nextNumber; number++)
+            if (Slot(number) is { IsWanted: true, OutlastsRefusedLogin: false } sent) EndUnanswered(sent, reason);
         for (int left = _unsent.Count; left > 0; left--)
         {
             var command = _unsent.Dequeue();

@@ -105,7 +105,11 @@ internal sealed partial class ClientCore
 
         internal override bool OutlastsRefusedLogin => true;
 
-        internal override void Write(ByteWriter into) => registration.WriteMaking(into);
+        internal override void Write(ByteWriter into)
+        {
+            registration.WasSent = true;
+            registration.WriteMaking(into);
+        }
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {

@@ -167,6 +167,8 @@ internal sealed partial class ClientCore
             Close();
             return;
         }
+        if (verdict == Verdict.NotAllowed && reason != Denied)
+            _notes.Note(NoteKind.ClientDisconnected, 2, $"{Server} refuses the login: {reason}");
         Denied = verdict == Verdict.NotAllowed ? reason : "";
         HangUp(reason.Length > 0 ? reason : verdict switch
         {

@@ -20,6 +20,9 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     /// <summary>It was there once: its maker counts on it, and it is made again whenever it can be.</summary>
     internal bool WasThere { get; set; }
 
+    /// <summary>A command that creates the row was sent, so the row may exist although no answer came.</summary>
+    internal bool WasSent { get; set; }
+
     /// <summary>The members' disks are full, and it waits for room.</summary>
     internal bool IsDelayed { get; set; }
 

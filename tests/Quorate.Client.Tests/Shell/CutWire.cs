@@ -29,6 +29,9 @@ internal sealed class CutWire : IAsyncDisposable
     /// <summary>False: whoever connects is turned away.</summary>
     public bool IsOpen { get; set; } = true;
 
+    /// <summary>Gets or sets whether the member's bytes are dropped, as by a member that hangs.</summary>
+    public bool DropsAnswers { get; set; }
+
     public void Cut()
     {
         lock (_open)
@@ -79,17 +82,18 @@ internal sealed class CutWire : IAsyncDisposable
             client.NoDelay = true;
             await member.ConnectAsync(_member);
             lock (_open) _open.AddRange([client, member]);
-            _ = Task.WhenAll(PassAsync(client, member), PassAsync(member, client));
+            _ = Task.WhenAll(PassAsync(client, member, isAnswer: false), PassAsync(member, client, isAnswer: true));
         }
     }
 
-    private static async Task PassAsync(Socket from, Socket to)
+    private async Task PassAsync(Socket from, Socket to, bool isAnswer)
     {
         byte[] buffer = new byte[32 * 1024];
         try
         {
             while (await from.ReceiveAsync(buffer) is > 0 and var count)
-                for (int sent = 0; sent < count;) sent += await to.SendAsync(buffer.AsMemory(sent, count - sent));
+                for (int sent = 0; sent < count && !(isAnswer && DropsAnswers);)
+                    sent += await to.SendAsync(buffer.AsMemory(sent, count - sent));
         }
         catch (Exception cut) when (cut is SocketException or ObjectDisposedException)
         {

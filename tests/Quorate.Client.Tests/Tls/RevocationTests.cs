@@ -61,6 +61,29 @@ public sealed class RevocationTests
     }
 
     [Fact]
+    public async Task Writes_that_were_sent_before_the_login_was_refused_have_an_unknown_outcome()
+    {
+        using var authority = new Authority();
+        string others = "anyone - read=*\n", file = authority.Write("users", $"{others}ann {UserLine.SecretOf("right")} write=*\n");
+        await using var member = await StartAsync(authority, file);
+        await using var wire = new Shell.CutWire(member.ZooKeeper);
+        await using var ann = QuorateClient.Create(wire.Address + ";user=ann;password=right;sessionTimeout=00:00:40");
+        await using var anyone = QuorateClient.Create(member.ZooKeeper);
+        using var limit = new CancellationTokenSource(s_limit);
+        await ann.ConnectAsync(limit.Token);
+
+        wire.DropsAnswers = true;
+        var write = ann.GetMap<int, int>("orders").SetAsync(1, 1, limit.Token);
+        var registration = ann.GetMap<int, int>("orders").RegisterAsync(2, 2, limit.Token);
+        while (await anyone.GetMap<int, int>("orders").CountAsync(limit.Token) < 2) await Task.Delay(10, limit.Token);
+        await File.WriteAllTextAsync(file, others);
+        wire.DropsAnswers = false;
+
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => write);
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => registration);
+    }
+
+    [Fact]
     public async Task The_follows_and_watches_of_a_removed_user_end_with_an_error()
     {
         using var authority = new Authority();

@@ -72,7 +72,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
     protected internal override void OnUnavailable(string reason)
     {
         if (TryBeginAgain()) return;
-        _made.TrySetException(client.Unavailable(_at, reason));
+        _made.TrySetException(WasSent && _at is { Core.IsClosed: false } ? OutcomeUnknown(reason) : client.Unavailable(_at, reason));
         _gone.TrySetResult();
     }
 
@@ -83,6 +83,10 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
         _at = null;
         return true;
     }
+
+    private QuorateOutcomeUnknownException OutcomeUnknown(string reason) => new(
+        $"An entry of {rows} may have been registered, but no answer came: {reason}. If so, it has replaced the key's earlier value, "
+        + "and is removed when the client reconnects or its session ends.");
 
     private void Begin(ClientThread at)
     {
