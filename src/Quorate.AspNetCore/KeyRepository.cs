@@ -9,7 +9,12 @@ namespace Quorate.AspNetCore;
 /// Data Protection's keys: an entry of a map for each, as XML. Its members are synchronous, and called by a server's first requests, when
 /// all threads may wait for the keys.
 /// </summary>
-internal sealed class KeyRepository(SeatMap map) : IDeletableXmlRepository
+internal sealed class KeyRepository(SeatMap map)
+#if NET9_0_OR_GREATER
+    : IDeletableXmlRepository
+#else
+    : IXmlRepository
+#endif
 {
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
 
@@ -22,6 +27,7 @@ internal sealed class KeyRepository(SeatMap map) : IDeletableXmlRepository
         map.SetAsync(call, keyLength, 0, waits: true, default).GetAwaiter().GetResult();
     }
 
+#if NET9_0_OR_GREATER
     public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
     {
         ArgumentNullException.ThrowIfNull(chooseElements);
@@ -31,6 +37,7 @@ internal sealed class KeyRepository(SeatMap map) : IDeletableXmlRepository
             map.RemoveAsync(chosen.Name, waits: true, default).GetAwaiter().GetResult();
         return true;
     }
+#endif
 
     private List<StoredElement> Read()
     {
@@ -38,7 +45,10 @@ internal sealed class KeyRepository(SeatMap map) : IDeletableXmlRepository
         return entries.ConvertAll(e => new StoredElement(e.Key, XElement.Parse(Encoding.UTF8.GetString(e.Value))));
     }
 
-    private sealed class StoredElement(string name, XElement element) : IDeletableElement
+    private sealed class StoredElement(string name, XElement element)
+#if NET9_0_OR_GREATER
+        : IDeletableElement
+#endif
     {
         public string Name => name;
         public XElement Element => element;

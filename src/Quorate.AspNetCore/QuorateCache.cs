@@ -5,7 +5,12 @@ using Quorate.Client.Shell;
 namespace Quorate.AspNetCore;
 
 /// <summary>A map with times to live behind the interfaces of .NET's distributed caches.</summary>
-internal sealed class QuorateCache(SeatMap map) : IBufferDistributedCache
+internal sealed class QuorateCache(SeatMap map)
+#if NET9_0_OR_GREATER
+    : IBufferDistributedCache
+#else
+    : IDistributedCache
+#endif
 {
     private readonly RecentRenewals _renewals = new();
 

@@ -23,7 +23,7 @@ public static class Arrows
         ["Quorate.AspNetCore"] = ["Quorate.Client"],
     };
 
-    /// <summary>Rooms below the command line take no package: the framework only.</summary>
+    /// <summary>Other projects use only the framework, and on .NET 8 the packages that later frameworks contain.</summary>
     private static readonly string[] s_mayUsePackages = ["Quorate.Cli", "Quorate.DistributedLock"];
 
     public static IReadOnlyList<Breach> Judge(IEnumerable<(string Project, string Xml)> projects)
@@ -39,6 +39,7 @@ public static class Arrows
             var document = XDocument.Parse(xml);
             foreach (string name in Includes(document, "ProjectReference").Select(r => Path.GetFileNameWithoutExtension(r.Replace('\\', '/'))))
                 if (!allowed.Contains(name)) breaches.Add(new Breach(project, "may not know " + name));
+            document.Descendants("ItemGroup").Where(g => (string?)g.Attribute("Condition") == "'$(TargetFramework)' == 'net8.0'").Remove();
             if (!s_mayUsePackages.Contains(project))
                 foreach (string name in Includes(document, "PackageReference"))
                     breaches.Add(new Breach(project, "may not use the package " + name));
