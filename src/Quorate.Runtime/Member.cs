@@ -67,6 +67,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     public ReplicaHost? Host => _kind.Host;
 
     public Standing Standing => Host?.Standing ?? default;
+    public ulong ClusterId => Formed ? Store.Identity.ClusterId : 0;
     public bool Formed => _formation is null ? _kind.UnformedCluster != 0 : _formation.Formed is not null;
 
     /// <summary>Its clients are served.</summary>

@@ -19,6 +19,8 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
     private readonly long[] _linkedSince = new long[256];
     private readonly bool[] _noted = new bool[256];
 
+    public ulong Id => member.ClusterId;
+
     public string ClientAddresses(bool secure)
     {
         var all = member.Sessions.Configuration.Members.Select(m =>

@@ -8,6 +8,9 @@ namespace Quorate.Typed;
 /// <summary>What the member behind the face knows of the others.</summary>
 internal interface ICluster
 {
+    /// <summary>Gets the id of the cluster, or 0 before it is formed.</summary>
+    ulong Id { get; }
+
     /// <summary>HOST:PORT of all members where typed clients connect, with commas; <paramref name="secure"/>: with TLS.</summary>
     string ClientAddresses(bool secure);
 

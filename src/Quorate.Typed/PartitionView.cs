@@ -8,6 +8,8 @@ namespace Quorate.Typed;
 /// <summary>The members of a group's partition, as its clients are told of them. All of them know typed primitives.</summary>
 internal sealed class PartitionView(Member member, ISessions sessions, Func<ClusterConfiguration> configuration) : ICluster
 {
+    public ulong Id => member.ClusterId;
+
     public string? WhyNotYet => null;
 
     public RulesWatch Rules => member.Rules;

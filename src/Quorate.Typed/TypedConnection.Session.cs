@@ -60,6 +60,7 @@ internal sealed partial class TypedConnection
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
         Out.Byte((byte)verdict);
         Out.Text(reason + detail);
+        ClusterIds.Write(Out, _face.Cluster.Id);
         EndFrame(start);
         Refuse(level, reason, detail);
     }
@@ -116,6 +117,7 @@ internal sealed partial class TypedConnection
         Out.Int64(_lastNumber);
         WriteUnconfirmed();
         Out.Text(_face.Cluster.ClientAddresses(IsSecure));
+        ClusterIds.Write(Out, _face.Cluster.Id);
         EndFrame(start);
         Flush();
         if (_hold != Hold.None) Release(Hold.Handshake);

@@ -106,4 +106,10 @@ internal enum NoteKind
 
     /// <summary>Changes were left out for somebody who follows, because no member remembered them.</summary>
     ClientMissed = 2005,
+
+    /// <summary>A watch or follow left out a key or value that cannot be read as the requested type.</summary>
+    ClientUnreadable = 2006,
+
+    /// <summary>A client met another cluster than its own, or its cluster was replaced.</summary>
+    ClientOtherCluster = 2007,
 }

@@ -34,6 +34,12 @@ internal enum DataOperation : byte
     /// from then on smaller tokens are refused (primitives.md §4). Answer: Done, or Fenced.
     /// </summary>
     Mark = 5,
+
+    /// <summary>
+    /// A read of a map; nothing follows the mark. Answer: Done, Int64 the code of its <see cref="KeyFamily"/> (0 if none is recorded or the
+    /// map is empty), Bool whether the map is empty or its first key is UTF-8.
+    /// </summary>
+    Family = 6,
 }
 
 /// <summary>
@@ -103,7 +109,13 @@ internal readonly ref struct DataChange
 
     public DataAction Action { get; init; }
     public DataCondition Condition { get; init; }
+
+    /// <summary>Gets the version that the condition asks for. With any other condition it may be the code of a key family.</summary>
     public long Version { get; init; }
+
+    /// <summary>Gets how the key is encoded. It travels in a field that earlier releases ignore, so clients always send it.</summary>
+    public KeyFamily Family => Condition == DataCondition.HasVersion ? default : KeyFamily.From(Version);
+
     public ReadOnlySpan<byte> Key { get; init; }
     public ReadOnlySpan<byte> Value { get; init; }
 

@@ -7,7 +7,9 @@ namespace Quorate.Kernel.Typed;
 /// </summary>
 internal enum GossipFrame : byte
 {
-    /// <summary>The first. Int64 id; Text group; Text user; Text password. Answer: <see cref="AnswerCode"/>, Text reason.</summary>
+    /// <summary>
+    /// The first. Int64 id; Text group; Text user; Text password. Answer: <see cref="AnswerCode"/>, Text reason, <see cref="ClusterIds"/>.
+    /// </summary>
     Hello = 1,
 
     // All others: Int64 id; Byte PrimitiveKind; Text name; Sized key. Answer: AnswerCode, and with another one than Done Text reason.

@@ -51,6 +51,7 @@ internal static class OperationTable
             Of(() => Command((byte)LineOperation.Share, "share", Permission.None, RoomNeed.None), PrimitiveKind.ReaderWriterLock);
             Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
                 PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree);
+            Of(() => Ask((byte)DataOperation.Family, "family", Permission.ReadOrWrite, Fenced), PrimitiveKind.Map);
             Of(Countdowns, PrimitiveKind.Countdown);
             Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);
             Of(() => Queues(InTransaction), PrimitiveKind.WorkQueue);

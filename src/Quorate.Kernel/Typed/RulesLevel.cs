@@ -15,6 +15,9 @@ internal enum RulesLevel : byte
     /// <summary>A call that waits in a queue keeps its fence, which is checked again at its turn.</summary>
     V2 = 2,
 
+    /// <summary>A map records the family of its keys, and refuses keys of another family.</summary>
+    V3 = 3,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V2,
+    Latest = V3,
 }

@@ -110,7 +110,8 @@ internal enum MemberFrame : byte
     /// UInt64 its password; Int32 its time-out; Int64 zxid; Int64 the number of the last command that took effect; Int32 a count, and so
     /// often Int64 number, Int64 zxid and Sized answer: what was not confirmed; Text the addresses of all members where typed clients
     /// connect, with commas. Commands above that last number never took effect and are sent again; those below, without an answer here,
-    /// never will. With another verdict than Welcome nothing follows the reason, and the connection ends.
+    /// never will. With another verdict than Welcome these fields are missing, and the connection ends. Both forms end with
+    /// <see cref="ClusterIds"/>.
     /// </summary>
     Welcome = 1,
 

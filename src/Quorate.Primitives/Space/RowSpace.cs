@@ -37,6 +37,7 @@ internal sealed partial class RowSpace
         _view = new Rows(_rows, _pending, limits, _locks, Fences)
         {
             Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks), GroupChecks = GroupChecks,
+            Families = new Data.KeyFamilies(new Rows(_rows, _pending, limits)),
         };
     }
 

@@ -14,6 +14,7 @@ internal sealed class Rows
     private readonly RowTable _applied;
     private readonly PendingRows _pending;
     private readonly Fences? _fences;
+    private readonly KeyFamilies? _families;
     private readonly ByteWriter _key = new(256), _own = new(256);
     private IdFloor? _idFloor;
     private int _scope, _restBytes, _finishBytes;
@@ -33,6 +34,16 @@ internal sealed class Rows
 
     /// <summary>Gets what the member knows about groups, or null for the space's own rows.</summary>
     internal Groups.GroupChecks? GroupChecks { get; init; }
+
+    /// <summary>Gets the key families if these are the rows of a map in a client's request, and otherwise null.</summary>
+    internal KeyFamilies? Families
+    {
+        get => _key.Array[0] == (byte)PrimitiveKind.Map ? _families : null;
+        init => _families = value;
+    }
+
+    /// <summary>Gets whether a prepared transaction is being finished, which must not be refused.</summary>
+    internal bool IsFinishing => _finishes;
 
     /// <summary>Gets the leader's monotonic clock in a command, or 0 without a leader. It must never be stored.</summary>
     internal long ClockMillis { get; private set; }

@@ -15,7 +15,8 @@ internal static class SpaceKeys
     /// <summary>Bytes of the longest key below <see cref="Locks"/>: a tag, and the kind, name, zero and key of the locked row.</summary>
     public const int MaxLockKeyBytes = 1 + 1 + SpaceRequest.MaxNameBytes + 1 + MaxKeyBytes;
 
-    private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16;
+    private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16,
+        Family = 17;
 
     /// <summary>Marks the space as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Own, Used];
@@ -34,6 +35,9 @@ internal static class SpaceKeys
 
     /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
     public static ReadOnlySpan<byte> Reservations => [Own, Reservation];
+
+    /// <summary>Gets the prefix of the rows that record the key families of maps.</summary>
+    public static ReadOnlySpan<byte> Families => [Own, Family];
 
     public static bool IsLock(ReadOnlySpan<byte> key) => key is [Own, Lock, ..];
 

@@ -67,12 +67,13 @@ internal sealed class PartitionPort(Member member) : IFace
             // It never said what it wants.
         }
 
-        private static void TurnAway(Connection connection, Verdict verdict, string why)
+        private void TurnAway(Connection connection, Verdict verdict, string why)
         {
             var w = connection.Output;
             int start = TypedFrames.Begin(w, (byte)MemberFrame.Welcome);
             w.Byte((byte)verdict);
             w.Text(why);
+            ClusterIds.Write(w, member.ClusterId);
             TypedFrames.End(w, start);
             connection.Flush();
             connection.Close();

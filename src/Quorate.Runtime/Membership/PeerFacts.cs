@@ -62,14 +62,18 @@ internal static class MemberFeatures
     /// <summary>The same for <see cref="RulesLevel.V2"/>.</summary>
     public const ulong RulesV2 = 64;
 
+    /// <summary>The same for <see cref="RulesLevel.V3"/>.</summary>
+    public const ulong RulesV3 = 128;
+
     /// <summary>All levels of rules that this release implements.</summary>
-    public const ulong AllRules = RulesV1 | RulesV2;
+    public const ulong AllRules = RulesV1 | RulesV2 | RulesV3;
 
     /// <summary>Gets the feature that announces a level above <see cref="RulesLevel.Initial"/>.</summary>
     public static ulong Of(RulesLevel level) => level switch
     {
         RulesLevel.V1 => RulesV1,
         RulesLevel.V2 => RulesV2,
+        RulesLevel.V3 => RulesV3,
         _ => throw new ArgumentOutOfRangeException(nameof(level)),
     };
 }

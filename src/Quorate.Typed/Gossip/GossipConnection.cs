@@ -233,6 +233,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         int start = Begin(own.Output, GossipFrame.Hello, id);
         own.Output.Byte((byte)code);
         own.Output.Text(why);
+        ClusterIds.Write(own.Output, member.ClusterId);
         TypedFrames.End(own.Output, start);
         own.Flush();
     }

@@ -104,6 +104,7 @@ internal sealed class RawClient : IConnectionOwner
         Reason = r.Text();
         if (verdict != Verdict.Welcome)
         {
+            Assert.Equal(16, r.Text().Length); // the cluster's id
             Assert.True(r.AtEnd);
             return verdict;
         }
@@ -119,6 +120,7 @@ internal sealed class RawClient : IConnectionOwner
             Unconfirmed.Add(number, r.Sized().ToArray());
         }
         Addresses = r.Text();
+        Assert.NotEqual(0UL, ClusterIds.Read(ref r));
         Assert.True(r.Ok && r.AtEnd);
         return verdict;
     }

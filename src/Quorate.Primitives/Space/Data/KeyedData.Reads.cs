@@ -17,8 +17,15 @@ internal sealed partial class KeyedData
             DataOperation.Get => Get(arguments.Sized(), rows, answer),
             DataOperation.Read => ReadPage(ref arguments, rows, answer),
             DataOperation.Count => Count(arguments.Sized(), arguments.Sized(), rows, answer),
+            DataOperation.Family when rows.Families is { } families => Describe(families, rows, answer),
             _ => Refuse(answer, "data has no such read"),
         };
+    }
+
+    private static AnswerCode Describe(KeyFamilies families, Rows rows, ByteWriter answer)
+    {
+        families.Describe(rows, answer);
+        return AnswerCode.Done;
     }
 
     private static AnswerCode Get(ReadOnlySpan<byte> key, Rows rows, ByteWriter answer)

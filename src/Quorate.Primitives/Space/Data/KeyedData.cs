@@ -99,6 +99,7 @@ internal sealed partial class KeyedData : IPrimitive
         switch (change.Action)
         {
             case DataAction.Set:
+                if (change.Condition != DataCondition.HasVersion && rows.Families?.Admit(rows, change.Family) is { } other) return other;
                 Put(change, change.Value, rows);
                 break;
             case DataAction.Remove:
@@ -111,6 +112,7 @@ internal sealed partial class KeyedData : IPrimitive
                 return Add(change, rows, out number);
             case DataAction.RemoveRange:
                 number = RemoveRange(change, rows);
+                if (number == 0) rows.Families?.ForgetIfEmpty(rows);
                 break;
         }
         return null;
