@@ -3,12 +3,13 @@ using Microsoft.Extensions.Caching.Distributed;
 namespace Quorate.AspNetCore;
 
 /// <summary>
-/// How long a cache's entry lives. Members count its time to live; what it begins with anew after each read stands in front of its value: a
-/// 0 where nothing does, else a 1, the sliding time in milliseconds, and the Unix time in milliseconds at which it ends anyway (0: never).
+/// The expiration of a cache entry, which is stored before its value: a 0 if there is none, or otherwise a 1, the sliding time in
+/// milliseconds (0: none), and the absolute end as Unix time in milliseconds (0: none). Members remove the entry by its time to live, which
+/// stands still while they are down, so readers check the absolute end themselves. Releases up to a2f511f read the same layout.
 /// </summary>
 internal readonly record struct CacheLife
 {
-    private const byte Fixed = 0, Sliding = 1;
+    private const byte Never = 0, Expiring = 1;
 
     /// <summary>A hundred years: some say "for ever" by the latest time that there is.</summary>
     private const long Longest = 100L * 365 * 24 * 60 * 60 * 1000;
@@ -26,14 +27,17 @@ internal readonly record struct CacheLife
     /// <param name="left">As of <see cref="IsOver"/>.</param>
     public static CacheLife Of(DistributedCacheEntryOptions options, DateTimeOffset now, out long left)
     {
-        var end = options.AbsoluteExpirationRelativeToNow is { } after ? now + after : options.AbsoluteExpiration;
+        var end = options.AbsoluteExpiration;
+        if (options.AbsoluteExpirationRelativeToNow is { } after && after < (end ?? DateTimeOffset.MaxValue) - now) end = now + after;
+        if (end <= now)
+            throw new ArgumentOutOfRangeException(nameof(options), end, "The absolute expiration is in the past.");
         var life = new CacheLife
         {
             SlidingMillis = options.SlidingExpiration is { } sliding ? (long)Math.Ceiling(sliding.TotalMilliseconds) : 0,
             EndUnixMillis = end?.ToUnixTimeMilliseconds() ?? 0,
         };
-        return !life.IsOver(now, out left) ? life : throw new ArgumentOutOfRangeException(
-            nameof(options), end, "the absolute expiration is in the past: give a later one, or remove the entry");
+        if (life.IsOver(now, out left)) left = 1; // it ends within this millisecond
+        return life;
     }
 
     /// <param name="left">The time to live from now on in milliseconds; 0: for ever.</param>
@@ -48,20 +52,19 @@ internal readonly record struct CacheLife
 
     public void Write(ByteWriter into)
     {
-        into.Byte(SlidingMillis > 0 ? Sliding : Fixed);
-        if (SlidingMillis == 0) return;
+        into.Byte(this == default ? Never : Expiring);
+        if (this == default) return;
         into.Int64(SlidingMillis);
         into.Int64(EndUnixMillis);
     }
 
-    public static CacheLife Read(ReadOnlySpan<byte> entry, out ReadOnlySpan<byte> value)
+    /// <returns>The expiration, or <see langword="null"/> if the bytes are not a cache entry.</returns>
+    public static CacheLife? Read(ReadOnlySpan<byte> entry, out ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(entry);
         byte kind = r.Byte();
-        var life = kind == Sliding ? new CacheLife { SlidingMillis = r.Int64(), EndUnixMillis = r.Int64() } : default;
-        if (r.Failed || kind > Sliding)
-            throw new QuorateException("an entry cannot be read: is the cache's map used for something else, or by a later release?");
+        var life = kind == Expiring ? new CacheLife { SlidingMillis = r.Int64(), EndUnixMillis = r.Int64() } : default;
         value = r.Bytes(r.Remaining);
-        return life;
+        return r.Ok && kind <= Expiring ? life : null;
     }
 }

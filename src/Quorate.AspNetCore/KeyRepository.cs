@@ -1,4 +1,5 @@
 using System.Text;
+using System.Xml;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 using Quorate.Client.Shell;
@@ -24,7 +25,7 @@ internal sealed class KeyRepository(SeatMap map)
         string name = string.IsNullOrEmpty(friendlyName) ? Guid.NewGuid().ToString() : friendlyName;
         var call = map.Begin(name, out int keyLength);
         call.Bytes.Bytes(Encoding.UTF8.GetBytes(element.ToString(SaveOptions.DisableFormatting)));
-        map.SetAsync(call, keyLength, 0, waits: true, default).GetAwaiter().GetResult();
+        Blocking.Run(() => map.SetAsync(call, keyLength, 0, default));
     }
 
 #if NET9_0_OR_GREATER
@@ -34,15 +35,26 @@ internal sealed class KeyRepository(SeatMap map)
         var stored = Read();
         chooseElements(stored);
         foreach (var chosen in stored.Where(s => s.DeletionOrder is not null).OrderBy(s => s.DeletionOrder))
-            map.RemoveAsync(chosen.Name, waits: true, default).GetAwaiter().GetResult();
+            Blocking.Run(() => map.RemoveAsync(chosen.Name, default));
         return true;
     }
 #endif
 
     private List<StoredElement> Read()
     {
-        var entries = map.ReadAllAsync(waits: true, default).GetAwaiter().GetResult();
-        return entries.ConvertAll(e => new StoredElement(e.Key, XElement.Parse(Encoding.UTF8.GetString(e.Value))));
+        var stored = new List<StoredElement>();
+        foreach (var entry in Blocking.Run(() => map.ReadAllAsync(default)))
+        {
+            try
+            {
+                stored.Add(new StoredElement(entry.Key, XElement.Parse(Encoding.UTF8.GetString(entry.Value))));
+            }
+            catch (XmlException wrong)
+            {
+                map.LeaveOut(new FormatException($"Cannot read the entry \"{entry.Key}\" of {map} as XML: {wrong.Message}"));
+            }
+        }
+        return stored;
     }
 
     private sealed class StoredElement(string name, XElement element)

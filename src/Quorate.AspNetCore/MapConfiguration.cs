@@ -1,44 +1,43 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Quorate.Client.Shell;
+using Quorate.Kernel.Typed;
 
 namespace Quorate.AspNetCore;
 
-/// <param name="ConnectionString">Of the members, as the sources before this one have it.</param>
-internal sealed record MapConfigurationSource(string ConnectionString, string Map, bool IsOptional) : IConfigurationSource
+internal sealed record MapConfigurationSource(QuorateClientOptions Client, string Map, bool IsOptional) : IConfigurationSource
 {
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new MapConfigurationProvider(this);
 }
 
 /// <summary>
-/// The entries of a map as settings. It has a client of its own, since services are made only after the configuration. The first load waits
-/// for members as long as a session's time-out; from then on the map is followed, through any outage.
+/// Provides the entries of a map as settings. It has its own client, because services are created after the configuration. The first load
+/// waits for a bounded time. After it the map is followed, through any outage.
 /// </summary>
 internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposable
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
-
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5), s_optionalWait = TimeSpan.FromSeconds(1.5);
     private readonly MapConfigurationSource _source;
     private readonly CancellationTokenSource _over = new();
-    private readonly QuorateClient _client;
+    private readonly ConnectedClient _client;
+    private HashSet<string> _reported = [];
     private bool _isFollowing;
 
     public MapConfigurationProvider(MapConfigurationSource source)
     {
         _source = source;
-        _client = QuorateClient.Create(source.ConnectionString);
+        _client = (ConnectedClient)QuorateClient.Create(source.Client);
     }
 
     public override void Load()
     {
-        if (_isFollowing) return; // what there is has come already
+        if (_isFollowing) return; // the settings are current already
         try
         {
-            Data = Read();
+            Data = SettingsOf(ReadEntries());
         }
         catch
         {
-            Dispose(); // nobody else does it for a source that could not be added
+            Dispose(); // the configuration does not dispose a source that could not be added
             throw;
         }
         _isFollowing = true;
@@ -49,30 +48,32 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
     {
         if (_over.IsCancellationRequested) return;
         _over.Cancel();
-        _client.DisposeAsync().AsTask().GetAwaiter().GetResult();
+        _client.Dispose();
     }
 
     public override string ToString() => $"the map \"{_source.Map}\" of Quorate";
 
-    private Dictionary<string, string?> Read()
+    private IEnumerable<KeyValuePair<string, byte[]>> ReadEntries()
     {
+        var timeout = _source.IsOptional ? s_optionalWait : _client.OperationTimeout ?? _client.SessionTimeout;
         try
         {
-            var entries = new SeatMap(_client, _source.Map).ReadAllAsync(waits: true, default).GetAwaiter().GetResult();
-            if (entries.Count == 0 && !_source.IsOptional)
-                throw new QuorateConfigurationException(
+            var map = new SeatMap(_client, GroupRow.DefaultName, _source.Map, timeout);
+            var entries = Blocking.Run(() => map.ReadAllAsync(default));
+            return entries.Count > 0 || _source.IsOptional ? entries.Select(static e => KeyValuePair.Create(e.Key, e.Value))
+                : throw new QuorateConfigurationException(
                     $"the map \"{_source.Map}\" has no entries to be settings: write some, or call AddQuorate with optional: true");
-            return SettingValues.Of(entries.Select(e => KeyValuePair.Create(e.Key, e.Value)));
         }
         catch (QuorateUnavailableException) when (_source.IsOptional)
         {
-            return SettingValues.Of([]); // they come as soon as members do
+            return []; // they are loaded as soon as a member serves
         }
         catch (QuorateUnavailableException missing)
         {
             throw new QuorateUnavailableException(
                 $"the settings in the map \"{_source.Map}\" cannot be read, and AddQuorate was not told that they are optional: " +
-                missing.Message, missing);
+                $"{missing.Message}. If this application embeds the member, start that member first and pass it to Services.AddQuorate",
+                missing);
         }
     }
 
@@ -83,7 +84,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         {
             try
             {
-                await foreach (var entries in map.FollowAsync(over).ConfigureAwait(false)) Take(SettingValues.Of(entries));
+                await foreach (var entries in map.FollowAsync(over).ConfigureAwait(false)) Take(SettingsOf(entries));
             }
             catch (Exception) when (over.IsCancellationRequested)
             {
@@ -91,11 +92,21 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
             }
             catch (Exception failed)
             {
-                // There is no logger yet where configurations are made. What failed may have been somebody who heard of a change.
-                Trace.TraceError($"{this} is followed again in {s_pause.TotalSeconds} s, since this failed: {failed}");
+                _client.Log.Note(NoteKind.ClientWork, 3, $"Following {this} failed, and restarts in {s_pause.TotalSeconds} s: {failed}");
                 await Task.Delay(s_pause, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
+    }
+
+    /// <summary>Converts the entries, and logs each unreadable one once.</summary>
+    private Dictionary<string, string?> SettingsOf(IEnumerable<KeyValuePair<string, byte[]>> entries)
+    {
+        var unreadable = new HashSet<string>();
+        var settings = SettingValues.Of(entries, unreadable);
+        foreach (string key in unreadable.Except(_reported))
+            _client.Log.Note(NoteKind.ClientUnreadable, 3, $"The setting \"{key}\" in {this} is not valid Unicode text. It is left out.");
+        _reported = unreadable;
+        return settings;
     }
 
     private void Take(Dictionary<string, string?> settings)
@@ -103,6 +114,13 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         var before = Data;
         if (settings.Count == before.Count && settings.All(s => before.TryGetValue(s.Key, out string? value) && value == s.Value)) return;
         Data = settings;
-        OnReload();
+        try
+        {
+            OnReload();
+        }
+        catch (AggregateException thrown)
+        {
+            _client.Log.Note(NoteKind.ClientWork, 3, $"A listener to changes of {this} failed: {thrown.InnerException}");
+        }
     }
 }

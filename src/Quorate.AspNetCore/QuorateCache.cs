@@ -14,44 +14,44 @@ internal sealed class QuorateCache(SeatMap map)
 {
     private readonly RecentRenewals _renewals = new();
 
-    public byte[]? Get(string key) => ReadAsync(key, null, isArray: true, waits: true, default).GetAwaiter().GetResult();
+    public byte[]? Get(string key) => Blocking.Run(() => ReadAsync(key, null, isArray: true, default));
 
     public Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
-        ReadAsync(key, null, isArray: true, waits: false, token);
+        ReadAsync(key, null, isArray: true, token);
 
     public bool TryGet(string key, IBufferWriter<byte> destination)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        return ReadAsync(key, destination, isArray: false, waits: true, default).GetAwaiter().GetResult() is not null;
+        return Blocking.Run(() => ReadAsync(key, destination, isArray: false, default)) is not null;
     }
 
     public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        return await ReadAsync(key, destination, isArray: false, waits: false, token).ConfigureAwait(false) is not null;
+        return await ReadAsync(key, destination, isArray: false, token).ConfigureAwait(false) is not null;
     }
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
-        WriteAsync(key, Whole(value), options, waits: true, default).GetAwaiter().GetResult();
+        Blocking.Run(() => WriteAsync(key, Whole(value), options, default));
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default) =>
-        WriteAsync(key, Whole(value), options, waits: false, token);
+        WriteAsync(key, Whole(value), options, token);
 
     public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
-        WriteAsync(key, value, options, waits: true, default).GetAwaiter().GetResult();
+        Blocking.Run(() => WriteAsync(key, value, options, default));
 
     public ValueTask SetAsync(
         string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default) =>
-        new(WriteAsync(key, value, options, waits: false, token));
+        new(WriteAsync(key, value, options, token));
 
-    public void Refresh(string key) => ReadAsync(key, null, isArray: false, waits: true, default).GetAwaiter().GetResult();
+    public void Refresh(string key) => Blocking.Run(() => ReadAsync(key, null, isArray: false, default));
 
     public Task RefreshAsync(string key, CancellationToken token = default) =>
-        ReadAsync(key, null, isArray: false, waits: false, token);
+        ReadAsync(key, null, isArray: false, token);
 
-    public void Remove(string key) => map.RemoveAsync(key, waits: true, default).GetAwaiter().GetResult();
+    public void Remove(string key) => Blocking.Run(() => map.RemoveAsync(key, default));
 
-    public Task RemoveAsync(string key, CancellationToken token = default) => map.RemoveAsync(key, waits: false, token);
+    public Task RemoveAsync(string key, CancellationToken token = default) => map.RemoveAsync(key, token);
 
     private static ReadOnlySequence<byte> Whole(byte[] value)
     {
@@ -61,11 +61,12 @@ internal sealed class QuorateCache(SeatMap map)
 
     /// <summary>Reads an entry and starts its sliding time anew. Null: it is gone. Whoever wants no array gets an empty one.</summary>
     private async Task<byte[]?> ReadAsync(
-        string key, IBufferWriter<byte>? into, bool isArray, bool waits, CancellationToken cancellationToken)
+        string key, IBufferWriter<byte>? into, bool isArray, CancellationToken cancellationToken)
     {
-        var found = await map.FindAsync(key, waits, cancellationToken).ConfigureAwait(false);
+        var found = await map.FindAsync(key, cancellationToken).ConfigureAwait(false);
         if (found is null) return null;
-        var life = CacheLife.Read(SeatMap.ValueOf(found, out long version), out var value);
+        var life = CacheLife.Read(SeatMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
+            $"Cannot read the entry \"{key}\" of {map}: it was not written by this cache. Give the cache a map of its own.");
         bool isOver = life.IsOver(DateTimeOffset.UtcNow, out long left);
         if (!isOver) into?.Write(value);
         byte[] array = isArray ? value.ToArray() : [];
@@ -74,14 +75,14 @@ internal sealed class QuorateCache(SeatMap map)
         if (life.SlidingMillis > 0 && _renewals.IsDue(key, life.GraceMillis))
         {
             long askedAt = ClientClock.Micros();
-            await map.ExpireAfterAsync(key, version, left, waits, cancellationToken).ConfigureAwait(false);
+            await map.ExpireAfterAsync(key, version, left, cancellationToken).ConfigureAwait(false);
             _renewals.Add(key, askedAt);
         }
         return array;
     }
 
-    private async Task WriteAsync(
-        string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, bool waits, CancellationToken cancellationToken)
+    private async Task<bool> WriteAsync(
+        string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
         var life = CacheLife.Of(options, DateTimeOffset.UtcNow, out long left);
@@ -89,7 +90,8 @@ internal sealed class QuorateCache(SeatMap map)
         life.Write(call.Bytes);
         foreach (var part in value) call.Bytes.Bytes(part.Span);
         long askedAt = ClientClock.Micros();
-        await map.SetAsync(call, keyLength, left, waits, cancellationToken).ConfigureAwait(false);
+        await map.SetAsync(call, keyLength, left, cancellationToken).ConfigureAwait(false);
         if (life.SlidingMillis > 0) _renewals.Add(key, askedAt);
+        return true;
     }
 }

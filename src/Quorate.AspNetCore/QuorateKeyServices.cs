@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Options;
 using Quorate.AspNetCore;
 using Quorate.Client.Shell;
+using Quorate.Kernel.Typed;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -18,7 +19,8 @@ public static class QuorateDataProtectionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(map);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider => new ConfigureOptions<KeyManagementOptions>(
-            options => options.XmlRepository = new KeyRepository(new SeatMap(provider.FindQuorate(), map))));
+            options => options.XmlRepository = new KeyRepository(
+                new SeatMap(provider.FindQuorate(), GroupRow.DefaultName, map, SeatMap.DefaultTimeout))));
         return builder;
     }
 }

@@ -5,49 +5,69 @@ using Microsoft.Extensions.Configuration;
 namespace Quorate.AspNetCore;
 
 /// <summary>
-/// What entries say as settings. A value is what the client's default serializer has written: a text or a number is one setting, and an
-/// object has one for each of its members, as in appsettings.json. Bytes that are no JSON are a text.
+/// Converts map entries to settings, as the JSON provider converts appsettings.json: a string or number is one setting, and an object or
+/// array has one for each of its members. Bytes that are not JSON are taken as UTF-8 text.
 /// </summary>
-internal static class SettingValues
+internal sealed class SettingValues(ISet<string> unreadable)
 {
-    /// <summary>Keys are the same in any case. The last of such keys counts, in the order of the map.</summary>
-    public static Dictionary<string, string?> Of(IEnumerable<KeyValuePair<string, byte[]>> entries)
+    private readonly Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Converts entries. Keys are case-insensitive, and of two that differ only in case the later one counts.</summary>
+    /// <param name="entries">The entries, in the order of the map.</param>
+    /// <param name="unreadable">Receives the keys of the settings that are left out because their text is not valid Unicode.</param>
+    public static Dictionary<string, string?> Of(IEnumerable<KeyValuePair<string, byte[]>> entries, ISet<string> unreadable)
     {
-        var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-        foreach (var (key, value) in entries) Add(settings, key, value);
-        return settings;
+        var values = new SettingValues(unreadable);
+        foreach (var (key, value) in entries) values.Add(key, value);
+        return values._settings;
     }
 
-    private static void Add(Dictionary<string, string?> settings, string key, byte[] value)
+    private void Add(string key, byte[] value)
     {
+        var json = value.AsMemory(value is [0xEF, 0xBB, 0xBF, ..] ? 3 : 0);
         try
         {
-            using var read = JsonDocument.Parse(value);
-            Add(settings, key, read.RootElement);
+            using var read = JsonDocument.Parse(json);
+            Add(key, read.RootElement);
         }
         catch (JsonException)
         {
-            settings[key] = Encoding.UTF8.GetString(value);
+            _settings[key] = Encoding.UTF8.GetString(json.Span);
         }
     }
 
-    private static void Add(Dictionary<string, string?> settings, string key, JsonElement value)
+    private void Add(string key, JsonElement value)
     {
-        switch (value.ValueKind)
+        int members = 0;
+        if (value.ValueKind == JsonValueKind.Object)
         {
-            case JsonValueKind.Object:
-                foreach (var member in value.EnumerateObject()) Add(settings, ConfigurationPath.Combine(key, member.Name), member.Value);
-                break;
-            case JsonValueKind.Array:
-                int index = 0;
-                foreach (var item in value.EnumerateArray()) Add(settings, ConfigurationPath.Combine(key, $"{index++}"), item);
-                break;
-            case JsonValueKind.Null:
-                settings[key] = null;
-                break;
-            default:
-                settings[key] = value.ToString();
-                break;
+            foreach (var member in value.EnumerateObject())
+                Try(ConfigurationPath.Combine(key, $"(member {++members})"),
+                    () => Add(ConfigurationPath.Combine(key, member.Name), member.Value));
+        }
+        else if (value.ValueKind == JsonValueKind.Array)
+        {
+            foreach (var item in value.EnumerateArray()) Add(ConfigurationPath.Combine(key, $"{members++}"), item);
+        }
+        if (members > 0) return;
+        Try(key, () => _settings[key] = value.ValueKind switch
+        {
+            JsonValueKind.Null or JsonValueKind.Object => null,
+            JsonValueKind.Array => Environment.Version.Major >= 10 ? "" : null, // as the JSON provider of that version
+            _ => value.ToString(),
+        });
+    }
+
+    /// <summary>The parser accepts strings and names that it cannot decode, and throws when they are read.</summary>
+    private void Try(string key, Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (InvalidOperationException)
+        {
+            unreadable.Add(key);
         }
     }
 }

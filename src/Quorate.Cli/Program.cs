@@ -23,14 +23,7 @@ internal static class Program
     public static int Main(string[] args)
     {
         if (Console.IsOutputRedirected) Spectre.Console.AnsiConsole.Profile.Width = 140;
-        try
-        {
-            return Run(args);
-        }
-        catch (CommandException error)
-        {
-            return Fail(error.Message, error.Code);
-        }
+        return Run(Root(), args);
     }
 
     /// <summary>A plain command at the root, so that it is called quorate whatever the executable is.</summary>
@@ -50,15 +43,35 @@ internal static class Program
         return WithExamples(root);
     }
 
+    /// <summary>Describes an exception that no command has handled, in one line unless QUORATE_STACK_TRACE is set.</summary>
+    private static string Describe(Exception unexpected) =>
+        Environment.GetEnvironmentVariable(EnvironmentSettings.StackTrace) is { Length: > 0 } ? unexpected.ToString()
+        : $"{unexpected.Message.ReplaceLineEndings(" ")} ({unexpected.GetType().Name}; {EnvironmentSettings.StackTrace}=1 shows where)";
+
     internal static int Fail(string message, int code = Wrong)
     {
         Console.Error.WriteLine("quorate: " + message);
         return code;
     }
 
-    private static int Run(string[] args) => Run(Root(), args);
-
+    /// <summary>Runs one command, and turns any exception into one line and an exit code.</summary>
     internal static int Run(Command root, string[] args)
+    {
+        try
+        {
+            return Invoke(root, args);
+        }
+        catch (CommandException error)
+        {
+            return Fail(error.Message, error.Code);
+        }
+        catch (Exception unexpected)
+        {
+            return Fail(Describe(unexpected), 1);
+        }
+    }
+
+    private static int Invoke(Command root, string[] args)
     {
         var how = new ParserConfiguration { EnablePosixBundling = false, ResponseFileTokenReplacer = null };
         var parsed = root.Parse(args, how);

@@ -15,7 +15,11 @@ internal sealed class TimeoutOption
     public TimeoutOption(
         Command command, string description = "waits so long for the members, then exits with 1; default: 10", bool isRecursive = false)
     {
-        _seconds = new Option<double?>("--timeout") { Description = description, HelpName = "SECONDS", Recursive = isRecursive };
+        _seconds = new Option<double?>("--timeout")
+        {
+            Description = description, HelpName = "SECONDS", Recursive = isRecursive,
+            CustomParser = DurationOption.OptionalSeconds,
+        };
         command.Options.Add(_seconds);
     }
 

@@ -13,6 +13,9 @@ internal static partial class EnvironmentSettings
     /// <summary>Of the user by whom commands ask.</summary>
     public const string Password = "QUORATE_PASSWORD";
 
+    /// <summary>Makes a command print the stack trace of an unexpected exception.</summary>
+    public const string StackTrace = "QUORATE_STACK_TRACE";
+
     /// <summary>
     /// What is meant for a member among all variables. Kubernetes describes each Service to every container, one that is called quorate
     /// too: that is nobody's setting.
@@ -23,7 +26,7 @@ internal static partial class EnvironmentSettings
         {
             var match = Ours().Match(written);
             if (!match.Success || OfTests().IsMatch(written) || OfKubernetes().IsMatch(written)
-                || written is Fence or Password || written.Equals(ConfigFile, StringComparison.OrdinalIgnoreCase)) continue;
+                || written is Fence or Password or StackTrace || written.Equals(ConfigFile, StringComparison.OrdinalIgnoreCase)) continue;
             yield return new GivenSetting(match.Groups["name"].Value.Replace("__", ".", StringComparison.Ordinal), value, Source, written);
         }
     }

@@ -69,8 +69,11 @@ internal static partial class SettingValues
     {
         number = 0;
         string plain = Plain(text);
-        if (unit == SettingUnit.Millis && Clock().IsMatch(plain) && TimeSpan.TryParse(plain, CultureInfo.InvariantCulture, out var span))
-            return InRange((decimal)span.TotalMilliseconds, least, most, out number);
+        if (unit == SettingUnit.Millis && Durations.Parse(plain) is { } span)
+        {
+            return span.Ticks % TimeSpan.TicksPerMillisecond != 0 && !plain.Contains(':', StringComparison.Ordinal)
+                ? "is not a whole number of milliseconds" : InRange(span.Ticks / TimeSpan.TicksPerMillisecond, least, most, out number);
+        }
         var match = WithUnit().Match(plain);
         if (!match.Success) return unit switch
         {
@@ -96,16 +99,8 @@ internal static partial class SettingValues
         string lower = name.ToLowerInvariant();
         if (unit == SettingUnit.Millis)
         {
-            factor = lower switch
-            {
-                "ms" or "msec" or "millis" or "milliseconds" => 1,
-                "s" or "sec" or "second" or "seconds" => 1000,
-                "min" or "minute" or "minutes" => 60_000,
-                "h" or "hour" or "hours" => 3_600_000,
-                _ => 0,
-            };
-            return factor > 0 ? null : lower == "m" ? $"may be minutes or milliseconds: write {digits}min or {digits}ms"
-                : "has a unit that is none of ms, s, min and h";
+            factor = Durations.MillisOf(name) ?? 0;
+            return factor > 0 ? null : "has a unit that is none of ms, s, m, min, h and d";
         }
         if (unit == SettingUnit.None) return "is not a number";
         factor = lower switch
@@ -133,8 +128,4 @@ internal static partial class SettingValues
     /// </summary>
     [GeneratedRegex(@"^(?<digits>[+-]?[0-9]+(_[0-9]+)*)(\.0)?\s*(?<unit>[A-Za-z]*)$")]
     private static partial Regex WithUnit();
-
-    /// <summary>Hours, minutes and seconds. .NET reads 24:00:00 as 24 days, so it is none.</summary>
-    [GeneratedRegex(@"^([0-9]+\.)?([01]?[0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]+)?$")]
-    private static partial Regex Clock();
 }

@@ -91,7 +91,8 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         {
             ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
-            ActivityStopped = done => renewed += done.OperationName == "map.expire_after counted" ? 1 : 0,
+            ActivityStopped = done =>
+                renewed += done.OperationName == "map.expire_after" && done.GetTagItem("db.collection.name") is "counted" ? 1 : 0,
         };
         ActivitySource.AddActivityListener(listener);
         var builder = instances.Begin();

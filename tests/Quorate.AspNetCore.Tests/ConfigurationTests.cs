@@ -108,7 +108,7 @@ public class ConfigurationTests : IAsyncLifetime
         configuration["ConnectionStrings:quorate"] = _instances.ConnectionString + ";sessionTimeout=00:00:00.5";
         var missing = Assert.Throws<QuorateUnavailableException>(() => configuration.AddQuorate());
         Assert.Contains("the settings in the map \"settings\" cannot be read", missing.Message, StringComparison.Ordinal);
-        Assert.Contains("no member answered for 0.5 s; tried 127.0.0.1:", missing.Message, StringComparison.Ordinal);
+        Assert.Matches("no member answered for 0.5 s.*; tried 127.0.0.1:", missing.Message);
         configuration.AddQuorate(optional: true);
         Assert.Null(configuration["Rate"]);
     }

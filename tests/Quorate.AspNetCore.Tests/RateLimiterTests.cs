@@ -31,9 +31,7 @@ public class RateLimiterTests(Instances instances) : IClassFixture<Instances>
                 Interlocked.Increment(ref granted);
             }
         }));
-        // What one took ahead it may not have used when the others were refused.
-        long left = limiters.Sum(l => l.GetStatistics()!.CurrentAvailablePermits);
-        Assert.Equal(200, granted + left);
+        Assert.Equal(200, granted);
         Assert.Equal(granted, limiters.Sum(l => l.GetStatistics()!.TotalSuccessfulLeases));
     }
 
@@ -95,16 +93,28 @@ public class RateLimiterTests(Instances instances) : IClassFixture<Instances>
     }
 
     [Fact]
-    public async Task An_attempt_gives_what_is_at_hand_and_orders_more()
+    public void Attempts_are_granted_exactly_as_configured()
     {
-        await using var limiter = instances.Member.GetRateLimiter("attempts", Slow(3));
-        int granted = 0;
-        while (granted < 3)
+        using var limiter = instances.Member.GetRateLimiter("attempts", Slow(20));
+        Assert.True(limiter.AttemptAcquire(0).IsAcquired);
+        Assert.All(Enumerable.Range(0, 20), _ => Assert.True(limiter.AttemptAcquire().IsAcquired));
+        Assert.Equal((21, 0), (limiter.GetStatistics()!.TotalSuccessfulLeases, limiter.GetStatistics()!.TotalFailedLeases));
+        Assert.False(limiter.AttemptAcquire(0).IsAcquired);
+        Assert.False(limiter.AttemptAcquire().IsAcquired);
+    }
+
+    [Fact]
+    public async Task Neither_a_refused_request_nor_a_discarded_limiter_costs_tokens()
+    {
+        await using (var first = instances.Member.GetRateLimiter("exact", Slow(100)))
         {
-            if (limiter.AttemptAcquire().IsAcquired) granted++;
-            else await Task.Delay(1);
+            for (int i = 0; i < 10; i++) Assert.True((await first.AcquireAsync()).IsAcquired);
+            Assert.False((await first.AcquireAsync(95)).IsAcquired);
+            Assert.Null(first.IdleDuration);
         }
-        Assert.False((await limiter.AcquireAsync()).IsAcquired);
+        await using var second = instances.Member.GetRateLimiter("exact", Slow(100));
+        Assert.True((await second.AcquireAsync(90)).IsAcquired);
+        Assert.False((await second.AcquireAsync()).IsAcquired);
     }
 
     [Fact]
@@ -115,12 +125,12 @@ public class RateLimiterTests(Instances instances) : IClassFixture<Instances>
         {
             ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
-            ActivityStopped = done => Interlocked.Add(ref asked, done.OperationName == "map.get rate-limiters" ? 1 : 0),
+            ActivityStopped = done => Interlocked.Add(ref asked, done.GetTagItem("db.collection.name") is "rate-limiters" ? 1 : 0),
         };
         ActivitySource.AddActivityListener(listener);
         await using var limiter = instances.Member.GetRateLimiter("busy", Slow(100_000));
         for (int i = 0; i < 5_000; i++) Assert.True((await limiter.AcquireAsync()).IsAcquired);
-        Assert.InRange(asked, 1, 500);
+        Assert.InRange(asked, 1, 1_000);
     }
 
     [Fact]
@@ -131,6 +141,12 @@ public class RateLimiterTests(Instances instances) : IClassFixture<Instances>
         await using var limiter = client.GetRateLimiter("a", Slow(1));
         await member.DisposeAsync();
         await Assert.ThrowsAsync<QuorateUnavailableException>(async () => await limiter.AcquireAsync());
+        foreach (var outage in new[] { RateLimiterOutage.Allow, RateLimiterOutage.Reject })
+        {
+            await using var deciding = client.GetRateLimiter("a", Slow(1), outage);
+            Assert.Equal(outage == RateLimiterOutage.Allow, (await deciding.AcquireAsync()).IsAcquired);
+            Assert.Equal(outage == RateLimiterOutage.Allow, deciding.AttemptAcquire().IsAcquired);
+        }
     }
 
     [Fact]

@@ -209,7 +209,6 @@ public class SettingsTests
     [Theory]
     [InlineData("segmentBytes=64MB", "write 64MiB or 64000000")]
     [InlineData("recordSize=2g", "write 2GiB or 2000000000")]
-    [InlineData("tickTime=5m", "write 5min or 5ms")]
     [InlineData("tickTime=2.000", "is not a number of milliseconds, as in 2000 or 2s")]
     [InlineData("tickTime=1,000", "is not a number of milliseconds")]
     [InlineData("maxSessionTimeout=24:00:00", "is not a number of milliseconds")]

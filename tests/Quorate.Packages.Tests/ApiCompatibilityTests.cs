@@ -29,7 +29,8 @@ public class ApiCompatibilityTests(Outside outside)
     {
         // The SDK skips the validation if this file is newer than the assembly, whatever the baseline is.
         string project = Path.Combine(Outside.Checkout, "src", package);
-        File.Delete(Path.Combine(project, "obj", Outside.Configuration, "net10.0", "Microsoft.NET.ApiCompat.ValidatePackage.semaphore"));
+        string built = Path.Combine(project, "obj", Outside.Configuration);
+        foreach (string file in Directory.GetFiles(built, "*.ValidatePackage.semaphore", SearchOption.AllDirectories)) File.Delete(file);
         return outside.RunAsync(
             Outside.Checkout, "dotnet", "pack", project, "-c", Outside.Configuration, "--no-build", "-v", "normal",
             "-o", outside.PathOf("validated", baseline), "-p:EnablePackageValidation=true",

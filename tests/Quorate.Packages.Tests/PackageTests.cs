@@ -80,7 +80,8 @@ public class PackageTests(Outside outside)
     private static void AssertAssemblies(ZipArchive package, params string[] parts)
     {
         var assemblies = package.Entries.Select(e => e.FullName).Where(f => Path.GetExtension(f) == ".dll");
-        Assert.Equal(parts.Select(p => $"lib/net10.0/Quorate{p}.dll"), assemblies.Order(StringComparer.Ordinal));
+        string[] frameworks = parts.Contains("") ? ["net10.0"] : ["net10.0", "net8.0"]; // only a member needs .NET 10
+        Assert.Equal(frameworks.SelectMany(f => parts.Select(p => $"lib/{f}/Quorate{p}.dll")), assemblies.Order(StringComparer.Ordinal));
     }
 
     private static XElement About(ZipArchive package, string id)
@@ -90,7 +91,7 @@ public class PackageTests(Outside outside)
     }
 
     private static IEnumerable<string> Dependencies(XElement about) =>
-        about.Descendants().Where(e => e.Name.LocalName == "dependency")
+        about.Descendants().Single(e => e.Attribute("targetFramework")?.Value == "net10.0").Elements()
             .Select(e => $"{e.Attribute("id")!.Value} {e.Attribute("version")!.Value}");
 
     /// <summary>A debugger steps into our sources, and a stack trace has their lines, without anything to download.</summary>
@@ -121,6 +122,7 @@ public class PackageTests(Outside outside)
         string app = await outside.MakeAppAsync("package", $"<PackageReference Include=\"Quorate\" Version=\"{VersionOf("Quorate")}\" />");
         string said = await BuildAndRunAsync(app, await CompileClientAsync());
         Assert.Contains("ahead of time: report True True", said, StringComparison.Ordinal);
+        Assert.Matches(@"values: \(north, Friday\) \(7, bolt\) 5 a,b x (stored|refused)", said);
     }
 
     /// <summary>A program with Quorate.Client alone, trimmed and compiled ahead of time; any warning of it fails.</summary>
@@ -128,10 +130,7 @@ public class PackageTests(Outside outside)
     {
         string reference = $"<PackageReference Include=\"Quorate.Client\" Version=\"{VersionOf("Quorate.Client")}\" />";
         string folder = await outside.MakeAppAsync("ahead", reference, "Client"), published = Path.Combine(folder, "out");
-        // The compiler and the abstractions come from where all users have them.
-        const string Source = "<add key=\"nuget.org\" value=\"https://api.nuget.org/v3/index.json\" protocolVersion=\"3\" />";
-        await File.WriteAllTextAsync(
-            Path.Combine(folder, "nuget.config"), $"<configuration><packageSources>{Source}</packageSources></configuration>");
+        await AddNuGetOrgAsync(folder); // for the compiler and the abstractions
         await outside.RunAsync(folder, "dotnet", "publish", "-c", "Release", "-v", "quiet", "--use-current-runtime", "-o", published);
         return Path.Combine(published, "Client");
     }
@@ -156,6 +155,7 @@ public class PackageTests(Outside outside)
         string folder = outside.PathOf("clone");
         await outside.RunAsync(folder, "git", "init", "-q");
         await outside.RunAsync(folder, "git", "-c", "protocol.file.allow=always", "submodule", "add", address, "quorate");
+        await AddNuGetOrgAsync(folder); // for the reference assemblies of .NET 8
         await BuildAndRunAsync(app);
     }
 
@@ -171,6 +171,12 @@ public class PackageTests(Outside outside)
         string said = await outside.RunAsync(folder, quorate, "bench", "failover", "--dev", "--rounds", "1", "--conns", "0");
         Assert.Contains("of 1 kills", said, StringComparison.Ordinal);
     }
+
+    private static Task AddNuGetOrgAsync(string folder) => File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), """
+        <configuration>
+          <packageSources><add key="nuget.org" value="https://api.nuget.org/v3/index.json" protocolVersion="3" /></packageSources>
+        </configuration>
+        """);
 
     private async Task<string> BuildAndRunAsync(string app, params string[] more)
     {

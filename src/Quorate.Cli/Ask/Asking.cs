@@ -22,10 +22,12 @@ internal sealed class Asking(IReadOnlyList<HttpPlace> places, IReadOnlyList<(str
 /// <summary>The options of every command that asks a member over HTTP.</summary>
 internal sealed class AskingOptions
 {
+    public const int DefaultPort = 8080;
+
     private readonly Option<string> _http = new("--http")
     {
         Description = "the HTTP side of a member, which names the others; or of several", HelpName = "HOST:PORT[/PREFIX],...",
-        DefaultValueFactory = _ => "127.0.0.1:8080",
+        DefaultValueFactory = _ => DefaultHttp,
     };
 
     private readonly Option<string[]> _header = new("--header")
@@ -45,6 +47,9 @@ internal sealed class AskingOptions
         command.Options.Add(_header);
         _tls = new TlsFlags(command, recursive);
     }
+
+    /// <summary>Gets or sets the default of --http. A shell sets it, so that all of its commands go to the same cluster.</summary>
+    public static string DefaultHttp { get; set; } = $"127.0.0.1:{DefaultPort}";
 
     public Asking Of(ParseResult parsed) =>
         new(Member.Parse(parsed.GetValue(_http)!), [.. (parsed.GetValue(_header) ?? []).Select(Header)], _tls.Of(parsed));

@@ -18,7 +18,11 @@ internal static class BenchCommand
         var servers = Servers();
         var conns = new Option<int>("--conns") { Description = "connections, spread over the servers", DefaultValueFactory = _ => 30, HelpName = "N" };
         var pipeline = new Option<int>("--pipeline") { Description = "requests in flight on each", DefaultValueFactory = _ => 16, HelpName = "N" };
-        var seconds = new Option<double>("--seconds") { Description = "how long to measure, after two seconds of warming up", DefaultValueFactory = _ => 10, HelpName = "S" };
+        var seconds = new Option<double>("--seconds")
+        {
+            Description = "how long to measure, after two seconds of warming up", DefaultValueFactory = _ => 10, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
+        };
         var size = new Option<int?>("--size") { Description = "bytes of a node", HelpName = "BYTES" };
         var keys = new Option<int>("--keys") { Description = "how many nodes", DefaultValueFactory = _ => 1000, HelpName = "N" };
         var reads = new Option<int>("--read-pct") { Description = "reads of a hundred, for mix", DefaultValueFactory = _ => 90, HelpName = "N" };

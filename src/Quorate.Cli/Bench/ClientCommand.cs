@@ -25,6 +25,7 @@ internal static class ClientCommand
         var seconds = new Option<double>("--seconds")
         {
             Description = "how long each is measured", DefaultValueFactory = _ => 5, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
         };
         var writesOnly = new Option<bool>("--writes-only") { Description = "measure only the two write rates" };
         var json = new Option<bool>("--json") { Description = "one line of JSON instead of the table" };

@@ -11,6 +11,7 @@ internal static class GroupsBenchCommand
         var seconds = new Option<double>("--seconds")
         {
             Description = "how long each is measured", DefaultValueFactory = _ => 2, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
         };
         var only = new Option<string>("--only")
         {

@@ -17,7 +17,11 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
 
     public static Command Make()
     {
-        var length = new Option<double>("--seconds") { Description = "how long it lasts", DefaultValueFactory = _ => 6, HelpName = "S" };
+        var length = new Option<double>("--seconds")
+        {
+            Description = "how long it lasts", DefaultValueFactory = _ => 6, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
+        };
         var command = new Command("partition",
             "Cuts one of three members off, and shows what a raft map and a gossip map answer on both sides.") { length };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>

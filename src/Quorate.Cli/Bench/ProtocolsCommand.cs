@@ -12,7 +12,11 @@ internal static class ProtocolsCommand
     {
         var only = new Option<string>("--protocols") { Description = "which, separated by commas", DefaultValueFactory = _ => string.Join(',', GroupProtocol.Names), HelpName = "NAME,..." };
         var rounds = new Option<int>("--rounds") { Description = "how often each is loaded, in turn with the others; medians count", DefaultValueFactory = _ => 3, HelpName = "N" };
-        var seconds = new Option<double>("--seconds") { Description = "how long each load is measured", DefaultValueFactory = _ => 4, HelpName = "S" };
+        var seconds = new Option<double>("--seconds")
+        {
+            Description = "how long each load is measured", DefaultValueFactory = _ => 4, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
+        };
         var kills = new Option<int>("--kills") { Description = "how often each leader is killed", DefaultValueFactory = _ => 8, HelpName = "N" };
         var command = new Command("protocols", "Puts every protocol under the same loads and the same strikes, three members each (pbft: four), and prints one table.") { only, rounds, seconds, kills };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>

@@ -14,7 +14,11 @@ internal static class ChaosCommand
 {
     public static Command Make()
     {
-        var seconds = new Option<double?>("--seconds") { Description = "how long to strike; without --kills: 60", HelpName = "S" };
+        var seconds = new Option<double?>("--seconds")
+        {
+            Description = "how long to strike; without --kills: 60", HelpName = "S",
+            CustomParser = DurationOption.OptionalSeconds,
+        };
         var kills = new Option<int?>("--kills") { Description = "how many kills and pauses, at most", HelpName = "N" };
         var nodes = new Option<int?>("--nodes") { Description = "members; with pbft 4 or 7. Default: the smaller number", HelpName = "3|5" };
         var seed = new Option<ulong?>("--seed") { Description = "chooses what is struck and asked; the moments are the machine's. Default: drawn, and said", HelpName = "N" };

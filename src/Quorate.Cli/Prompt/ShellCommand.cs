@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Quorate.Cli.Ask;
 using Quorate.Cli.Typed;
+using Quorate.Client.Shell;
 
 namespace Quorate.Cli.Prompt;
 
@@ -21,13 +22,23 @@ internal static class ShellCommand
             "Takes commands line by line, without the word quorate: map put settings colour blue. From a pipe, too; then the exit code is "
                 + "that of the last command.");
         var talking = new Talking(command, hasJson: false);
+        var http = new Option<string?>("--http")
+        {
+            Description = "the HTTP address for status, members and transfer; default: port 8080 of the hosts in --servers",
+            HelpName = "HOST:PORT[/PREFIX],...",
+        };
+        command.Options.Add(http);
         command.SetAction(parsed => talking.RunAsync(parsed, client =>
         {
             Talking.Kept = client;
+            AskingOptions.DefaultHttp = parsed.GetValue(http) ?? DefaultHttpOf(talking.ServersOf(parsed));
             return Task.FromResult(Run(Console.IsInputRedirected ? Console.In.ReadLine : null));
         }).GetAwaiter().GetResult());
         return command;
     }
+
+    private static string DefaultHttpOf(string servers) => string.Join(',', ConnectionString.Addresses(servers.Split(';')[0])
+        .Select(static server => $"{server[..server.LastIndexOf(':')]}:{AskingOptions.DefaultPort}").Distinct());
 
     /// <param name="piped">Where lines come from; null: somebody types them.</param>
     private static int Run(Func<string?>? piped)
@@ -51,16 +62,9 @@ internal static class ShellCommand
 
     private static int Run(Command root, string[] words)
     {
-        try
-        {
-            int code = Program.Run(root, words);
-            if (words is ["--help"]) Console.WriteLine(Words);
-            return code;
-        }
-        catch (CommandException error)
-        {
-            return Program.Fail(error.Message, error.Code);
-        }
+        int code = Program.Run(root, words);
+        if (words is ["--help"]) Console.WriteLine(Words);
+        return code;
     }
 
     /// <summary>Those that ask a cluster. Whoever wants to start something has another window.</summary>

@@ -16,13 +16,21 @@ internal static class SimCommand
         var seeds = new Option<string>("--seeds") { Description = "many worlds: from..to (to is left out)", DefaultValueFactory = _ => "0..400", HelpName = "FROM..TO" };
         var protocol = new Option<string>("--protocol") { Description = "only worlds of this protocol; default: of raft and caspaxos", HelpName = string.Join('|', SimWorlds.Protocols) };
         var world = new Option<string>("--world") { Description = "core: protocol and storage, message by message; calm, busy: Raft's with few faults, at 100 operations a second or as many as go; served: whole members and their clients; default: one of four is served", HelpName = string.Join('|', SimWorlds.Names) };
-        var seconds = new Option<double>("--fault-seconds") { Description = "simulated seconds of faults in each world", DefaultValueFactory = _ => 3, HelpName = "S" };
+        var seconds = new Option<double>("--fault-seconds")
+        {
+            Description = "simulated seconds of faults in each world", DefaultValueFactory = _ => 3, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
+        };
         var workers = new Option<int>("--workers") { Description = "worlds at once; default: one a core", DefaultValueFactory = _ => Environment.ProcessorCount, HelpName = "N" };
         var scenario = new Option<FileInfo>("--scenario") { Description = "plays a scenario file and prints what comes of it", HelpName = "FILE" };
         var trace = new Option<bool>("--trace") { Description = "every event, of a scenario too" };
         var picture = new Option<FileInfo>("--picture") { Description = "draws the one world into this HTML page", HelpName = "FILE" };
         var output = new Option<DirectoryInfo>("--out") { Description = "where a failing world's scenario and picture are written", DefaultValueFactory = _ => new DirectoryInfo("quorate-sim"), HelpName = "DIR" };
-        var shrink = new Option<double>("--shrink-seconds") { Description = "how long a failing world may be made smaller; 0: not at all", DefaultValueFactory = _ => 60, HelpName = "S" };
+        var shrink = new Option<double>("--shrink-seconds")
+        {
+            Description = "how long a failing world may be made smaller; 0: not at all", DefaultValueFactory = _ => 60, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
+        };
         var mutants = new Option<string?>("--mutants") { Description = "hunts planted bugs (all, or one by its name) in a build of its own and prints how many seeds each took", HelpName = "NAME", Arity = ArgumentArity.ZeroOrOne };
         var coverage = new Option<bool>("--coverage") { Description = "which numbered rule, message, role and fault the seeds exercised (in a build of its own), and what never was" };
         var command = new Command("sim", "Runs simulated worlds (crashes, partitions, lost and torn disks) and checks every promise in them.") { seed, seeds, protocol, world, seconds, workers, scenario, trace, picture, output, shrink, mutants, coverage };

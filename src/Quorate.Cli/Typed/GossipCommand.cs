@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Quorate.Client.Shell;
 using Quorate.Http.Data;
 
 namespace Quorate.Cli.Typed;
@@ -21,10 +22,11 @@ internal static class GossipCommand
     {
         Argument<string> name = Name("the map"), key = Key(), value = new("VALUE") { Description = "JSON, or else a text" };
         var command = new Command("put", "Gives an entry a value, over all that the member has which answers.") { name, key, value };
+        var keyType = MapCommand.AddKeyType(command, "string");
         return Do(command, async (group, parsed, _, cancelled) =>
         {
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
-            await group.GetMap<string, byte[]>(parsed.GetValue(name)!).PutAsync(parsed.GetValue(key)!, given, null, cancelled)
+            await MapOf(group, parsed, name, keyType).PutAsync(parsed.GetValue(key)!, given, null, cancelled)
                 .ConfigureAwait(false);
             return 0;
         });
@@ -38,10 +40,11 @@ internal static class GossipCommand
         {
             name, key,
         };
+        var keyType = MapCommand.AddKeyType(command, "string");
         return Do(command, async (group, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
-            var seen = await group.GetMap<string, byte[]>(parsed.GetValue(name)!).SeeAsync(asked, cancelled).ConfigureAwait(false);
+            var seen = await MapOf(group, parsed, name, keyType).SeeAsync(asked, cancelled).ConfigureAwait(false);
             if (seen is null) return Talking.None;
             if (json) Show(asked, seen);
             else
@@ -54,9 +57,10 @@ internal static class GossipCommand
     {
         Argument<string> name = Name("the map"), key = Key();
         var command = new Command("remove", "Removes an entry. What somebody writes at the same time stays.") { name, key };
+        var keyType = MapCommand.AddKeyType(command, "string");
         return Do(command, async (group, parsed, _, cancelled) =>
         {
-            await group.GetMap<string, byte[]>(parsed.GetValue(name)!).RemoveAsync(parsed.GetValue(key)!, null, cancelled)
+            await MapOf(group, parsed, name, keyType).RemoveAsync(parsed.GetValue(key)!, null, cancelled)
                 .ConfigureAwait(false);
             return 0;
         });
@@ -66,9 +70,10 @@ internal static class GossipCommand
     {
         var name = Name("the map");
         var command = new Command("list", "Prints all entries that one member has, a line for each value: key, tab, value.") { name };
+        var keyType = MapCommand.AddKeyType(command, "string");
         return Do(command, async (group, parsed, json, cancelled) =>
         {
-            var map = group.GetMap<string, byte[]>(parsed.GetValue(name)!);
+            var map = MapOf(group, parsed, name, keyType);
             await foreach (var (key, seen) in map.SeeAllAsync(cancelled).ConfigureAwait(false))
                 if (json) Show(key, seen);
                 else
@@ -86,6 +91,7 @@ internal static class GossipCommand
         {
             name,
         };
+        var keyType = MapCommand.AddKeyType(command, "string");
         var talking = new Talking(command, hasGroup: true);
         command.SetAction(parsed => talking.RunAsync(parsed, async client =>
         {
@@ -93,7 +99,7 @@ internal static class GossipCommand
             using var interrupt = new Interrupt();
             try
             {
-                await foreach (var (key, seen) in group.GetMap<string, byte[]>(parsed.GetValue(name)!).WatchAsync(interrupt.Token)
+                await foreach (var (key, seen) in MapOf(group, parsed, name, keyType).WatchAsync(interrupt.Token)
                     .ConfigureAwait(false))
                 {
                     if (json) Show(key, seen);
@@ -127,11 +133,26 @@ internal static class GossipCommand
         });
     }
 
+    /// <summary>Gets a map with the key type of the command line. Gossip maps record none.</summary>
+    private static GossipMap<string, byte[]> MapOf(
+        QuorateGossip group, ParseResult parsed, Argument<string> name, Option<string?> keyType) =>
+        ((ConnectedGossip)group).GetMap<string, byte[]>(parsed.GetValue(name)!, TextKeys.Of(parsed.GetValue(keyType) ?? "string"));
+
     private static void Show(string key, Seen<byte[]>? seen) => Shown.Line(line =>
     {
         line.WriteString("key", key);
         line.WriteStartArray("values");
-        foreach (byte[] one in seen?.Values ?? []) line.WriteRawValue(one);
+        foreach (byte[] one in seen?.Values ?? [])
+        {
+            if (JsonText.IsJson(one))
+            {
+                line.WriteRawValue(JsonText.OneLine(one));
+                continue;
+            }
+            line.WriteStartObject();
+            JsonText.WriteValue(line, one);
+            line.WriteEndObject();
+        }
         line.WriteEndArray();
     });
 

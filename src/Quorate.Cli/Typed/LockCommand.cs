@@ -20,6 +20,7 @@ internal static class LockCommand
         var wait = new Option<double?>("--wait", "--timeout")
         {
             Description = "gives up after so long; default: waits for ever", HelpName = "SECONDS",
+            CustomParser = DurationOption.OptionalSeconds,
         };
         var command = new Command("lock",
             "Runs a command while it holds a lock, and ends with the command's exit code. The command finds its fencing token in "

@@ -3,9 +3,10 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Typed;
 
-/// <summary>`quorate map`: the entries that the client for .NET has as a map with keys of text.</summary>
+/// <summary>`quorate map`: the maps of the client for .NET, with their keys written as text.</summary>
 internal static class MapCommand
 {
+    private const string KeyType = "--key-type", RecordedType = "the type that the map has recorded, or string";
     private const string ValueText = "JSON, or else a text: 5 and true are no texts, '\"5\"' is one";
 
     public static Command Make() =>
@@ -17,6 +18,14 @@ internal static class MapCommand
 
     private static Option<string> Prefix() =>
         new("--prefix") { Description = "only keys that begin so", HelpName = "TEXT", DefaultValueFactory = _ => "" };
+
+    /// <summary>Adds the option that names the type of a map's keys.</summary>
+    public static Option<string?> AddKeyType(Command command, string otherwise)
+    {
+        var option = new Option<string?>(KeyType) { Description = $"{TextKeys.Types}; default: {otherwise}", HelpName = "TYPE" };
+        command.Options.Add(option);
+        return option;
+    }
 
     private static Command Put()
     {
@@ -31,7 +40,8 @@ internal static class MapCommand
             string entry = parsed.GetValue(key)!;
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
             string version = EntryJson.VersionOf(await (parsed.GetValue(life) is { } text
-                ? map.SetAsync(entry, given, LifeOf(text), cancelled) : map.SetAsync(entry, given, cancelled)).ConfigureAwait(false));
+                ? map.All.SetAsync(entry, given, LifeOf(text), cancelled) : map.All.SetAsync(entry, given, cancelled))
+                .ConfigureAwait(false));
             if (json) Shown.Line(line => line.WriteString("version", version));
             else Console.WriteLine(version);
             return 0;
@@ -39,7 +49,7 @@ internal static class MapCommand
     }
 
     private static TimeSpan LifeOf(string text) => Spans.Parse(text)
-        ?? throw new CommandException($"--ttl: '{text}' is not allowed; it must be a time as 30s, 5m or 2h");
+        ?? throw new CommandException($"--ttl: '{text}' is not allowed; it must be a duration such as {Durations.Examples}");
 
     private static Command Get()
     {
@@ -51,7 +61,7 @@ internal static class MapCommand
         return Do(command, name, async (map, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
-            if (await map.GetAsync(asked, cancelled).ConfigureAwait(false) is not { } entry) return Missing(map, asked);
+            if (await map.All.GetAsync(asked, cancelled).ConfigureAwait(false) is not { } entry) return Missing(map, asked);
             if (json) Shown.Line(line => EntryJson.Write(line, entry));
             else Shown.Value(entry.Value);
             return 0;
@@ -64,7 +74,7 @@ internal static class MapCommand
         var command = new Command("remove", "Removes an entry. Exit code 3: there was none.") { name, key };
         return Do(command, name, async (map, parsed, json, cancelled) =>
         {
-            bool removed = await map.RemoveAsync(parsed.GetValue(key)!, cancelled).ConfigureAwait(false);
+            bool removed = await map.All.RemoveAsync(parsed.GetValue(key)!, cancelled).ConfigureAwait(false);
             if (json) Shown.Line(line => line.WriteBoolean("removed", removed));
             return removed ? 0 : Missing(map, parsed.GetValue(key)!);
         });
@@ -77,7 +87,7 @@ internal static class MapCommand
         var command = new Command("list", "Prints all entries, a line each: key, tab, value.") { name, prefix };
         return Do(command, name, async (map, parsed, json, cancelled) =>
         {
-            await foreach (var entry in map.StartingWith(parsed.GetValue(prefix)!).ReadAllAsync(cancelled).ConfigureAwait(false))
+            await foreach (var entry in map.Part(parsed.GetValue(prefix)!).ReadAllAsync(cancelled).ConfigureAwait(false))
                 if (json) Shown.Line(line => EntryJson.Write(line, entry));
                 else Console.WriteLine(Shown.Entry(entry));
             return 0;
@@ -95,11 +105,14 @@ internal static class MapCommand
             name, prefix,
         };
         var talking = new Talking(command, hasGroup: true);
+        var keyType = AddKeyType(command, RecordedType);
         command.SetAction(parsed => talking.RunAsync(parsed, async client =>
         {
-            await client.ConnectAsync().ConfigureAwait(false); // a watch waits through outages, so an unreachable cluster is reported first
-            var map = talking.GroupOf(parsed, client).GetMap<string, byte[]>(parsed.GetValue(name)!);
-            return await WatchAsync(map.StartingWith(parsed.GetValue(prefix)!), talking.IsJson(parsed)).ConfigureAwait(false);
+            // A watch waits through outages, so this reports an unreachable cluster first.
+            var map = await TextMap.OpenAsync(
+                talking.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, default)
+                .ConfigureAwait(false);
+            return await WatchAsync(map.Part(parsed.GetValue(prefix)!), talking.IsJson(parsed)).ConfigureAwait(false);
         }).GetAwaiter().GetResult());
         return command;
     }
@@ -124,15 +137,20 @@ internal static class MapCommand
     /// <param name="command">Gets the options and what it does.</param>
     /// <param name="name">Which map.</param>
     /// <param name="work">Answers with the exit code.</param>
-    private static Command Do(
-        Command command, Argument<string> name, Func<QuorateMap<string, byte[]>, ParseResult, bool, CancellationToken, Task<int>> work)
+    private static Command Do(Command command, Argument<string> name, Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work)
     {
         var talking = new Talking(command, hasGroup: true);
-        talking.SetCalls(command, new TimeoutOption(command), (parsed, client, cancelled) => work(
-            talking.GroupOf(parsed, client).GetMap<string, byte[]>(parsed.GetValue(name)!), parsed, talking.IsJson(parsed), cancelled));
+        var keyType = AddKeyType(command, RecordedType);
+        talking.SetCalls(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+        {
+            var map = await TextMap.OpenAsync(
+                talking.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, cancelled)
+                .ConfigureAwait(false);
+            return await work(map, parsed, talking.IsJson(parsed), cancelled).ConfigureAwait(false);
+        });
         return command;
     }
 
-    private static int Missing(QuorateMap<string, byte[]> map, string key) =>
-        Program.Fail($"there is no entry {key} in the map {map.Name}", Talking.None);
+    private static int Missing(TextMap map, string key) =>
+        Program.Fail($"there is no entry {key} in the map {map.Rows.Name}", Talking.None);
 }

@@ -17,7 +17,7 @@ internal sealed class Talking
     private readonly TlsFlags _tls;
     private readonly Option<string?> _user = new("--user") { Description = "who asks, where members have users", HelpName = "NAME" };
     private readonly Option<string?> _password =
-        new("--password") { Description = "his password; default: QUORATE_PASSWORD", HelpName = "PASSWORD" };
+        new("--password") { Description = "the user's password; default: QUORATE_PASSWORD", HelpName = "PASSWORD" };
 
     private readonly Option<string> _group = new("--group")
     {
@@ -47,6 +47,8 @@ internal sealed class Talking
 
     public QuorateGossip GossipOf(ParseResult parsed, QuorateClient client) => client.GetGossip(parsed.GetValue(_group)!);
 
+    public string ServersOf(ParseResult parsed) => parsed.GetValue(_servers)!;
+
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
     /// <summary>Sets the action of a command that makes a few calls, which take the token of <c>--timeout</c>.</summary>
@@ -66,6 +68,7 @@ internal sealed class Talking
             string name = string.Create(CultureInfo.InvariantCulture, $"{Environment.MachineName}, process {Environment.ProcessId}");
             var options =
                 new QuorateClientOptions { ConnectionString = parsed.GetValue(_servers)!, ClientName = name, Tls = _tls.Of(parsed) };
+            options.LoggerFactory = new StandardErrorLog();
             options.User = parsed.GetValue(_user) ?? "";
             options.Password = parsed.GetValue(_password) ?? Environment.GetEnvironmentVariable(EnvironmentSettings.Password) ?? "";
             var client = QuorateClient.Create(options);
@@ -82,7 +85,7 @@ internal sealed class Talking
             if (said.EndsWith(named, StringComparison.Ordinal)) said = $"{wrong.ParamName}: {said[..^named.Length]}";
             throw new CommandException(said);
         }
-        catch (Exception refused) when (refused is QuorateException or InvalidOperationException)
+        catch (Exception refused) when (refused is QuorateException or InvalidOperationException or FormatException)
         {
             throw new CommandException(refused.Message.ReplaceLineEndings(" "), failed);
         }

@@ -3,7 +3,7 @@ using Quorate.Kernel.Typed;
 namespace Quorate.Client.Core;
 
 /// <summary>Keeps a client's list of members current. It is asked again after each answer, and at each new connection.</summary>
-internal sealed class AddressQuestion(ClientCore core, ServerList servers)
+internal sealed class AddressQuestion(ClientCore core)
     : Question(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Addresses)
 {
     private bool _isOpen;
@@ -27,7 +27,7 @@ internal sealed class AddressQuestion(ClientCore core, ServerList servers)
     {
         _isOpen = false;
         if (code != AnswerCode.Done) return;
-        servers.Learn(rest.Text(), core.Server);
+        core.LearnAddresses(rest.Text());
         Ask();
     }
 

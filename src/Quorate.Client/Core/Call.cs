@@ -11,6 +11,12 @@ internal abstract class Call
     /// </summary>
     public bool IsPatient { get; set; }
 
+    /// <summary>
+    /// Gets or sets the <see cref="ClusterIdentity.Generation"/> on whose data the call depends, or 0. In a later generation it is not
+    /// sent, and ends with <see cref="OnUnavailable"/>.
+    /// </summary>
+    public int Generation { get; set; }
+
     /// <summary>When it was made, monotone microseconds.</summary>
     internal long Begun { get; set; }
 

@@ -46,6 +46,14 @@ internal sealed partial class ClientCore
             if (_unsent.Dequeue() is { IsWanted: true } command) Send(command);
     }
 
+    /// <summary>Drops the calls that ended while they waited for a connection, so that a long outage does not collect them.</summary>
+    private void DropAbandoned()
+    {
+        _toAsk.Clear(); // the next connection asks everything again
+        for (int left = _unsent.Count; left > 0; left--)
+            if (_unsent.Dequeue() is { IsWanted: true } command) _unsent.Enqueue(command);
+    }
+
     /// <summary>It is known not to have taken effect: it gets a new number.</summary>
     private void SendAnew(Command command)
     {
@@ -75,6 +83,11 @@ internal sealed partial class ClientCore
         {
             var command = _unsent.Dequeue();
             if (!command.IsWanted) continue;
+            if (IsOutdated(command))
+            {
+                EndUnanswered(command, "");
+                continue;
+            }
             command.Number = _nextNumber++;
             Slot(command.Number) = command;
             Write(command);
@@ -144,7 +157,7 @@ internal sealed partial class ClientCore
     /// The part of Welcome that says what became of the commands whose answers this client lacks. What was not done by then comes too
     /// late: its members take nothing more from an older connection. It is sent again, in the next session when this one is lost.
     /// </summary>
-    private bool HearWhatBecame(ref ByteReader r, long last, bool goesOn)
+    private bool HearWhatBecame(ByteReader r, long last, bool goesOn)
     {
         for (int left = r.Count(20); left > 0 && r.Ok; left--)
         {

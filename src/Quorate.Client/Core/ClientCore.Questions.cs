@@ -54,6 +54,11 @@ internal sealed partial class ClientCore
         Await((Call)greeting);
     }
 
+    public void Forget(Greeting greeting)
+    {
+        if (_greetings.Remove(greeting)) AwaitNoMore(greeting);
+    }
+
     private void Greet()
     {
         foreach (var greeting in _greetings)
@@ -116,7 +121,8 @@ internal sealed partial class ClientCore
         while (_toAsk.Count > 0 && HasRoom)
         {
             long id = _toAsk.Dequeue();
-            if (_questions.TryGetValue(id, out var question)) Write(question);
+            if (_questions.TryGetValue(id, out var question) && IsOutdated(question)) EndUnavailable(question, "");
+            else if (question is not null) Write(question);
             else if (_watches.TryGetValue(id, out var place)) Write(place);
             else SendFollow(id);
         }
@@ -246,7 +252,7 @@ internal sealed partial class ClientCore
         if (call is Place place) Leave(place);
         else if (call is Question question) Forget(question);
         else if (call is Follow follow) Pause(follow);
-        else if (call is Greeting greeting && _greetings.Remove(greeting)) AwaitNoMore(greeting);
+        else if (call is Greeting greeting) Forget(greeting);
         call.OnUnavailable(reason);
     }
 

@@ -18,6 +18,7 @@ internal sealed partial class ClientCore
         }
         _registrations.Add(registration);
         registration.IsKnown = true;
+        registration.IsPatient |= registration.WasThere;
         Await(registration);
         Make(registration);
     }

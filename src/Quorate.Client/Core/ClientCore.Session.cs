@@ -105,29 +105,42 @@ internal sealed partial class ClientCore
         string reason = r.Text();
         if (verdict != Verdict.Welcome)
         {
-            if (r.Ok) NotWelcome(verdict, reason);
+            ulong refusing = ClusterIds.Read(ref r);
+            if (r.Ok && !TryLeaveOtherCluster(refusing, verdict)) NotWelcome(verdict, reason);
             return r.Ok;
         }
         long session = r.Int64();
         ulong low = r.UInt64(), high = r.UInt64();
         long timeout = r.Int32() * Instant.MicrosPerMilli;
         long zxid = r.Int64(), last = r.Int64();
-        if (r.Failed || timeout <= 0 || session == 0 || (_session != 0 && session != _session)) return false;
-        if (_session == 0 && zxid < _zxid)
+        var answers = r;
+        for (int left = r.Count(20); left > 0 && r.Ok; left--)
         {
-            _notes.Note(NoteKind.ClientConnected, 2, $"{Server} knows less than this client has seen: it is another cluster, or a new one");
-            _zxid = zxid;
+            r.Bytes(2 * sizeof(long));
+            r.Sized();
         }
+        string addresses = r.Text();
+        ulong cluster = ClusterIds.Read(ref r);
+        if (r.Failed || timeout <= 0 || session == 0) return false;
+        if (TryLeaveOtherCluster(cluster, verdict)) return true;
+        if (_session != 0 && session != _session) return false;
+        if (zxid < _zxid) OnStateWentBack(cluster);
         (_session, _passwordLow, _passwordHigh, _timeoutMicros) = (session, low, high, timeout);
         See(zxid);
         bool ends = _isLost || _closing;
         Mutants.Swap(Mutant.LostSessionKept, ref ends, _closing);
         if (ends)
         {
-            if (!HearWhatBecame(ref r, last, goesOn: false)) return false;
+            if (!HearWhatBecame(answers, last, goesOn: false)) return false;
             SayBye();
             return true;
         }
+        LearnAddresses(addresses, cluster);
+        return BeginServing(answers, last);
+    }
+
+    private bool BeginServing(ByteReader answers, long last)
+    {
         // The leader took this Hello after it was sent, as it does a ping.
         _proven = Math.Max(_proven, _helloAt);
         _stage = Stage.Serving;
@@ -135,11 +148,9 @@ internal sealed partial class ClientCore
         _pingOpen = false;
         _pingAt = _proven + _timeoutMicros / 3;
         Trouble = Denied = "";
-        if (!HearWhatBecame(ref r, last, goesOn: true)) return false;
-        _servers.Learn(r.Text(), Server);
-        if (r.Failed) return false;
-        long millis = timeout / Instant.MicrosPerMilli;
-        _notes.Note(NoteKind.ClientConnected, 1, $"connected to {Server}, session 0x{session:x}, time-out {millis} ms");
+        if (!HearWhatBecame(answers, last, goesOn: true)) return false;
+        long millis = _timeoutMicros / Instant.MicrosPerMilli;
+        _notes.Note(NoteKind.ClientConnected, 1, $"connected to {Server}, session 0x{_session:x}, time-out {millis} ms");
         _connections++;
         SayPresence();
         AskAgain();
@@ -161,10 +172,7 @@ internal sealed partial class ClientCore
         }
         if (verdict == Verdict.Deleted)
         {
-            IsDeleted = true;
-            Lose("its group was deleted, or forgotten by its members");
-            ForgetSession();
-            Close();
+            EndDeleted("its group was deleted, or forgotten by its members");
             return;
         }
         if (verdict == Verdict.NotAllowed && reason != Denied)
@@ -187,6 +195,14 @@ internal sealed partial class ClientCore
     /// <summary>The group of its partition was deleted. It is closed, and whoever waited or held something was told.</summary>
     public bool IsDeleted { get; private set; }
 
+    private void EndDeleted(string reason)
+    {
+        IsDeleted = true;
+        Lose(reason);
+        ForgetSession();
+        Close();
+    }
+
     private void LogIn(ByteWriter w)
     {
         int frame = TypedFrames.Begin(w, (byte)ClientFrame.Login);
@@ -203,6 +219,12 @@ internal sealed partial class ClientCore
         _isLost = false;
         _proven = 0;
         LoseCommands();
+    }
+
+    /// <summary>Pings now instead of at the next interval, so that a member that hangs is left sooner.</summary>
+    public void CheckConnection()
+    {
+        if (_stage == Stage.Serving) Ping();
     }
 
     private void Ping()

@@ -45,7 +45,8 @@ internal sealed partial class ClientCore : IConnectionOwner
         if (settings.Servers.Count == 0) throw new ArgumentException("a client needs at least one address", nameof(settings));
         _prng = new Prng(settings.Seed);
         _servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count));
-        if (settings.WatchesAddresses) _addresses = new AddressQuestion(this, _servers);
+        if (settings.WatchesAddresses) _addresses = new AddressQuestion(this);
+        (_identity, _generation) = (settings.Identity, settings.Identity.Generation);
         _timeoutMicros = settings.SessionTimeoutMillis * Instant.MicrosPerMilli;
         _presence = settings.Presence;
     }
@@ -72,7 +73,8 @@ internal sealed partial class ClientCore : IConnectionOwner
     public void BeginTurn(Instant now)
     {
         _now = now;
-        if (now.Micros >= LostAt) Lose("no member that a leader hears answered for the session's time-out");
+        EndIfReplaced();
+        if (now.Micros >= LostAt) Lose("no member with a quorum answered for the session timeout");
     }
 
     /// <summary>Does what is due. Returns <see cref="NextWake"/>.</summary>
@@ -119,7 +121,7 @@ internal sealed partial class ClientCore : IConnectionOwner
         while (connection == _connection)
         {
             var frame = TypedFrames.Next(bytes[used..], out bool broken);
-            if (broken) HangUp("it sent what is no frame of Quorate's: is this the port of another service?");
+            if (broken) HangUp(ClientLimits.NotQuorate);
             if (frame.IsEmpty) break;
             used += 4 + frame.Length;
             if (!Hear(frame)) HangUp("it sent a frame that this client cannot read: is one of the two much older?");
@@ -138,6 +140,7 @@ internal sealed partial class ClientCore : IConnectionOwner
     {
         _dialAt = Instant.Never;
         _stage = Stage.Dialling;
+        DropAbandoned();
         if (_settings.Root is { } root) _servers.Add(root.All);
         Server = _servers.Next();
         // A slow cluster gets more time with each round in vain, or nobody would ever be let in.
@@ -173,10 +176,8 @@ internal sealed partial class ClientCore : IConnectionOwner
         }
         _stage = Stage.Away;
         _failures = parted ? 0 : _failures + 1; // a member that greets and hangs up, again and again, is no member that serves
-        int rounds = _failures / _servers.Count;
-        long pause = _failures == 0 || _failures % _servers.Count != 0 ? 0
-            : Math.Min(ClientLimits.LongestPauseMicros, 25_000L << Math.Min(rounds, 10));
-        _dialAt = _now.Micros + pause / 2 + _prng.Below(pause / 2 + 1);
+        if (IsRoot) _identity.OnAttemptFailed();
+        _dialAt = _now.Micros + _servers.PauseAfter(_failures, ref _prng);
     }
 
     private void End()

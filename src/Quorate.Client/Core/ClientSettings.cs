@@ -12,6 +12,12 @@ internal sealed class ClientSettings
     /// <summary>For a partition's client, the list of the root's client. A partition can move to a member that was added later.</summary>
     public ServerList? Root { get; init; }
 
+    /// <summary>Gets the identity that all cores of one client share. By default the core has its own.</summary>
+    public ClusterIdentity Identity { get; init; } = new();
+
+    /// <summary>Gets an action that the root's core calls after its cluster was replaced.</summary>
+    public Action? OnReplaced { get; init; }
+
     /// <summary>What operators and other clients see of this one.</summary>
     public string Name { get; init; } = "";
 
@@ -42,6 +48,9 @@ internal sealed record Presence(ulong Id, string Version, string Labels = "", by
 /// <summary>Bounds of one client.</summary>
 internal static class ClientLimits
 {
+    /// <summary>Why a connection is closed whose first bytes are not a frame.</summary>
+    public const string NotQuorate = "it does not speak Quorate's protocol, so the port may belong to another service";
+
     /// <summary>Commands whose answers are open or not confirmed yet; the next ones wait (primitives.md §5).</summary>
     public const int OpenCommands = 1024;
 

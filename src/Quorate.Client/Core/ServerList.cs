@@ -15,12 +15,25 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
 
     public string Next() => All[_at = (_at + 1) % Count];
 
+    /// <summary>Gets the microseconds to wait before the next attempt: none within a round, and twice as many after each round.</summary>
+    public long PauseAfter(int failures, ref Prng prng)
+    {
+        long pause = failures == 0 || failures % Count != 0 ? 0
+            : Math.Min(ClientLimits.LongestPauseMicros, 25_000L << Math.Min(failures / Count, 10));
+        return pause / 2 + prng.Below(pause / 2 + 1);
+    }
+
     /// <summary>Adds the addresses that a member reported, with commas between them.</summary>
     /// <param name="addresses">The report.</param>
     /// <param name="member">Where that member was reached. A loopback address of another machine may be another cluster's here.</param>
-    public void Learn(string addresses, string member) =>
-        Add([.. addresses.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .Where(address => IsLoopback(member) || !IsLoopback(address))]);
+    /// <returns>The reported addresses that this client can use.</returns>
+    public IReadOnlyList<string> Learn(string addresses, string member)
+    {
+        string[] usable = [.. addresses.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Where(address => IsLoopback(member) || !IsLoopback(address))];
+        Add(usable);
+        return usable;
+    }
 
     /// <summary>Adds addresses. At the limit, each replaces the oldest learned one that is not among them.</summary>
     public void Add(IReadOnlyList<string> addresses)

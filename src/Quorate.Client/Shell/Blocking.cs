@@ -13,7 +13,10 @@ internal static class Blocking
 {
     [ThreadStatic] private static bool t_isOn;
 
-    /// <summary>The task that this returns is complete when it comes back, if all that it awaits went through <see cref="Wait"/>.</summary>
+    /// <summary>Gets whether the current thread is inside <see cref="Run"/>.</summary>
+    public static bool IsOn => t_isOn;
+
+    /// <summary>Runs a call on this thread. It may await only calls on data, and tasks that went through <see cref="Wait"/>.</summary>
     public static T Run<T>(Func<Task<T>> ask)
     {
         t_isOn = true;

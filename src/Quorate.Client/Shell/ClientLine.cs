@@ -13,6 +13,8 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
 
     public string Name => name;
 
+    private string Subject => $"the {kind} \"{name}\"";
+
     /// <summary>So many permits there are. 1 but for a semaphore.</summary>
     public int Capacity { get; init; } = 1;
 
@@ -36,7 +38,9 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "a time to wait is not negative");
         long until = timeout == TimeSpan.Zero ? 0 : timeout == Timeout.InfiniteTimeSpan || timeout.TotalDays > 10_000 ? Instant.Never
             : ClientClock.Micros() + (long)timeout.TotalMicroseconds;
-        return (TGrant?)await EnterAsync(until, isShared, isPatient: false, cancellationToken).ConfigureAwait(false);
+        var limit = until == Instant.Never ? null : timeout + client.OperationTimeout;
+        return (TGrant?)await Deadline.RunAsync(limit, token => EnterAsync(until, isShared, isPatient: limit is not null, token),
+            () => throw client.TimedOut(Subject, limit!.Value), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>What a writer holds becomes a reader's.</summary>
@@ -53,11 +57,10 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
 
     public async Task<IReadOnlyList<Holder>> GetHoldersAsync(CancellationToken cancellationToken)
     {
-        var question = new HoldersQuestion(client, kind, name) { IsPatient = cancellationToken.CanBeCanceled };
-        using var telling = Telemetry.Begin(_holders, name);
+        using var telling = Telemetry.Begin(_holders, name, client);
         try
         {
-            return await question.AskAsync(cancellationToken).ConfigureAwait(false);
+            return await client.WithTimeoutAsync(Subject, AskHoldersAsync, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failed)
         {
@@ -65,6 +68,10 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
             throw;
         }
     }
+
+    /// <summary>Gets the holders without the operation timeout.</summary>
+    public Task<IReadOnlyList<Holder>> AskHoldersAsync(CancellationToken cancellationToken) =>
+        new HoldersQuestion(client, kind, name) { IsPatient = cancellationToken.CanBeCanceled }.AskAsync(cancellationToken);
 
     private async Task<Grant?> EnterAsync(long until, bool isShared, bool isPatient, CancellationToken cancellationToken)
     {

@@ -17,8 +17,8 @@ internal sealed class ClientLoop
     private static readonly Lock s_gate = new();
     private static readonly List<ClientLoop> s_loops = [];
 
-    private readonly ConcurrentQueue<ClientThread> _joining = new();
-    private readonly List<ClientThread> _clients = [];
+    private readonly ConcurrentQueue<ILoopClient> _joining = new();
+    private readonly List<ILoopClient> _clients = [];
     private readonly ClientBell _bell = new();
     private readonly PolledSockets _sockets = new();
     private readonly AnsweredCalls _answered;
@@ -43,7 +43,7 @@ internal sealed class ClientLoop
         }
     }
 
-    public void Join(ClientThread client)
+    public void Join(ILoopClient client)
     {
         _joining.Enqueue(client);
         _bell.Ring();
@@ -96,6 +96,22 @@ internal sealed class ClientLoop
         if (wait > 0) wait += 999; // systems count whole milliseconds, and the last part of one would be spent turning round and round
         _bell.Awake(_sockets.Wait(_bell.MaySleep() ? (int)wait : 0));
     }
+}
+
+/// <summary>A connection that a <see cref="ClientLoop"/> drives. All members are called on the loop's thread.</summary>
+internal interface ILoopClient
+{
+    /// <summary>Gets whether it has ended, so that the loop forgets it.</summary>
+    bool IsOver { get; }
+
+    /// <summary>Adds its socket before the loop waits, and returns the monotonic microseconds at which the wait must end.</summary>
+    long WaitWith(PolledSockets sockets);
+
+    /// <summary>Runs the first half of a turn, in which it finds out what has arrived.</summary>
+    void Hear(Instant now, PolledSockets sockets);
+
+    /// <summary>Runs the second half: what callers have posted, and what is due.</summary>
+    void Act(Instant now);
 }
 
 /// <summary>Sockets that one thread waits for. Whoever added some asks for them in the same order.</summary>

@@ -74,7 +74,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         {
             found = Dns.GetHostAddresses(host);
         }
-        catch (SocketException unknown)
+        catch (Exception unknown) when (unknown is SocketException or ArgumentException)
         {
             failure = $"the name cannot be looked up: {unknown.Message}";
         }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
-using Microsoft.Extensions.Logging;
 using Quorate.Client.Core;
 
 namespace Quorate.Client.Shell;
@@ -11,18 +10,15 @@ namespace Quorate.Client.Shell;
 /// wait for it. Nothing that counts needs the thread pool: pings, grants and losses go on while every thread of it is blocked.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes what it uses when it ends.")]
-internal sealed class ClientThread : INotes
+internal sealed class ClientThread : ILoopClient
 {
-    private const int LossThreads = 8;
-
     /// <summary>How long giving back waits to hear that others can have it.</summary>
     private const long LeaveMicros = 1_000_000;
 
     private readonly ConcurrentQueue<Action<ClientThread>> _posted = new();
-    private readonly ConcurrentQueue<CancellationTokenSource> _lost = new();
     private readonly Queue<(long Until, TaskCompletionSource Left)> _leaving = new();
     private readonly ClientNetwork _network;
-    private readonly ILogger? _log;
+    private readonly INotes _log;
     private readonly ClientLoop _loop;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -31,19 +27,19 @@ internal sealed class ClientThread : INotes
 
     private readonly Queue<Action> _whenOver = new();
     private Lease _lease = new(0);
-    private long _session;
+    private long _session, _unservedSince = ClientClock.Micros();
     private volatile Exception? _failure;
     private volatile bool _isOver;
     private bool _isTurning;
 
     /// <summary><paramref name="through"/>: what stands between the core and the sockets, if anything does.</summary>
-    public ClientThread(ClientSettings settings, ILogger? log, SslClientAuthenticationOptions? tls = null,
+    public ClientThread(ClientSettings settings, INotes log, SslClientAuthenticationOptions? tls = null,
         Func<INetwork, Action<Action>, INetwork>? through = null)
     {
         _log = log;
         Partition = settings.Partition;
         _network = new ClientNetwork(Post, tls);
-        Core = new ClientCore(through?.Invoke(_network, Post) ?? _network, settings, this);
+        Core = new ClientCore(through?.Invoke(_network, Post) ?? _network, settings, log);
         _loop = ClientLoop.Find();
         _loop.Join(this);
     }
@@ -63,6 +59,9 @@ internal sealed class ClientThread : INotes
             return _lease;
         }
     }
+
+    /// <summary>Gets the microseconds for which no member has served this connection, or 0 while one does. Any thread may ask.</summary>
+    public long UnservedMicros => Volatile.Read(ref _unservedSince) is not Instant.Never and var since ? ClientClock.Micros() - since : 0;
 
     /// <summary>It ended: the client was disposed, or failed.</summary>
     public Task Ended => _ended.Task;
@@ -103,17 +102,6 @@ internal sealed class ClientThread : INotes
     /// <summary>For the client's thread only: its caller goes on in the thread pool, as soon as what arrived is read.</summary>
     public void Answered(IThreadPoolWorkItem call) => _loop.Answered(call);
 
-    void INotes.Note(NoteKind kind, int level, string text)
-    {
-        var severity = level switch { 0 => LogLevel.Debug, 1 => LogLevel.Information, 2 => LogLevel.Warning, _ => LogLevel.Error };
-        _log?.Log(severity, new EventId((int)kind, kind.ToString()), text, null, static (said, _) => said);
-    }
-
-    /// <summary>
-    /// Cancels it off this thread, which must not run users' code, and off the thread pool, which may be what made the client late.
-    /// </summary>
-    public void FireLost(CancellationTokenSource lost) => _lost.Enqueue(lost);
-
     /// <summary>Completes when the place is others', or no member can be asked.</summary>
     public void LeaveAndTell(Place place, TaskCompletionSource left)
     {
@@ -131,17 +119,14 @@ internal sealed class ClientThread : INotes
 
     private void Post(Action work) => TryPost(_ => work());
 
-    /// <summary>It ended, and its loop forgets it.</summary>
     public bool IsOver => _isOver;
 
-    /// <summary>The loop is about to wait. Returns until when at the latest.</summary>
     public long WaitWith(PolledSockets sockets)
     {
         if (!_network.WaitWith(sockets)) return 0;
         return Math.Min(Core.NextWake, _leaving.TryPeek(out var first) ? first.Until : Instant.Never);
     }
 
-    /// <summary>The first half of a turn: time, and what arrived.</summary>
     public void Hear(Instant now, PolledSockets sockets)
     {
         bool isReady = _network.IsReady(sockets);
@@ -149,7 +134,6 @@ internal sealed class ClientThread : INotes
         if (_isTurning) Try(now, static (client, at) => client.BeginTurn(at));
     }
 
-    /// <summary>The second half: what callers want, and what is due.</summary>
     public void Act(Instant now)
     {
         if (_isOver || (!_isTurning && _posted.IsEmpty)) return;
@@ -170,7 +154,7 @@ internal sealed class ClientThread : INotes
         Core.Pump(now);
         if (!Renew()) Core.Lose("its time-out passed");
         _network.Flush();
-        FireLosses();
+        Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
         TellLeft(now.Micros);
     }
 
@@ -185,7 +169,7 @@ internal sealed class ClientThread : INotes
         {
             // The only place where an exception of this client ends. Everything held counts as lost, and callers are told why.
             _failure = broken;
-            ((INotes)this).Note(NoteKind.ClientLost, 3, "the client stopped, which is a fault: please report it. " + broken);
+            _log.Note(NoteKind.ClientLost, 3, "the client stopped, which is a fault: please report it. " + broken);
             TellAll();
         }
     }
@@ -198,7 +182,6 @@ internal sealed class ClientThread : INotes
             Interlocked.MemoryBarrier(); // either Deliver sees the end, or its work is seen here
             _lease.End();
             Drain();
-            FireLosses();
             TellLeft(Instant.Never);
         }
         _network.Dispose();
@@ -214,7 +197,7 @@ internal sealed class ClientThread : INotes
         }
         catch (Exception again)
         {
-            ((INotes)this).Note(NoteKind.ClientLost, 3, "not every caller could be told: " + again.Message);
+            _log.Note(NoteKind.ClientLost, 3, "not every caller could be told: " + again.Message);
         }
     }
 
@@ -239,28 +222,6 @@ internal sealed class ClientThread : INotes
         {
             first.Left.TrySetResult();
             _leaving.Dequeue();
-        }
-    }
-
-    private void FireLosses()
-    {
-        // Several, since a user's callback may block: the others hear of their loss all the same.
-        for (int i = Math.Min(_lost.Count, LossThreads); i > 0; i--)
-            new Thread(CancelLost) { IsBackground = true, Name = "quorate-client-lost" }.Start();
-    }
-
-    private void CancelLost()
-    {
-        while (_lost.TryDequeue(out var lost))
-        {
-            try
-            {
-                lost.Cancel();
-            }
-            catch (AggregateException thrown)
-            {
-                ((INotes)this).Note(NoteKind.ClientLost, 2, "a callback of Lost threw: " + thrown.InnerException);
-            }
         }
     }
 }

@@ -10,11 +10,11 @@ internal sealed partial class ConnectedClient
 {
     public const int MostNameBytes = SpaceRequest.MaxNameBytes;
 
+    private static readonly TimeSpan s_firstConnection = TimeSpan.FromSeconds(1);
+
     /// <summary>As 0.1.0, without what the build appends.</summary>
     private static readonly string s_version = (typeof(QuorateClient).Assembly
         .GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0").Split('+')[0];
-
-    private readonly long _began = ClientClock.Micros();
 
     /// <summary>A member that is there for this client only, and ends with it.</summary>
     public IAsyncDisposable? Member { get; init; }
@@ -28,20 +28,18 @@ internal sealed partial class ConnectedClient
     }
 
     /// <summary>
-    /// Null while some member has answered within the session's time-out; else what a caller would be told. Asks this client's own thread
-    /// and no member.
+    /// Returns null while the client has a session, or otherwise what a caller would be told. A client without one gets a moment to
+    /// connect, because a health check may have created it just now.
     /// </summary>
-    public Task<string?> FindTroubleAsync()
+    public async Task<string?> FindTroubleAsync(CancellationToken cancellationToken)
     {
+        var wait = s_firstConnection - TimeSpan.FromMicroseconds(Thread.UnservedMicros);
+        if (wait > TimeSpan.Zero && !Thread.Core.IsServed)
+            await ConnectAsync(CancellationToken.None).WaitAsync(wait, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var answer = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!Thread.TryPost(_ => answer.TrySetResult(FindTrouble()))) answer.TrySetResult(Closed().Message);
-        return answer.Task;
-    }
-
-    private string? FindTrouble()
-    {
-        // A session is lost one time-out after the last sign of a quorum. A client that was made just now has not waited for so long.
-        bool isAnswered = Thread.Core.LostAt != Instant.Never || ClientClock.Micros() - _began < _options.SessionTimeout.TotalMicroseconds;
-        return isAnswered && !Thread.Core.IsClosed ? null : Unavailable(Thread.Core.Trouble).Message;
+        Thread.Deliver(root => answer.TrySetResult(root.Core is { LostAt: not Instant.Never, IsClosed: false } ? null
+            : Own.Of(Name).TimedOut("", TimeSpan.FromMicroseconds(root.UnservedMicros)).Message));
+        return await answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 }

@@ -69,7 +69,8 @@ internal sealed partial class ConnectedClient
     {
         ArgumentNullException.ThrowIfNull(transactionId);
         var name = TransactionName.Parse(transactionId);
-        return await Transactions.AskAsync(name, cancellationToken).ConfigureAwait(false) switch
+        var asking = Own.Of(Name).WithTimeoutAsync("", token => Transactions.AskAsync(name, generation: 0, token), cancellationToken);
+        return await asking.ConfigureAwait(false) switch
         {
             true => TransactionOutcome.Happened,
             false => TransactionOutcome.Never,

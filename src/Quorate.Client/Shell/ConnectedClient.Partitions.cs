@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Quorate.Client.Core;
@@ -17,8 +16,8 @@ internal sealed partial class ConnectedClient
     /// <summary>Group names are case-insensitive, and transactions and grants identify a group by this object.</summary>
     private readonly ConcurrentDictionary<string, ConnectedGroup> _groups = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>To groups of protocol `gossip`.</summary>
-    private readonly ConcurrentDictionary<string, GossipLine> _lines = [];
+    /// <summary>The connections to gossip groups, by their names. Guarded by itself.</summary>
+    private readonly Dictionary<string, GossipLine> _lines = [];
 
     /// <summary>By their numbers. Guarded by itself.</summary>
     private readonly Dictionary<int, ClientThread> _partitions = [];
@@ -27,9 +26,6 @@ internal sealed partial class ConnectedClient
 
     /// <summary>It was disposed, or stopped by a fault.</summary>
     public bool IsOver => _isClosed || Thread.IsOver;
-
-    /// <summary>The session's time-out in seconds, as texts have it.</summary>
-    public string Timeout => _options.SessionTimeout.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
 
     public long TimeoutMicros => (long)_options.SessionTimeout.TotalMicroseconds;
 
@@ -61,8 +57,27 @@ internal sealed partial class ConnectedClient
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         name = name.Trim();
-        var line = _lines.GetOrAdd(name, static (said, client) => new(client._options, client.Thread.Core.Servers, said), this);
-        return new ConnectedGossip(this, name, line);
+        return new ConnectedGossip(this, name);
+    }
+
+    /// <summary>Gets the connection to a gossip group, which is created by its first call.</summary>
+    public GossipLine LineOf(string group)
+    {
+        lock (_lines)
+        {
+            if (_isClosed) throw Closed();
+            if (_lines.TryGetValue(group, out var known)) return known;
+            var settings = SettingsOf(_options.ConnectionString.Split(','), partition: 0, root: Thread.Core.Servers);
+            return _lines[group] = new GossipLine(this, _options, settings, group);
+        }
+    }
+
+    /// <summary>Gives up all sessions of this client as if they had timed out, and completes when the members have ended them.</summary>
+    public async Task ExpireSessionsAsync(CancellationToken cancellationToken)
+    {
+        ClientThread[] all;
+        lock (_partitions) all = [Thread, .. _partitions.Values];
+        await Task.WhenAll(all.Select(thread => SessionExpiry.RunAsync(thread, cancellationToken))).ConfigureAwait(false);
     }
 
     /// <summary>Null: it was never used.</summary>
@@ -86,29 +101,43 @@ internal sealed partial class ConnectedClient
 
     private async Task ClosePartitionsAsync()
     {
-        foreach (var line in _lines.Values) await line.DisposeAsync().ConfigureAwait(false);
+        Task[] lines;
+        lock (_lines) lines = [.. _lines.Values.Select(static line => line.CloseAsync())];
+        await Task.WhenAll(lines).ConfigureAwait(false);
         ClientThread[] open;
         lock (_partitions) open = [.. _partitions.Values];
         foreach (var one in open) one.TryPost(static at => at.Core.Close());
         foreach (var one in open) await one.Ended.ConfigureAwait(false);
     }
 
-    private ClientThread Begin(IReadOnlyList<string> servers, int partition)
+    /// <summary>Forgets where groups are, and wakes the cores of their partitions, which end. Called on the root's thread.</summary>
+    private void OnReplaced()
     {
-        Span<byte> seed = stackalloc byte[8];
-        RandomNumberGenerator.Fill(seed);
-        return new ClientThread(new ClientSettings
+        foreach (var group in _groups.Values) group.Route!.Group = null;
+        lock (_partitions)
         {
-            Servers = servers,
-            WatchesAddresses = partition == 0,
-            Root = partition == 0 ? null : Thread.Core.Servers,
-            Partition = partition,
-            Name = _options.ClientName,
-            User = _options.User,
-            Password = _options.Password,
-            SessionTimeoutMillis = (int)_options.SessionTimeout.TotalMilliseconds,
-            Seed = BitConverter.ToUInt64(seed),
-            Presence = partition == 0 && !_options.IsHidden ? NewPresence() : null,
-        }, _log, _options.Tls, _options.Through);
+            foreach (var partition in _partitions.Values) partition.TryPost(static _ => { });
+            _partitions.Clear();
+        }
     }
+
+    private ClientThread Begin(IReadOnlyList<string> servers, int partition) =>
+        new(SettingsOf(servers, partition, partition == 0 ? null : Thread.Core.Servers), Log, _options.Tls, _options.Through);
+
+    /// <param name="root">The addresses of the root's core, or <see langword="null"/> for the settings of that core itself.</param>
+    private ClientSettings SettingsOf(IReadOnlyList<string> servers, int partition, ServerList? root) => new()
+    {
+        Servers = servers,
+        WatchesAddresses = root is null,
+        Root = root,
+        Partition = partition,
+        Identity = Identity,
+        OnReplaced = OnReplaced,
+        Name = _options.ClientName,
+        User = _options.User,
+        Password = _options.Password,
+        SessionTimeoutMillis = (int)_options.SessionTimeout.TotalMilliseconds,
+        Seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
+        Presence = root is null && !_options.IsHidden ? NewPresence() : null,
+    };
 }

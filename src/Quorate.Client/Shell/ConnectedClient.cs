@@ -1,4 +1,4 @@
-using Microsoft.Extensions.Logging;
+using System.Globalization;
 using Quorate.Client.Core;
 
 namespace Quorate.Client.Shell;
@@ -7,13 +7,13 @@ namespace Quorate.Client.Shell;
 internal sealed partial class ConnectedClient : QuorateClient
 {
     private readonly QuorateClientOptions _options;
-    private readonly ILogger? _log;
 
     public ConnectedClient(QuorateClientOptions options)
     {
         _options = options;
-        Values = new ValueFormat(options.Serializer ?? new JsonValues(options.Json));
-        _log = options.LoggerFactory?.CreateLogger(TelemetryName);
+        Values = new ValueFormat(options);
+        Log = new ClientLog(options.LoggerFactory);
+        Losses = new LossNotifier(Log);
         Thread = Begin(options.ConnectionString.Split(','), partition: 0);
         Own = new ConnectedGroup(this);
         Transactions = new SpreadTransactions(this);
@@ -28,13 +28,20 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     public ValueFormat Values { get; }
 
+    public ClientLog Log { get; }
+
+    public LossNotifier Losses { get; }
+
+    public ClusterIdentity Identity { get; } = new();
+
+    public TimeSpan SessionTimeout => _options.SessionTimeout;
+
+    public TimeSpan? OperationTimeout => _options.OperationTimeout;
+
     public ReadConsistency Reads => _options.Reads;
 
-    public override async Task ConnectAsync(CancellationToken cancellationToken = default)
-    {
-        var greeting = new ServedCall(Own.Of(Name)) { IsPatient = cancellationToken.CanBeCanceled };
-        await greeting.WaitAsync(cancellationToken).ConfigureAwait(false);
-    }
+    public override Task ConnectAsync(CancellationToken cancellationToken = default) =>
+        ServedCall.WaitAsync(Own.Of(Name), cancellationToken);
 
     public override async ValueTask DisposeAsync()
     {
@@ -44,13 +51,9 @@ internal sealed partial class ConnectedClient : QuorateClient
         await ClosePartitionsAsync().ConfigureAwait(false);
         await Thread.Ended.ConfigureAwait(false);
         if (Member is not null) await Member.DisposeAsync().ConfigureAwait(false);
+        await Log.FlushAsync().ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
     }
-
-    /// <summary>What was registered is not there any more, though nobody took it back.</summary>
-    public void EntryLost(string text) => ((INotes)Thread).Note(NoteKind.ClientLost, 2, text);
-
-    public void Forgot(string text) => ((INotes)Thread).Note(NoteKind.ClientForgot, 2, text);
 
     public static Exception Broken(Exception failure) =>
         new QuorateException("this client stopped by a fault of its own: please report it, and make a new one", failure);
@@ -62,41 +65,25 @@ internal sealed partial class ConnectedClient : QuorateClient
     public Exception Unavailable(string reason)
     {
         if (Thread.Core.IsClosed) return Closed();
-        if (Thread.Core.Denied is { Length: > 0 } denied) return new QuorateNotAllowedException(denied);
+        if (Thread.Core.Denied is { Length: > 0 } denied) return NotAllowed(denied);
+        return NoAnswer("", SessionTimeout, reason);
+    }
+
+    /// <summary>Creates the error for a refused login.</summary>
+    public QuorateNotAllowedException NotAllowed(string reason) => new(_options.Password is not ['"', .., '"'] ? reason
+        : reason + ". The quotes around the password count as part of it: remove them from the connection string");
+
+    /// <summary>Creates the error for a call that had no effect because no member answered in time.</summary>
+    /// <param name="subject">What the call was about, or an empty string.</param>
+    /// <param name="waited">For how long no member answered.</param>
+    /// <param name="reason">Why the last attempt failed, if that is known.</param>
+    public QuorateUnavailableException NoAnswer(string subject, TimeSpan waited, string reason)
+    {
+        string seconds = waited.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
         string tried = _options.ConnectionString.Replace(",", ", ", StringComparison.Ordinal);
-        string last = reason.Length > 0 ? reason : "no answer";
-        return new QuorateUnavailableException(
-            $"no member answered for {Timeout} s; tried {tried}. Last: {last}. " +
-            "Check the addresses, and that a majority of the members runs");
-    }
-}
-
-/// <summary>Waits until a member serves the client.</summary>
-internal sealed class ServedCall(PartitionClient client) : Greeting
-{
-    private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private ClientThread? _at;
-
-    public async Task WaitAsync(CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        if (!client.TryPost(this, Begin)) _served.TrySetException(client.Closed());
-        using var cancelling = cancellationToken.UnsafeRegister(
-            static (call, cancelled) => ((ServedCall)call!)._served.TrySetCanceled(cancelled), this);
-        await _served.Task.ConfigureAwait(false);
-    }
-
-    protected internal override void OnServed() => _served.TrySetResult();
-
-    protected internal override void OnUnavailable(string reason)
-    {
-        if (client.TryRepost(_at, this, Begin)) _at = null;
-        else _served.TrySetException(client.Unavailable(null, reason));
-    }
-
-    private void Begin(ClientThread at)
-    {
-        _at = at;
-        at.Core.Await(this);
+        string advice = Identity.Mismatch is { Length: > 0 } mismatch ? mismatch
+            : "Check the addresses, and that a majority of the members runs";
+        return new($"no member answered for {seconds} s{(subject.Length > 0 ? " about " : "")}{subject}; tried {tried}. "
+            + $"Last: {(reason.Length > 0 ? reason : "no answer")}. {advice}") { IsOutage = true };
     }
 }

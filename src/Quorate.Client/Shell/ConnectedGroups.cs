@@ -146,7 +146,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         {
             if (GroupRow.PartitionOf(slot, partitions) < next) continue;
             next++;
-            greeted.Add(new ServedCall(group.At(slot)) { IsPatient = cancellationToken.CanBeCanceled }.WaitAsync(cancellationToken));
+            greeted.Add(ServedCall.WaitAsync(group.At(slot), cancellationToken));
         }
         return [.. greeted];
     }

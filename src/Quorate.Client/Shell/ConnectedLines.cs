@@ -76,7 +76,8 @@ internal sealed partial class ConnectedElection(PartitionClient client, ClientLi
             try
             {
                 await lead(term, either.Token).ConfigureAwait(false);
-                return;
+                if (!term.Fence.Place!.IsLost || cancellationToken.IsCancellationRequested) return;
+                failures = -1; // it may have returned only because of the loss
             }
             catch (OperationCanceledException) when (term.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {

@@ -12,7 +12,8 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
 {
     public override async Task<IReadOnlyList<QuoratePeer>> ListAsync(CancellationToken cancellationToken = default)
     {
-        var news = await AskAsync(0, 0, cancellationToken).ConfigureAwait(false);
+        var news = await client.Own.Of(client.Name).WithTimeoutAsync("", token => AskAsync(0, 0, token), cancellationToken)
+            .ConfigureAwait(false);
         return [.. news.Lines.OrderBy(static l => !l.IsMember).ThenBy(static l => l.Name, StringComparer.Ordinal)
             .ThenBy(static l => l.Id).Select(View)];
     }

@@ -8,18 +8,12 @@ namespace Quorate.Client.Shell;
 internal static partial class ConnectionString
 {
     private const int DefaultPort = 2181, MostNameBytes = 512;
-    private const string Example = "\"10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=00:00:10\"";
+    private const string Example = "\"10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s\"";
 
     /// <summary>A copy of these options, with what their connection string says in its place.</summary>
     public static QuorateClientOptions Apply(QuorateClientOptions options)
     {
-        var copy = new QuorateClientOptions
-        {
-            ConnectionString = options.ConnectionString, ClientName = options.ClientName, SessionTimeout = options.SessionTimeout,
-            LoggerFactory = options.LoggerFactory, Reads = options.Reads, Json = options.Json, Serializer = options.Serializer,
-            Tls = options.Tls, User = options.User, Password = options.Password, Through = options.Through,
-            IsHidden = options.IsHidden,
-        };
+        var copy = options.Copy();
         var tls = new TlsOptions();
         var parts = Split(options.ConnectionString ?? "");
         bool followsSecret = false;
@@ -32,6 +26,9 @@ internal static partial class ConnectionString
         copy.ConnectionString = string.Join(',', Addresses(parts[0]));
         if (copy.SessionTimeout < TimeSpan.FromMilliseconds(1) || copy.SessionTimeout > TimeSpan.FromDays(1))
             throw new QuorateConfigurationException($"the session time-out is {copy.SessionTimeout}: give one between a second and a day");
+        if (copy.OperationTimeout == Timeout.InfiniteTimeSpan) copy.OperationTimeout = null;
+        if (copy.OperationTimeout < TimeSpan.FromMilliseconds(1) || copy.OperationTimeout > TimeSpan.FromDays(1))
+            throw new QuorateConfigurationException($"the operation timeout is {copy.OperationTimeout}: give one between 1 ms and a day");
         copy.ClientName ??= "";
         if (Encoding.UTF8.GetByteCount(copy.ClientName) > MostNameBytes)
             throw new QuorateConfigurationException($"the client's name is longer than {MostNameBytes} bytes");
@@ -65,8 +62,7 @@ internal static partial class ConnectionString
     }
 
     /// <summary>
-    /// Splits at semicolons. A value that contains a semicolon is written in double quotes, with its own quotes doubled. Quotes around any
-    /// other value are part of that value.
+    /// Splits at semicolons, except inside a value that is written in double quotes, with its own quotes doubled.
     /// </summary>
     private static List<string> Split(string text)
     {
@@ -74,7 +70,7 @@ internal static partial class ConnectionString
         for (int at = 0; at <= text.Length; at++)
         {
             var quoted = Quoted().Match(text, at);
-            if (quoted.Success && quoted.Groups["value"].Value.Contains(';', StringComparison.Ordinal))
+            if (quoted.Success)
             {
                 parts.Add(quoted.Value.Trim());
                 at += quoted.Length;
@@ -94,8 +90,8 @@ internal static partial class ConnectionString
         bool isName = !followsSecret && part.Contains('=', StringComparison.Ordinal) && name.All(char.IsAsciiLetter);
         return new QuorateConfigurationException(
             (isName ? $"the connection string has no option \"{name}\"" : $"option {position} of the connection string is not known")
-            + $": there are clientName and sessionTimeout, user and password, and for TLS {TlsOptions.Names}. "
-            + "Write each as ;NAME=VALUE, and a value that contains a semicolon in double quotes");
+            + $": there are clientName, sessionTimeout, operationTimeout, user and password, and for TLS "
+            + $"{TlsOptions.Names}. Write each as ;NAME=VALUE, and a value that contains a semicolon in double quotes");
     }
 
     /// <summary>Returns false if there is no such option.</summary>
@@ -103,7 +99,7 @@ internal static partial class ConnectionString
     {
         int equals = part.IndexOf('=', StringComparison.Ordinal);
         string name = equals < 0 ? part : part[..equals].Trim(), value = equals < 0 ? "" : part[(equals + 1)..].Trim();
-        if (value.Contains(';', StringComparison.Ordinal)) value = value[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal);
+        value = Unquoted(name, value, part);
         // Messages and the log show other values, so a password must not end up in one.
         if (!Secret().IsMatch(name) && MisplacedPassword().IsMatch(value))
             throw new QuorateConfigurationException("the connection string needs a semicolon before its password option");
@@ -111,11 +107,29 @@ internal static partial class ConnectionString
         if (name.Equals(nameof(options.ClientName), StringComparison.OrdinalIgnoreCase)) options.ClientName = value;
         else if (name.Equals(nameof(options.User), StringComparison.OrdinalIgnoreCase)) options.User = value;
         else if (name.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase)) options.Password = value;
-        else if (!name.Equals(nameof(options.SessionTimeout), StringComparison.OrdinalIgnoreCase)) return false;
-        else if (TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time)) options.SessionTimeout = time;
-        else throw new QuorateConfigurationException($"sessionTimeout is \"{value}\" in the connection string: 00:00:10 is ten seconds");
+        else if (name.Equals(nameof(options.SessionTimeout), StringComparison.OrdinalIgnoreCase))
+            options.SessionTimeout = TimeOf(name, value);
+        else if (!name.Equals(nameof(options.OperationTimeout), StringComparison.OrdinalIgnoreCase)) return false;
+        else options.OperationTimeout = TimeOf(name, value);
         return true;
     }
+
+    /// <summary>
+    /// Removes the quotes around a value. Earlier releases took them as part of a password, so there they are removed only if the
+    /// password needs them: it contains a semicolon or a quote, or begins or ends with a blank.
+    /// </summary>
+    private static string Unquoted(string name, string value, string part)
+    {
+        if (Quoted().Match(part) is not { Success: true } quoted) return value;
+        string inner = quoted.Groups["value"].Value;
+        bool needsQuotes = inner.AsSpan().ContainsAny(';', '"') || inner != inner.Trim();
+        return Secret().IsMatch(name) && !needsQuotes ? value : inner.Replace("\"\"", "\"", StringComparison.Ordinal);
+    }
+
+    /// <summary>A number alone is refused unless it is a day, which is how earlier releases read "1".</summary>
+    private static TimeSpan TimeOf(string name, string value) => Durations.Parse(value)
+        ?? (TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time) && time <= TimeSpan.FromDays(1) ? time
+            : throw new QuorateConfigurationException($"{name} in the connection string is not a duration such as {Durations.Examples}"));
 
     [GeneratedRegex("""\G[^;=]+=\s*"(?<value>(?:[^"]|"")*)"\s*(?=;|\z)""")]
     private static partial Regex Quoted();

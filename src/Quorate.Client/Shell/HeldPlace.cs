@@ -25,6 +25,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
 
     private CancellationTokenSource? _ended;
     private int _end;
+    private volatile bool _wasReleased;
 
     public string Text { get; } = name;
 
@@ -33,6 +34,9 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
 
     /// <summary>Makes what the caller gets.</summary>
     public required Func<HeldPlace, Grant> Hand { get; init; }
+
+    /// <summary>Gets the <see cref="ClusterIdentity.Generation"/> in which it was granted.</summary>
+    public int GrantedIn { get; private set; }
 
     public CancellationToken Lost => _lost.Token;
 
@@ -53,13 +57,16 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
 
     public bool IsHeld => Volatile.Read(ref _end) == 0 && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
 
+    /// <summary>Gets whether it has ended without being released, even if <see cref="Lost"/> has not fired yet.</summary>
+    public bool IsLost => !IsHeld && !_wasReleased;
+
     /// <summary>Waits until it is granted. Null: somebody else has it.</summary>
     /// <param name="operation">As traces have it.</param>
     /// <param name="cancellationToken">The caller's.</param>
     public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var telling = Telemetry.Begin(operation, Text);
+        using var telling = Telemetry.Begin(operation, Text, client);
         var granted = _granted!.Task; // before it is entered: then it may be gone
         if (!client.TryPost(this, BeginAt)) _granted?.TrySetException(client.Closed());
         try
@@ -127,6 +134,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     /// <summary>Completes when others can have it, or no member can be asked. Only the first call gives it back.</summary>
     public Task GiveBack()
     {
+        _wasReleased |= IsHeld;
         if (TryEnd() && !_at!.TryPost(at => at.LeaveAndTell(this, _left))) _left.TrySetResult();
         return _left.Task;
     }
@@ -142,24 +150,31 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         _at!.TryPost(at => at.Core.Drop(this));
     }
 
-    /// <summary>Nobody refers to the grant any more, and nobody gave it back.</summary>
+    /// <summary>
+    /// Releases a grant that was collected without being disposed. Code that kept only its Lost token may still work under it, so that
+    /// token fires first. The release waits for its callbacks, but not for one that blocks.
+    /// </summary>
     public void GiveBackForgotten()
     {
         if (!TryEnd()) return;
-        _at!.TryPost(at =>
+        client.Forgot($"the {Kind} \"{Text}\" was never given back by the code that got it. The garbage collector found it, " +
+            "and it is given back now: use \"await using\", or RunAsync");
+        var limit = Deadline.After(TimeSpan.FromSeconds(1));
+        limit.Token.UnsafeRegister(_ => Release(), null);
+        client.Losses.Fire(_lost, then: Release);
+
+        void Release()
         {
-            if (State != PlaceState.Held) return;
-            client.Forgot($"the {Kind} \"{Text}\" was never given back by the code that got it. The garbage collector found it, " +
-                "and it is given back now: use \"await using\", or RunAsync");
-            at.Core.Leave(this);
-        });
+            limit.Dispose();
+            _at!.TryPost(at => at.Core.Leave(this));
+        }
     }
 
     [SuppressMessage("Usage", "CA1816", Justification = "Nobody got this grant, so nobody will dispose it.")]
     protected internal override void OnGranted()
     {
         _lease = _at!.Lease;
-        Group = client.GroupName;
+        (Group, GrantedIn) = (client.GroupName, client.Generation);
         var grant = Hand(this);
         Telemetry.Held(1);
         bool isTaken = _granted!.TrySetResult(grant);
@@ -193,7 +208,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWaiting("")); // it was another place's until now
         if (!TryEnd()) return;
         Telemetry.Lost();
-        _at!.FireLost(_lost);
+        client.Losses.Fire(_lost);
     }
 
     protected internal override void OnLeft() => _left.TrySetResult();

@@ -18,6 +18,7 @@ internal sealed class PartitionClient
 
     private volatile ClientThread? _thread;
     private volatile string? _listedName;
+    private OutageGuard? _guard;
 
     /// <summary>Whether the group's storage is memory or mapped, so that a partition can be lost and begin again.</summary>
     private volatile bool _mayBeLost;
@@ -51,6 +52,18 @@ internal sealed class PartitionClient
 
     public FenceLines Fences { get; } = new();
 
+    public OutageGuard Guard => LazyInitializer.EnsureInitialized(ref _guard, () => new OutageGuard(this));
+
+    public TimeSpan? OperationTimeout => _client.OperationTimeout;
+
+    /// <summary>Gets the <see cref="ClusterIdentity.Generation"/>.</summary>
+    public int Generation => _client.Identity.Generation;
+
+    public LossNotifier Losses => _client.Losses;
+
+    /// <summary>Gets the connection that the next call depends on: that of its partition, or the root's while there is none.</summary>
+    public ClientThread Serving => _thread is { IsOver: false } thread ? thread : _client.Thread;
+
     public ValueFormat Values => _client.Values;
 
     public ReadConsistency Reads => _client.Reads;
@@ -72,7 +85,7 @@ internal sealed class PartitionClient
     }
 
     /// <summary>
-    /// Posts a call again if it ended because its partition was lost, so that it waits for the partition to begin again
+    /// Posts a call again if it ended because its partition was lost or its cluster was replaced, so that it waits for the successor
     /// (partitions.md §4.6). The call must have had no effect and must hold nothing. Called on the thread that ends the call.
     /// </summary>
     /// <param name="at">Where the call waited. The caller must forget it if this returns true, before the call can end again.</param>
@@ -81,7 +94,7 @@ internal sealed class PartitionClient
     /// <returns><see langword="false"/> if the call ended for another reason.</returns>
     public bool TryRepost(ClientThread? at, Call call, Action<ClientThread> work)
     {
-        if (!_mayBeLost || at is not { Core.IsDeleted: true, Failure: null } || _client.IsOver) return false;
+        if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.IsOver) return false;
         at.WhenOver(() =>
         {
             _returned.Enqueue(new OnTheWay(this, call, work));
@@ -103,14 +116,20 @@ internal sealed class PartitionClient
         });
     }
 
-    /// <summary>A value as the members keep it.</summary>
-    public byte[] BytesOf<T>(DataRows rows, T value)
+    /// <summary>Runs a call that has no effect if it is canceled, and ends it after the operation timeout.</summary>
+    /// <param name="subject">What the call is about, for the error message.</param>
+    /// <param name="call">The call.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    public Task<T> WithTimeoutAsync<T>(string subject, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
+        OperationTimeout is not { } timeout ? call(cancellationToken)
+            : Deadline.RunAsync(timeout, call, () => throw TimedOut(subject, timeout), cancellationToken);
+
+    /// <summary>Creates the error for a call that had no effect within its timeout. Any thread may call it.</summary>
+    public Exception TimedOut(string subject, TimeSpan timeout)
     {
-        var call = Calls.Begin(rows);
-        rows.Values.Write(value, call);
-        byte[] bytes = call.Bytes.Written.ToArray();
-        Calls.Return(call);
-        return bytes;
+        var core = Serving.Core;
+        return _client.IsOver ? _client.Closed() : core.Denied is { Length: > 0 } denied ? _client.NotAllowed(denied)
+            : _client.NoAnswer(subject, timeout, core.Trouble);
     }
 
     public void WorkFailed(string election, Exception failure) =>
@@ -119,17 +138,21 @@ internal sealed class PartitionClient
     /// <summary>Whoever works until it is cancelled goes on when the members' disks have room again.</summary>
     public void WorkWaits(string what, QuorateUnavailableException reason) => Note(2, $"{what}, and tries again: {reason.Message}");
 
-    public void EntryLost(string text) => _client.EntryLost(text);
+    public void EntryLost(string text) => _client.Log.Note(NoteKind.ClientLost, 2, text);
 
-    public void Forgot(string text) => _client.Forgot(text);
+    public void Forgot(string text) => _client.Log.Note(NoteKind.ClientForgot, 2, text);
 
-    public void Note(int level, string text) => ((INotes)_client.Thread).Note(NoteKind.ClientWork, level, text);
+    public void LeftOut(Exception unreadable, int level = 2) =>
+        _client.Log.Note(NoteKind.ClientUnreadable, level, unreadable.Message + " It is left out.");
+
+    public void Note(int level, string text) => _client.Log.Note(NoteKind.ClientWork, level, text);
 
     /// <summary>Why nothing can be asked any more: of the client, or of the group that was.</summary>
     public Exception Closed()
     {
         if (Group.Route is null || _client.IsOver) return _client.Closed();
         return _thread?.Failure is { } failure ? ConnectedClient.Broken(failure)
+            : _thread is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
             : new QuorateException($"the group \"{Group.Name}\" was deleted while this call waited, or it was not on disks and all " +
                 "its members restarted: all that it held is gone");
     }
@@ -142,10 +165,11 @@ internal sealed class PartitionClient
         if (Group.Route is not { } route) return _client.Unavailable(reason);
         if (_client.IsOver || at?.Core.IsClosed == true) return Closed();
         if (at is null) return Unrouted(route, reason);
-        if (at.Core.Denied is { Length: > 0 } denied) return new QuorateNotAllowedException(denied);
-        return new QuorateUnavailableException(
-            $"no member served the group \"{Group.Name}\" for {_client.Timeout} s. Last: {(reason.Length > 0 ? reason : "no answer")}. " +
-            "A majority of the members that hold it must run: \"quorate groups\" names them");
+        if (at.Core.Denied is { Length: > 0 } denied) return _client.NotAllowed(denied);
+        return new QuorateUnavailableException(FormattableString.Invariant(
+            $"no member served the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
+            $"Last: {(reason.Length > 0 ? reason : "no answer")}. A majority of the members that hold it must run: " +
+            "\"quorate groups\" names them");
     }
 
     private Exception Unrouted(GroupRoute route, string reason) => route.End switch
@@ -166,7 +190,7 @@ internal sealed class PartitionClient
     /// <summary>A call that may be posted again must never also be reported as not posted.</summary>
     private bool TryPost(ClientThread thread, Action<ClientThread> work)
     {
-        if (!_mayBeLost) return thread.TryPost(work);
+        if (IsRoot) return thread.TryPost(work);
         thread.Deliver(work);
         return true;
     }
@@ -174,7 +198,7 @@ internal sealed class PartitionClient
     /// <summary>Routes the calls that a lost partition has returned, so that no later call overtakes them. On the root's thread.</summary>
     private void RouteReturned(ClientThread root)
     {
-        if (_mayBeLost && _thread is { IsOver: true } over) over.Drain();
+        if (_thread is { IsOver: true } over) over.Drain();
         while (_returned.TryDequeue(out var call))
         {
             Interlocked.Increment(ref _onTheWay);

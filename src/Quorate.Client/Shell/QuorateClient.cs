@@ -6,12 +6,12 @@ namespace Quorate;
 /// <summary>
 /// The one object that an application keeps. It connects by itself, goes to another member by itself, and may be used from any thread.
 /// </summary>
-public abstract class QuorateClient : QuorateGroup, IAsyncDisposable
+public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposable
 {
     /// <summary>The name of the client's ActivitySource and of its Meter, for AddSource and AddMeter.</summary>
     public const string TelemetryName = "Quorate.Client";
 
-    /// <summary>"10.0.0.1:2181,10.0.0.2:2181", then options by their names: ";clientName=billing;sessionTimeout=00:00:10".</summary>
+    /// <summary>"10.0.0.1:2181,10.0.0.2:2181", then options by their names: ";clientName=billing;sessionTimeout=10s".</summary>
     public static QuorateClient Create(string connectionString) => Create(new QuorateClientOptions { ConnectionString = connectionString });
 
     /// <summary>Returns at once, whether there are members or not. The options are copied.</summary>
@@ -64,6 +64,10 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable
         GC.SuppressFinalize(this);
         return default;
     }
+
+    /// <summary>Calls <see cref="DisposeAsync"/>, and blocks until it has completed.</summary>
+    [SuppressMessage("Usage", "CA1816", Justification = "DisposeAsync does it.")]
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }
 
 /// <summary>Where primitives live. A name belongs to its kind: a lock and a semaphore of one name do not know of each other.</summary>
@@ -83,7 +87,8 @@ public abstract class QuorateGroup
     public virtual QuorateElection GetElection(string name, string? candidate = null) => throw new NotSupportedException();
 
     /// <summary>
-    /// Keys: string, integers, Guid, DateOnly, DateTimeOffset. Values: whatever the serializer takes; byte[] as it is.
+    /// Gets a sorted map. Keys are strings, integers, enums, Guid, DateOnly, DateTime, DateTimeOffset, or tuples of these. Values go
+    /// through the serializer, except for byte[].
     /// </summary>
     public virtual QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) where TKey : notnull => throw new NotSupportedException();
 
@@ -144,4 +149,16 @@ public abstract class QuorateGroup
     public virtual Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Runs a transaction whose work has no result. It is otherwise the same as the overload that has one.</summary>
+    [Experimental("QUORATE001")]
+    public Task TransactAsync(Func<QuorateTransaction, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return TransactAsync<bool>(async (transaction, token) =>
+        {
+            await work(transaction, token).ConfigureAwait(false);
+            return true;
+        }, cancellationToken);
+    }
 }

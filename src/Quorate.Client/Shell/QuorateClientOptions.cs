@@ -21,6 +21,14 @@ public sealed class QuorateClientOptions
     /// </summary>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// Gets or sets the time after which a read or write fails, whether or not it has a cancellation token. With the default,
+    /// <see langword="null"/>, a call with a token waits for the cluster until the token is canceled, and a call without one fails when
+    /// no member has answered for <see cref="SessionTimeout"/>. Calls that wait for other clients, such as AcquireAsync, TakeAsync and
+    /// watches, are not limited by it.
+    /// </summary>
+    public TimeSpan? OperationTimeout { get; set; }
+
     /// <summary>What reads show unless a map's own WithReads says otherwise.</summary>
     public ReadConsistency Reads { get; set; } = ReadConsistency.Linearizable;
 
@@ -41,6 +49,13 @@ public sealed class QuorateClientOptions
     /// <summary>Makes values into bytes; null: System.Text.Json with <see cref="Json"/>.</summary>
     public QuorateSerializer? Serializer { get; set; }
 
+    /// <summary>
+    /// Gets or sets whether the default serializer stores values that cannot be read back completely, such as an object of a derived type
+    /// as its base type. By default they are refused with a <see cref="NotSupportedException"/>.
+    /// </summary>
+    public bool AllowLossyValues { get; set; }
+
+    /// <summary>Gets or sets where the client logs. Without one, it writes errors to standard error and drops other events.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
     /// <summary>What stands between the client and its sockets: links that tests cut.</summary>
@@ -48,4 +63,6 @@ public sealed class QuorateClientOptions
 
     /// <summary>A member's own helper: nobody who asks who is there is told of it.</summary>
     internal bool IsHidden { get; set; }
+
+    internal QuorateClientOptions Copy() => (QuorateClientOptions)MemberwiseClone();
 }

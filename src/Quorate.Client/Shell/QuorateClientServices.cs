@@ -37,14 +37,24 @@ public static class QuorateClientServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Unhealthy when no member answered for a session's time-out. Asks nobody. It looks at the client that was added under this name, or
-    /// else at the one of <see cref="AddQuorateClient(IServiceCollection, Action{QuorateClientOptions}?)"/>.
+    /// Adds a check that fails while the client has no session: before its first connection, and when no member has answered for the
+    /// session timeout. It checks the keyed client of this name, or otherwise the default one.
     /// </summary>
-    public static IHealthChecksBuilder AddQuorateClient(this IHealthChecksBuilder builder, string name = DefaultName)
+    public static IHealthChecksBuilder AddQuorateClient(this IHealthChecksBuilder builder, string name = DefaultName) =>
+        builder.AddQuorateClient(failureStatus: null, tags: null, name);
+
+    /// <summary>Adds the same check with tags.</summary>
+    public static IHealthChecksBuilder AddQuorateClient(
+        this IHealthChecksBuilder builder, IEnumerable<string> tags, string name = DefaultName) =>
+        builder.AddQuorateClient(failureStatus: null, tags, name);
+
+    /// <summary>Adds the same check with the status that it reports when it fails.</summary>
+    public static IHealthChecksBuilder AddQuorateClient(
+        this IHealthChecksBuilder builder, HealthStatus? failureStatus, IEnumerable<string>? tags = null, string name = DefaultName)
     {
         ArgumentNullException.ThrowIfNull(builder);
         return builder.Add(new HealthCheckRegistration(
-            name, provider => new ClientHealthCheck(provider.GetKeyedService<QuorateClient>(name) ?? Find(provider)), null, null));
+            name, provider => new ClientHealthCheck(provider.GetKeyedService<QuorateClient>(name) ?? Find(provider)), failureStatus, tags));
     }
 
     /// <summary>
@@ -76,11 +86,12 @@ public static class QuorateClientServiceCollectionExtensions
         });
         if (configure is not null) options.Configure(configure);
         services.AddSingleton<IValidateOptions<QuorateClientOptions>>(new ClientOptionsCheck(name));
+        services.TryAddSingleton<HostedClients>();
         options.ValidateOnStart();
     }
 
     private static QuorateClient Create(IServiceProvider provider, string name) =>
-        QuorateClient.Create(provider.GetRequiredService<IOptionsMonitor<QuorateClientOptions>>().Get(name));
+        provider.GetRequiredService<HostedClients>().Create(provider.GetRequiredService<IOptionsMonitor<QuorateClientOptions>>().Get(name));
 
     private static QuorateClient Find(IServiceProvider provider) => provider.GetService<QuorateClient>()
         ?? throw new InvalidOperationException("There is no QuorateClient among the services: call services.AddQuorateClient() too.");

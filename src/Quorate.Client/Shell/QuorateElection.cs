@@ -6,8 +6,8 @@ public abstract partial class QuorateElection
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>
-    /// Leads whenever it can, until the work returns or you cancel: after a loss, an outage or an exception of the work, which is logged,
-    /// it is a candidate again by itself.
+    /// Runs the work whenever this client leads, until the work returns while it still leads or the caller cancels. After the leadership
+    /// was lost, whether the work then returns or throws, and after an exception of the work, which is logged, it is a candidate again.
     /// </summary>
     public virtual Task RunAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Quorate;
 
 /// <summary>
@@ -22,6 +24,9 @@ public sealed class QuorateNotAllowedException(string message, Exception? inner 
 public sealed class QuorateUnavailableException(string message, Exception? inner = null) : QuorateException(message, inner)
 {
     public override bool IsTransient => true;
+
+    /// <summary>Gets whether no member has answered. Otherwise the members have refused the call for now.</summary>
+    internal bool IsOutage { get; init; }
 }
 
 /// <summary>
@@ -37,3 +42,29 @@ public sealed class QuorateOutcomeUnknownException(string message, Exception? in
 
 /// <summary>What this call relied on is no longer held.</summary>
 public sealed class QuorateLostException(string message, Exception? inner = null) : QuorateException(message, inner);
+
+/// <summary>
+/// The exception that is thrown when a call depends on data of a cluster that was wiped, recovered or restored since. The call had no
+/// effect. Read the data again, because versions and positions of the earlier cluster mean nothing in the new one.
+/// </summary>
+public sealed class QuorateClusterReplacedException(string message, Exception? inner = null) : QuorateException(message, inner)
+{
+    internal static QuorateClusterReplacedException Of(object subject) =>
+        new($"Cannot continue with {subject}: the cluster was wiped, recovered or restored since this call began. Read its data again.");
+}
+
+/// <summary>
+/// The exception that is thrown when a stored value cannot be deserialized as the requested type. The value stays stored. The inner
+/// exception is that of the serializer.
+/// </summary>
+public sealed class QuorateUnreadableException(string message, Exception? inner = null) : JsonException(message, inner)
+{
+    /// <summary>Gets the name of the primitive that holds the value.</summary>
+    public string Primitive { get; init; } = "";
+
+    /// <summary>Gets the key, position or item id of the value, or <see langword="null"/> if it has none.</summary>
+    public object? Key { get; init; }
+
+    /// <summary>Gets the stored bytes.</summary>
+    public ReadOnlyMemory<byte> Bytes { get; init; }
+}

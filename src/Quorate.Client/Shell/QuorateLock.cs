@@ -42,6 +42,19 @@ public abstract class QuorateLock
         if (!grant.IsHeld) throw new QuorateLostException(LostText);
     }
 
+    /// <summary>Runs work under the lock like the overload without a result, and returns the work's result.</summary>
+    /// <exception cref="QuorateLostException">The lock was lost while the work ran. Its result is discarded.</exception>
+    public async Task<T> RunAsync<T>(Func<ExclusiveGrant, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        T result = default!;
+        await RunAsync(KeepResultAsync, cancellationToken).ConfigureAwait(false);
+        return result;
+
+        async Task KeepResultAsync(ExclusiveGrant grant, CancellationToken token) =>
+            result = await work(grant, token).ConfigureAwait(false);
+    }
+
     /// <summary>For people and logs: when you read it, it may be somebody else.</summary>
     public virtual Task<Holder?> GetHolderAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

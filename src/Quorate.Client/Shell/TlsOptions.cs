@@ -1,5 +1,4 @@
 using System.Net.Security;
-using Microsoft.Extensions.Logging;
 using Quorate.Kernel.Doors;
 
 namespace Quorate.Client.Shell;
@@ -47,10 +46,9 @@ internal sealed class TlsOptions
         }
         try
         {
-            var log = options.LoggerFactory?.CreateLogger(QuorateClient.TelemetryName);
+            var log = new ClientLog(options.LoggerFactory);
             options.Tls = new TlsFileOptions(new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password),
-                (level, text) => log?.Log(level < 2 ? LogLevel.Information : LogLevel.Warning, new EventId((int)NoteKind.Certificate),
-                    text, null, static (line, _) => line)));
+                (level, text) => log.Note(NoteKind.Certificate, Math.Clamp(level, 1, 2), text)));
         }
         catch (TlsException no)
         {

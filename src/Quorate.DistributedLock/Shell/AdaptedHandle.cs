@@ -4,12 +4,25 @@ namespace Quorate.DistributedLock;
 
 internal sealed class AdaptedHandle(Grant grant) : IDistributedSynchronizationHandle
 {
+    private volatile bool _isDisposed;
+
     public Grant Grant => grant;
 
-    public CancellationToken HandleLostToken => grant.Lost;
+    public CancellationToken HandleLostToken
+    {
+        get
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            return grant.Lost;
+        }
+    }
 
-    /// <summary>Needs no free thread of the pool: the client's own completes what this waits for.</summary>
-    public void Dispose() => grant.DisposeAsync().AsTask().GetAwaiter().GetResult();
+    /// <summary>Releases the grant. It needs no thread of the pool, because the client's thread completes what it waits for.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-    public ValueTask DisposeAsync() => grant.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _isDisposed = true;
+        return grant.DisposeAsync();
+    }
 }

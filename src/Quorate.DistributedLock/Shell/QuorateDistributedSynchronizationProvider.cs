@@ -23,12 +23,12 @@ public sealed class QuorateDistributedSynchronizationProvider(QuorateClient clie
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
         new AdaptedSemaphore(_client.GetSemaphore(Shorten(name), maxCount), maxCount);
 
-    /// <summary>Other providers take names of any length, and whoever comes from them keeps the names.</summary>
+    /// <summary>Replaces a name that the members would refuse: an empty one, a long one, or one with a null character.</summary>
     private static string Shorten(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
         byte[] bytes = Encoding.UTF8.GetBytes(name);
-        return bytes.Length <= ConnectedClient.MostNameBytes ? name
-            : $"{name.AsSpan(0, 64)}... {Convert.ToHexString(SHA256.HashData(bytes))}";
+        if (bytes.Length is > 0 and <= ConnectedClient.MostNameBytes && !name.Contains('\0', StringComparison.Ordinal)) return name;
+        return $"{name[..Math.Min(name.Length, 64)].Replace('\0', ' ')}... {Convert.ToHexString(SHA256.HashData(bytes))}";
     }
 }

@@ -30,18 +30,25 @@ public static class QuorateServiceCollectionExtensions
     }
 
     /// <summary>
+    /// Adds a member that the application has created, and may have started already so that its configuration can be read from the
+    /// cluster. The host starts it if necessary, stops it and disposes it.
+    /// </summary>
+    public static IServiceCollection AddQuorate(this IServiceCollection services, QuorateMember member)
+    {
+        ArgumentNullException.ThrowIfNull(member);
+        services.AddSingleton(provider => !provider.GetServices<OwnKind>().Any() ? member : throw new InvalidOperationException(
+            "AddQuoratePrimitive has no effect on a member that the application has created. Call AddPrimitive of that member instead."));
+        return QuorateServices.AddHosting(services);
+    }
+
+    /// <summary>
     /// Adds a primitive of your own to the member: clients reach it by GetCustom(kind, name). All members need it, since any of them may
     /// lead.
     /// </summary>
     [Experimental("QUORATE001")]
     public static IServiceCollection AddQuoratePrimitive<TRequest, TAnswer>(
-        this IServiceCollection services, string kind, CustomPrimitive<TRequest, TAnswer> primitive)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(kind);
-        ArgumentNullException.ThrowIfNull(primitive);
-        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("a kind has no slash", nameof(kind));
-        return services.AddSingleton<OwnKind>(new OwnKind<TRequest, TAnswer>(kind, primitive));
-    }
+        this IServiceCollection services, string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
+        services.AddSingleton(OwnKind.Of(kind, primitive));
 
     /// <summary>Checks with the tags live and ready.</summary>
     public static TBuilder AddQuorate<TBuilder>(this TBuilder builder)

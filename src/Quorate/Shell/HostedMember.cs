@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Hosting;
+using Quorate.Client.Shell;
 
 namespace Quorate.Shell;
 
@@ -6,12 +7,13 @@ namespace Quorate.Shell;
 /// Starts the member before the application's own services and stops it after them. That the member ends by itself ends the host: what
 /// depends on it could not go on. After a failure the process exits with code 1, so that a supervisor restarts it.
 /// </summary>
-internal sealed class HostedMember(QuorateMember member, QuorateMetrics metrics, IHostApplicationLifetime lifetime)
+internal sealed class HostedMember(
+    QuorateMember member, QuorateMetrics metrics, IHostApplicationLifetime lifetime, HostedClients? clients = null)
     : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        member.Start();
+        member.StartOnce();
         member.Ended.ContinueWith(ended => StopHost(ended.Result), CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return Task.CompletedTask;
@@ -25,6 +27,8 @@ internal sealed class HostedMember(QuorateMember member, QuorateMetrics metrics,
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
+        // The container disposes clients later. Without another member their sessions would stay, and hold their locks after a restart.
+        if (clients is not null && member.SoleMemberOf is { } cluster) await clients.DisposeClientsOfAsync(cluster).ConfigureAwait(false);
         member.Life.Stopping("the application stops");
         await member.StopAsync().ConfigureAwait(false);
         metrics.Dispose();

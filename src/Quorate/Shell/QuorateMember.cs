@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Quorate.Http;
@@ -18,19 +19,42 @@ public sealed partial class QuorateMember : IServed
 {
     private readonly MemberRunner _runner;
 
-    public QuorateMember(QuorateOptions options, ILogger logger) => _runner = new MemberRunner(this, options, logger);
+    private readonly Lazy<Task> _starting;
+    private List<OwnKind> _own = [];
+    private volatile bool _isStarted;
+
+    public QuorateMember(QuorateOptions options, ILogger logger)
+    {
+        _runner = new MemberRunner(this, options, logger);
+        _starting = new(TryStart);
+    }
 
     /// <summary>Primitives that the application has written itself.</summary>
-    internal IReadOnlyList<OwnKind> Own { get; init; } = [];
+    internal IReadOnlyList<OwnKind> Own
+    {
+        get => _own;
+        init => _own = [.. value];
+    }
 
-    /// <summary>Completes when clients are served for the first time.</summary>
-    public Task Serving => _runner.Serving;
+    /// <summary>Gets whether a host starts it. Code that waits for it before the host has started then starts it.</summary>
+    internal bool IsHosted { get; init; }
+
+    /// <summary>Gets the id of the cluster if this member serves it alone.</summary>
+    internal ulong? SoleMemberOf =>
+        IsServing && _runner.Member is { Sessions.Configuration.Members.Length: 1 } sole ? sole.ClusterId : null;
+
+    /// <summary>
+    /// Gets a task that completes when the member first serves clients. A member of AddQuorate is started if its host has not done so yet.
+    /// </summary>
+    public Task Serving => StartFailure ?? _runner.Serving;
 
     /// <summary>
     /// Gets a task that completes when the member serves and has caught up: no reachable member has data or a vote for it any more, in
     /// any group. In a rolling restart, wait for this task before you stop the next member.
     /// </summary>
-    public Task Ready => _runner.Ready;
+    public Task Ready => StartFailure ?? _runner.Ready;
+
+    private Task? StartFailure => IsHosted && _starting.Value.IsFaulted ? _starting.Value : null;
 
     /// <summary>Completes when the member has stopped; with what stopped it, or null when it was asked to.</summary>
     public Task<Exception?> Ended => _runner.Ended;
@@ -92,11 +116,36 @@ public sealed partial class QuorateMember : IServed
         try
         {
             _runner.Start(members.Count, peer, hasClientPort: true);
+            _isStarted = true;
         }
         catch
         {
             _audit?.EndAsync().GetAwaiter().GetResult();
             throw;
+        }
+    }
+
+    /// <summary>Adds a primitive of your own before <see cref="Start"/>. All members need it, because any of them may lead.</summary>
+    [Experimental("QUORATE001")]
+    public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
+    {
+        if (_isStarted) throw new InvalidOperationException($"Cannot add the primitive \"{kind}\": the member has been started.");
+        _own.Add(OwnKind.Of(kind, primitive));
+    }
+
+    /// <summary>Starts the member unless it has been started, and throws if that has failed.</summary>
+    internal void StartOnce() => _starting.Value.GetAwaiter().GetResult();
+
+    private Task TryStart()
+    {
+        try
+        {
+            if (!_isStarted) Start();
+            return Task.CompletedTask;
+        }
+        catch (Exception failed)
+        {
+            return Task.FromException(failed);
         }
     }
 

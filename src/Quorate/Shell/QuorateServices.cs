@@ -17,12 +17,18 @@ public static class QuorateServices
     public static IServiceCollection AddQuorate(this IServiceCollection services, Action<QuorateOptions> configure)
     {
         services.AddOptions<QuorateOptions>().Configure(configure).ValidateOnStart();
-        services.AddMetrics();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<QuorateOptions>, QuorateOptionsCheck>());
         services.TryAddSingleton(provider => new QuorateMember(provider.GetRequiredService<IOptions<QuorateOptions>>().Value, provider.GetRequiredService<ILogger<QuorateMember>>())
         {
-            Own = [.. provider.GetServices<OwnKind>()],
+            Own = [.. provider.GetServices<OwnKind>()], IsHosted = true,
         });
+        return AddHosting(services);
+    }
+
+    /// <summary>Lets the host start, stop and measure the member among its services.</summary>
+    internal static IServiceCollection AddHosting(IServiceCollection services)
+    {
+        services.AddMetrics();
         services.TryAddSingleton(provider => new QuorateMetrics(provider.GetRequiredService<QuorateMember>(), provider.GetService<IMeterFactory>()));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, HostedMember>());
         return services;

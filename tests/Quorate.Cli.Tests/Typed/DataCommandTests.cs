@@ -66,7 +66,7 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
 
     [Theory]
     [InlineData("map put a b", 2, "Required argument missing")]
-    [InlineData("map put a b c --ttl soon", 2, "--ttl: 'soon' is not allowed; it must be a time as 30s")]
+    [InlineData("map put a b c --ttl soon", 2, "--ttl: 'soon' is not allowed; it must be a duration such as")]
     [InlineData("counter add visits many", 2, "'many' is not a number; for example: quorate counter add visits")]
     [InlineData("counter add visits --servers :", 2, "no HOST:PORT")]
     [InlineData("lock a --wait -1 -- true", 2, "--wait: must be a number of seconds")]

@@ -156,8 +156,8 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     [InlineData("GET", "/api/maps/bad?limit=0", null, "a number from 1 to 1000")]
     [InlineData("GET", "/api/counters/a/b", null, "a counter has no entries")]
     [InlineData("POST", "/api/counters/a?add=much", null, "a whole number")]
-    [InlineData("PUT", "/api/maps/bad/a?ttl=soon", "5", "a time as 30s")]
-    [InlineData("POST", "/api/locks/a?lease=2y", null, "a time as 30s")]
+    [InlineData("PUT", "/api/maps/bad/a?ttl=soon", "5", "a duration such as")]
+    [InlineData("POST", "/api/locks/a?lease=2y", null, "a duration such as")]
     [InlineData("POST", "/api/locks/a?lease=2d", null, "a lease has 1 to")]
     [InlineData("DELETE", "/api/locks/a", null, "what POST has answered")]
     public async Task What_is_wrong_with_a_request_is_said(string method, string path, string? body, string what)

@@ -78,7 +78,7 @@ internal sealed class Stage : INotes
         w.UInt64(11);
         w.UInt64(22);
         w.Int32(9_000);
-        w.Int64(100);
+        w.Int64(Math.Max(100, Core.Zxid));
         w.Int64(last);
         w.Int32(answers?.Length ?? 0);
         foreach (var (number, answer) in answers ?? [])

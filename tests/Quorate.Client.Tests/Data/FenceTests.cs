@@ -113,7 +113,8 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
         {
             ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
-            ActivityStopped = span => { if (span.DisplayName == "map.fence told once") Interlocked.Increment(ref told); },
+            ActivityStopped = span => Interlocked.Add(
+                ref told, span.DisplayName == "map.fence" && span.GetTagItem("db.collection.name") is "told once" ? 1 : 0),
         };
         ActivitySource.AddActivityListener(listener);
         await using var client = member.Connect();

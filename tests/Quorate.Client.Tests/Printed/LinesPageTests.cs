@@ -54,12 +54,12 @@ public class LinesPageTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var quorate = member.Connect();
         var orders = quorate.GetMap<string, int>("orders");
-        async Task Store(int number)
+        async Task Store(int order)
         {
             // printed
             await using var grant = await quorate.GetLock("store").TryAcquireAsync(TimeSpan.FromSeconds(5));
             if (grant is null) return;                              // somebody else still has it
-            await orders.FencedBy(grant).SetAsync("last", number);  // refused as soon as a later holder was here
+            await orders.FencedBy(grant).SetAsync("last", order);   // refused as soon as a later holder was here
             // /printed
         }
 

@@ -5,7 +5,8 @@ namespace Quorate.Client.Tests.Printed;
 
 /// <summary>
 /// The examples of the pages for users, and the tests of this folder that run them. An example stands in a test between two comments,
-/// <c>printed</c> and <c>/printed</c>, line by line as on its page.
+/// <c>printed</c> and <c>/printed</c>, line by line as on its page. These tests check what the examples do; Quorate.Docs.Tests runs
+/// all of them.
 /// </summary>
 public partial class PrintedPages
 {
@@ -19,7 +20,7 @@ public partial class PrintedPages
 
     /// <summary>Without what only a page needs: the namespace, and the cluster's addresses.</summary>
     private static string Plain(IEnumerable<string> lines) => Addresses().Replace(
-        string.Join('\n', lines.Select(line => line.Trim()).Where(line => line is not "using Quorate;")).Trim(), "Create(member.Address)");
+        string.Join('\n', lines.Select(line => line.Trim()).Where(line => !line.StartsWith("using Quorate", StringComparison.Ordinal))).Trim(), "Create(member.Address)");
 
     private static SortedSet<string> Between(IEnumerable<string> files, string begin, string end)
     {
@@ -38,10 +39,10 @@ public partial class PrintedPages
     }
 
     [Fact]
-    public void Every_example_of_the_pages_is_run_by_a_test()
+    public void The_examples_in_these_tests_are_those_of_the_pages()
     {
         var run = Between(Directory.GetFiles(Here(), "*.cs"), "// printed", "// /printed");
-        Assert.Equal(run, Between(Pages(), "```csharp", "```"));
+        Assert.Subset(Between(Pages(), "```csharp", "```"), run);
         Assert.True(run.Count > 10);
     }
 

@@ -107,7 +107,6 @@ public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
         {
             await journal.WriteAsync(await transaction.GetIdAsync(cancellationToken));  // a file or a database of your own
             transaction.Set(orders, id, order);
-            return true;
         });
 
         TransactionOutcome outcome = await quorate.GetOutcomeAsync(written);            // Happened, Never or Forgotten

@@ -48,8 +48,8 @@ public class ConnectionStringTests
     [InlineData("a:99999", "no HOST:PORT")]
     [InlineData("http://a:1", "no HOST:PORT")]
     [InlineData("a b", "no HOST:PORT")]
-    [InlineData("a;timeout=3", "no option \"timeout\": there are clientName and sessionTimeout")]
-    [InlineData("a;sessionTimeout=soon", "00:00:10 is ten seconds")]
+    [InlineData("a;timeout=3", "no option \"timeout\": there are clientName, sessionTimeout")]
+    [InlineData("a;sessionTimeout=soon", "not a duration such as 500ms")]
     [InlineData("a;sessionTimeout=-00:00:10", "between a second and a day")]
     public void What_is_wrong_is_said_in_one_line(string text, string said)
     {

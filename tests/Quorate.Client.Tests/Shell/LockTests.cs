@@ -167,11 +167,14 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         };
         ActivitySource.AddActivityListener(listener);
         var measured = new List<string>();
+        IReadOnlyList<double>? buckets = null;
         using var meters = new MeterListener
         {
             InstrumentPublished = (instrument, self) =>
             {
-                if (instrument.Meter.Name == QuorateClient.TelemetryName) self.EnableMeasurementEvents(instrument);
+                if (instrument.Meter.Name != QuorateClient.TelemetryName) return;
+                self.EnableMeasurementEvents(instrument);
+                buckets ??= (instrument as Histogram<double>)?.Advice?.HistogramBucketBoundaries;
             },
         };
         meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) =>
@@ -182,8 +185,10 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         await using var client = member.Connect();
         await (await client.GetLock("traced").AcquireAsync()).DisposeAsync();
         Activity? span;
-        lock (spans) span = spans.Find(s => s.DisplayName == "lock.acquire traced");
+        lock (spans) span = spans.Find(s => s.DisplayName == "lock.acquire" && s.GetTagItem("db.collection.name") is "traced");
         Assert.Equal("quorate", span?.GetTagItem("db.system.name"));
-        lock (measured) Assert.Contains("db.client.operation.duration db.operation.name=lock.acquire", measured);
+        foreach (string tag in new[] { "db.operation.name=lock.acquire", "db.namespace=default", "server.address=127.0.0.1" })
+            lock (measured) Assert.Contains($"db.client.operation.duration {tag}", measured);
+        Assert.Equal((0.001, 10), (buckets![0], buckets[^1]));
     }
 }

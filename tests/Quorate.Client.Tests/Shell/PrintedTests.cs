@@ -13,7 +13,7 @@ public class PrintedTests(OneMember member) : IClassFixture<OneMember>
     {
         AssertPrinted("README.md", "lock");
         // <lock>
-        await using var quorate = Quorate.QuorateClient.Create(member.Address);
+        await using var quorate = QuorateClient.Create(member.Address);
         await quorate.GetLock("orders").RunAsync(async (grant, cancellationToken) =>
         {
             // one caller at a time, in all processes; the token is cancelled when the lock is lost

@@ -29,10 +29,10 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
     public override async Task WaitAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var telling = Telemetry.Begin(rows.Told("wait"), Name);
+        using var telling = Telemetry.Begin(rows.Told("wait"), Name, client);
         try
         {
-            using var follow = await rows.FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
+            using var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
             var sight = new CountdownSight(initialCount);
             while (!sight.HasEnded(await follow.TakeAsync(cancellationToken).ConfigureAwait(false)))
             {

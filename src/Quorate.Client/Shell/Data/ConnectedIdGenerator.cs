@@ -35,7 +35,7 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
     private async Task<long> WaitAndTakeAsync(CancellationToken cancellationToken)
     {
         long id;
-        do await _fetching.RunAsync(cancellationToken).ConfigureAwait(false);
+        do await _fetching.RunAsync(_rows, cancellationToken).ConfigureAwait(false);
         while (!TryTake(out id));
         return id;
     }
@@ -45,6 +45,7 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
         bool isLow;
         lock (_gate)
         {
+            DropOutdated();
             if (_present.IsEmpty) (_present, _spare) = (_spare, default);
             id = _present.Next;
             if (_present.IsEmpty) return false;
@@ -59,7 +60,7 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
     private async Task FetchAheadAsync()
     {
         // What goes wrong here goes wrong again for the caller who finds no id left, and is thrown there.
-        await _fetching.RunAsync(default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _fetching.RunAsync(_rows, default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate) _isAhead = false;
     }
 
@@ -68,19 +69,30 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
         long size;
         lock (_gate)
         {
+            DropOutdated();
             if (!_spare.IsEmpty) return;
             var since = Stopwatch.GetElapsedTime(_fetchedAt);
             if (_fetchedAt != 0 && since < s_short) _size = Math.Min(_size * 4, LargestBlock);
             else if (since > s_long) _size = Math.Max(_size / 4, SmallestBlock);
             (size, _fetchedAt) = (_size, Stopwatch.GetTimestamp());
         }
-        long last = await ConnectedCounter.AddAsync(_rows, size, "next", default).ConfigureAwait(false);
-        lock (_gate) _spare = new Block { Next = last - size + 1, Last = last };
+        int generation = _rows.Client.Generation;
+        long last = await ConnectedCounter.AddAsync(_rows.WithoutTimeout(), size, "next", default).ConfigureAwait(false);
+        lock (_gate) _spare = new Block { Next = last - size + 1, Last = last, Generation = generation };
+    }
+
+    /// <summary>Drops the blocks of a cluster that was replaced, because its successor may give the same ids to other clients.</summary>
+    private void DropOutdated()
+    {
+        int generation = _rows.Client.Generation;
+        if (_present.Generation != generation) _present = default;
+        if (_spare.Generation != generation) _spare = default;
     }
 
     private struct Block
     {
         public long Next, Last;
+        public int Generation;
 
         public readonly bool IsEmpty => Left <= 0;
 

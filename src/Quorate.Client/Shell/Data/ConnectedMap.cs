@@ -8,7 +8,13 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 {
     public override string Name => rows.Name;
 
+    /// <summary>Gets what writes report about their keys. Variables and trees use this class too, and report nothing.</summary>
+    public KeyFamily Family => rows.Kind == PrimitiveKind.Map ? keys.Family : default;
+
     // ---- Views
+
+    /// <inheritdoc cref="DataRows.FailingFast"/>
+    public ConnectedMap<TKey, TValue> FailingFast(TimeSpan timeout) => new(client, rows.FailingFast(timeout), keys, range);
 
     public override QuorateMap<TKey, TValue> FencedBy(Fence fence) =>
         new ConnectedMap<TKey, TValue>(client, rows.FencedBy(fence), keys, range);
@@ -57,12 +63,14 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         TKey key, Func<Entry<TKey, TValue>?, TValue> change, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
+        int generation = client.Generation;
         var entry = await GetAsync(key, cancellationToken).ConfigureAwait(false);
         while (true)
         {
             var value = change(entry);
             var condition = entry is null ? DataCondition.IsAbsent : DataCondition.HasVersion;
             var call = Begin(key, value, condition, entry?.Version ?? 0, DataChange.KeepLife);
+            call.Generation = generation;
             if (await rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false))
                 return new(key, value, DataRows.End(call));
             entry = WhatIsThere(call, key); // the refusal shows it, so nobody asks again
@@ -83,15 +91,20 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     {
         var call = rows.Begin();
         int length = WriteEntry(call, key, value);
-        var row = new RegisteredRow(client, rows, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
+        var row = new RegisteredRow(
+            client, rows, Family, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
         client.Calls.Return(call);
         await rows.StandAsync(cancellationToken).ConfigureAwait(false);
-        return await row.MakeAsync(cancellationToken).ConfigureAwait(false);
+        return await row.RegisterAsync(cancellationToken).ConfigureAwait(false);
     }
 
     // ---- Many entries
 
     public override IAsyncEnumerable<Entry<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
+        ReadDecodedAsync(cancellationToken).ReadableFirst();
+
+    /// <summary>Lists the entries, with an error in the place of each one whose key cannot be read.</summary>
+    public IAsyncEnumerable<Decoded<Entry<TKey, TValue>>> ReadDecodedAsync(CancellationToken cancellationToken) =>
         RowPages.ReadAsync(rows, range, withValues: true, "read", ReadEntry, cancellationToken);
 
     public override Task<long> CountAsync(CancellationToken cancellationToken = default) =>
@@ -123,6 +136,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     {
         var call = rows.Begin();
         if (!WriteKey(call, key)) return false;
+        if (condition == DataCondition.HasVersion) call.Generation = client.Generation;
         call.Change(new DataChange
         {
             Action = action, Condition = condition, Version = version, Key = call.Bytes.Written, LifeMillis = life,
@@ -138,6 +152,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         var call = rows.Begin();
         int length = WriteEntry(call, key, value);
         var written = call.Bytes.Written;
+        if (condition == DataCondition.HasVersion) call.Generation = client.Generation;
+        else version = Family.Code;
         call.Change(new DataChange
         {
             Action = DataAction.Set, Condition = condition, Version = version, Key = written[..length], Value = written[length..],
@@ -152,7 +168,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         if (!WriteKey(call, key))
             throw new ArgumentOutOfRangeException(nameof(key), key, $"this view of {rows} is of a part that the key does not belong to");
         int length = call.Bytes.Length;
-        rows.Values.Write(value, call);
+        rows.Values.Write(value, call.Bytes);
         return length;
     }
 
@@ -163,19 +179,14 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         return range.Has(call.Bytes.Written);
     }
 
-    private byte[] KeyOf(TKey key)
-    {
-        var bytes = new ByteWriter();
-        keys.Write(key, bytes);
-        return bytes.Written.ToArray();
-    }
+    private byte[] KeyOf(TKey key) => keys.BytesOf(key);
 
     private Entry<TKey, TValue> EntryOf(DataCall call, TKey key)
     {
         var r = new ByteReader(call.Bytes.Written);
         long version = r.Int64();
         var value = r.Sized();
-        return r.Ok ? new(key, rows.Values.Read<TValue>(call.Bytes, value), version) : throw rows.Unreadable();
+        return r.Ok ? new(key, ValueOf(key, value).Value, version) : throw rows.Unreadable();
     }
 
     /// <summary>The row that a refusal shows; null: there is none.</summary>
@@ -187,11 +198,17 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         long version = r.Int64();
         var value = r.Sized();
         if (r.Failed) throw rows.Unreadable();
-        return isThere ? new(key, rows.Values.Read<TValue>(call.Bytes, value), version) : null;
+        return isThere ? new(key, ValueOf(key, value).Value, version) : null;
     }
 
-    private Entry<TKey, TValue> ReadEntry(ByteWriter page, ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) =>
-        new(keys.Read(key), rows.Values.Read<TValue>(page, value), version);
+    private Decoded<TValue> ValueOf(TKey key, ReadOnlySpan<byte> value) => rows.Values.Read<TValue, TKey>(value, rows, "key", key);
+
+    private Decoded<Entry<TKey, TValue>> ReadEntry(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
+    {
+        var read = rows.ReadKey(keys, key);
+        return read.TryGet(out var known) ? new(new Entry<TKey, TValue>(known, default!, version) { Decoded = ValueOf(known, value) })
+            : Decoded<Entry<TKey, TValue>>.Failed(read.Error!);
+    }
 }
 
 internal static class Lives

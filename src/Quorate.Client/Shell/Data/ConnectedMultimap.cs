@@ -8,7 +8,7 @@ namespace Quorate.Client.Shell;
 internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMultimap<TKey, TValue> where TKey : notnull
 {
     private readonly KeyFormat<TKey> _keys = KeyFormats.Of<TKey>();
-    private readonly ItemFormat<TValue> _values = new(rows.Values);
+    private readonly ItemFormat<TValue> _values = new(rows);
 
     public override string Name => rows.Name;
 
@@ -20,11 +20,22 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);
 
-    public override Task<bool> AddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
-        ChangeAsync(key, value, DataAction.Set, DataCondition.IsAbsent, "add", cancellationToken);
+    public override async Task<bool> AddAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
+    {
+        var call = rows.Begin();
+        _keys.WriteFirst(key, call.Bytes);
+        _values.Write(value, call.Bytes);
+        call.Change(new DataChange { Action = DataAction.Set, Condition = DataCondition.IsAbsent, Key = call.Bytes.Written });
+        bool done = await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return done;
+    }
 
-    public override Task<bool> RemoveAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
-        ChangeAsync(key, value, DataAction.Remove, DataCondition.IsThere, "remove", cancellationToken);
+    public override async Task<bool> RemoveAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
+    {
+        var range = RangeOf(key);
+        return await _values.RemoveAsync(range, [.. range.First, .. _values.BytesOf(value)], cancellationToken).ConfigureAwait(false);
+    }
 
     public override async Task<bool> RemoveAllAsync(TKey key, CancellationToken cancellationToken = default)
     {
@@ -36,27 +47,15 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
     {
         var range = RangeOf(key);
         int length = range.First.Length;
-        var values = new List<TValue>();
+        var values = new List<Decoded<TValue>>();
         var read = RowPages.ReadAsync(
-            rows, range, withValues: false, "get", (page, whole, _, _) => _values.Read(page, whole[length..]), cancellationToken);
+            rows, range, withValues: false, "get", (whole, _, _) => _values.Read(whole[length..]), cancellationToken);
         await foreach (var value in read.ConfigureAwait(false)) values.Add(value);
-        return values;
+        return DecodedList<TValue>.Of(values);
     }
 
     public override IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
-        RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", Read, cancellationToken);
-
-    private async Task<bool> ChangeAsync(
-        TKey key, TValue value, DataAction action, DataCondition condition, string told, CancellationToken cancellationToken)
-    {
-        var call = rows.Begin();
-        _keys.WriteFirst(key, call.Bytes);
-        _values.Write(value, call);
-        call.Change(new DataChange { Action = action, Condition = condition, Key = call.Bytes.Written });
-        bool done = await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
-        call.Recycle();
-        return done;
-    }
+        RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", Read, cancellationToken).ReadableFirst();
 
     private KeyRange RangeOf(TKey key)
     {
@@ -65,9 +64,17 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
         return KeyRange.Under(first.Written);
     }
 
-    private KeyValuePair<TKey, TValue> Read(ByteWriter page, ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
+    private Decoded<KeyValuePair<TKey, TValue>> Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {
-        var first = _keys.ReadFirst(key, out int length);
-        return new(first, _values.Read(page, key[length..]));
+        try
+        {
+            var first = _keys.ReadFirst(key, out int length);
+            var item = _values.Read(key[length..]);
+            return item.Error is { } error ? Decoded<KeyValuePair<TKey, TValue>>.Failed(error) : new(new(first, item.Value));
+        }
+        catch (FormatException wrong)
+        {
+            return Decoded<KeyValuePair<TKey, TValue>>.Failed(rows.UnreadableKey(key, wrong));
+        }
     }
 }

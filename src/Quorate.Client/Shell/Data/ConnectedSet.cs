@@ -7,7 +7,7 @@ namespace Quorate.Client.Shell;
 [Experimental("QUORATE001")]
 internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> where T : notnull
 {
-    private readonly ItemFormat<T> _items = new(rows.Values);
+    private readonly ItemFormat<T> _items = new(rows);
 
     public override string Name => rows.Name;
 
@@ -18,11 +18,17 @@ internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> whe
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);
 
-    public override Task<bool> AddAsync(T item, CancellationToken cancellationToken = default) =>
-        ChangeAsync(item, DataAction.Set, DataCondition.IsAbsent, "add", cancellationToken);
+    public override async Task<bool> AddAsync(T item, CancellationToken cancellationToken = default)
+    {
+        var call = Begin(item);
+        call.Change(new DataChange { Action = DataAction.Set, Condition = DataCondition.IsAbsent, Key = call.Bytes.Written });
+        bool done = await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return done;
+    }
 
-    public override Task<bool> RemoveAsync(T item, CancellationToken cancellationToken = default) =>
-        ChangeAsync(item, DataAction.Remove, DataCondition.IsThere, "remove", cancellationToken);
+    public override async Task<bool> RemoveAsync(T item, CancellationToken cancellationToken = default) =>
+        await _items.RemoveAsync(KeyRange.All, KeyOf(item), cancellationToken).ConfigureAwait(false);
 
     public override async Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default)
     {
@@ -34,26 +40,14 @@ internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> whe
     }
 
     public override IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) =>
-        RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", Read, cancellationToken);
-
-    private async Task<bool> ChangeAsync(
-        T item, DataAction action, DataCondition condition, string told, CancellationToken cancellationToken)
-    {
-        var call = Begin(item);
-        call.Change(new DataChange { Action = action, Condition = condition, Key = call.Bytes.Written });
-        bool done = await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
-        call.Recycle();
-        return done;
-    }
+        RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", (key, _, _) => _items.Read(key), cancellationToken)
+            .ReadableFirst();
 
     private DataCall Begin(T item)
     {
         ArgumentNullException.ThrowIfNull(item);
         var call = rows.Begin();
-        _items.Write(item, call);
+        _items.Write(item, call.Bytes);
         return call;
     }
-
-    private T Read(ByteWriter page, ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) =>
-        _items.Read(page, key);
 }

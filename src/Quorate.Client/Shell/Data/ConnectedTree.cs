@@ -39,11 +39,12 @@ internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows 
         byte[] parent = PathKeys.Bytes(path);
         var page = new List<(byte[] Child, Entry<string, T?> Entry)>();
         byte[] last = [];
+        var view = rows.InThisCluster();
         var rest = KeyRange.Under(parent) with { First = [.. parent, 1] }; // a name has at least one byte, and none is 0
         while (rest is not null)
         {
             page.Clear();
-            rest = await RowPages.ReadPageAsync(rows, rest, withValues: true, PageRows, "read_children", Read, page, cancellationToken)
+            rest = await RowPages.ReadPageAsync(view, rest, withValues: true, PageRows, "read_children", Read, page, cancellationToken)
                 .ConfigureAwait(false);
             foreach (var (child, entry) in page)
             {
@@ -54,12 +55,12 @@ internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows 
             if (rest is not null) rest = rest.From([.. last[..^1], 1]); // the next child: nobody reads all that is below this one
         }
 
-        (byte[] Child, Entry<string, T?> Entry) Read(ByteWriter buffer, ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
+        (byte[] Child, Entry<string, T?> Entry) Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
         {
             var child = key[..(parent.Length + key[parent.Length..].IndexOf((byte)0) + 1)];
             string at = PathKeys.Instance.Read(child);
-            bool isItself = child.Length == key.Length;
-            return (child.ToArray(), isItself ? new(at, rows.Values.Read<T>(buffer, value), version) : new(at, default, 0));
+            if (child.Length < key.Length) return (child.ToArray(), new(at, default, 0));
+            return (child.ToArray(), new(at, default, version) { Decoded = rows.Values.Read<T?, string>(value, rows, "path", at) });
         }
     }
 }
@@ -68,17 +69,14 @@ internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows 
 /// Paths as keys: the UTF-8 of each name, and a zero behind each. So what is below a path follows it at once, which "/" between names would
 /// not do: "/a-b" stands before "/a/b".
 /// </summary>
-internal sealed class PathKeys : KeyFormat<string>
+internal sealed class PathKeys() : KeyFormat<string>(default(Kernel.Typed.KeyFamily))
 {
     public static readonly PathKeys Instance = new();
     private static readonly KeyFormat<string> s_text = KeyFormats.Of<string>();
 
-    public static byte[] Bytes(string path)
-    {
-        var bytes = new ByteWriter();
-        Instance.Write(path, bytes);
-        return bytes.Written.ToArray();
-    }
+    public override IComparer<string> Order => s_text.Order;
+
+    public static byte[] Bytes(string path) => Instance.BytesOf(path);
 
     public override void Write(string key, ByteWriter into)
     {

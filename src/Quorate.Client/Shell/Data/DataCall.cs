@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Threading.Tasks.Sources;
 using Quorate.Client.Core;
 using Quorate.Kernel.Typed;
@@ -9,7 +8,7 @@ namespace Quorate.Client.Shell;
 /// One operation on data, from the caller's thread to the client's and back. Callers use it in turn, so that an operation allocates no more
 /// than the task that its caller gets. One that ended otherwise than by an answer is not used again: the core may still know it.
 /// </summary>
-internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IThreadPoolWorkItem
+internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 {
     private const int KeptBytes = 4 * 1024;
     private readonly PartitionClient _client;
@@ -19,10 +18,15 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     private ManualResetValueTaskSourceCore<bool> _answer;
     private Exception? _failure;
     private bool _isDone;
-    private CancellationTokenRegistration _cancelling, _fenceEnding;
+    private CancellationTokenRegistration _cancelling, _fenceEnding, _expiring;
+    private Deadline? _deadline;
     private Telemetry.Telling? _telling;
     private DataRows _rows;
     private bool _isReading;
+
+    /// <summary>Whether its caller blocks until the answer is there, so that no thread of the pool may be needed for it.</summary>
+    private bool _isWaitedFor;
+
     private int _isSettled;
 
     public DataCall(PartitionClient client, DataRows rows)
@@ -42,8 +46,11 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     /// <summary>Keys and values on their way into the arguments; then what the answer says behind its code.</summary>
     public ByteWriter Bytes { get; } = new();
 
-    /// <summary>Its caller blocks until the answer is there: no thread of the pool may be needed for it.</summary>
-    public bool IsWaitedFor { get; set; }
+    /// <summary>Gets or sets the <see cref="Call.Generation"/>. It begins as that of the view.</summary>
+    public int Generation { get; set; }
+
+    /// <summary>Gets or sets the time after which the call fails. It begins as that of the view.</summary>
+    public TimeSpan? Timeout { get; set; }
 
     /// <summary>The views that a transaction's command works on; null for any other call.</summary>
     public IReadOnlyList<DataRows>? Parts { get; set; }
@@ -57,7 +64,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
         _rows = rows;
         At = null;
         Parts = null;
-        IsWaitedFor = false;
+        (Generation, Timeout) = (rows.Generation, rows.Timeout);
         Arguments.Clear();
         Bytes.Clear();
     }
@@ -74,14 +81,19 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     {
         cancellationToken.ThrowIfCancellationRequested();
         RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "a transaction has" : "a key and its value have");
-        _telling = Telemetry.IsHeard ? Telemetry.Begin(_rows.Told(told), _rows.Name) : null;
-        bool isRead = _isReading = Reads(operation);
-        if (isRead) _read.Aim(_rows, operation, cancellationToken.CanBeCanceled);
-        else _write.Aim(_rows, operation, cancellationToken.CanBeCanceled);
-        if (!_client.TryPost(isRead ? _read : _write, isRead ? _ask : _do)) Fail(_client.Closed());
+        if (_rows.FailsFast) _client.Guard.ThrowIfDown(_rows, Timeout!.Value);
+        _telling = Telemetry.IsHeard ? Telemetry.Begin(_rows.Told(told), _rows.Name, _client) : null;
+        bool isRead = _isReading = Reads(operation), isWaitedFor = _isWaitedFor = Blocking.IsOn;
+        Call call = isRead ? _read.Aim(_rows, operation) : _write.Aim(_rows, operation);
+        (call.IsPatient, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
+        if (!_client.TryPost(call, isRead ? _ask : _do)) Fail(_client.Closed());
         _cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((DataCall)call!).Cancel(cancelled), this);
         _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
-        return new ValueTask<bool>(this, _answer.Version);
+        _deadline = Deadline.After(Timeout);
+        _expiring = _deadline?.Token.UnsafeRegister(static call => ((DataCall)call!).OnTimeout(), this) ?? default;
+        var answer = new ValueTask<bool>(this, _answer.Version);
+        if (isWaitedFor) AnswerGate.Wait(answer);
+        return answer;
     }
 
     /// <summary>After an answer, when its caller has read it.</summary>
@@ -99,6 +111,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     {
         _cancelling.Dispose(); // waits for a cancelling that is under way
         _fenceEnding.Dispose();
+        _expiring.Dispose();
+        _deadline?.Dispose();
+        _deadline = null;
         if (_telling is not { } telling) return _answer.GetResult(token);
         using (telling)
         {
@@ -120,16 +135,6 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _answer.OnCompleted(continuation, state, token, flags);
 
-    void IBufferWriter<byte>.Advance(int count) => Bytes.Length += count;
-
-    Memory<byte> IBufferWriter<byte>.GetMemory(int sizeHint)
-    {
-        Bytes.Ensure(Math.Max(sizeHint, 1));
-        return Bytes.Array.AsMemory(Bytes.Length);
-    }
-
-    Span<byte> IBufferWriter<byte>.GetSpan(int sizeHint) => ((IBufferWriter<byte>)this).GetMemory(sizeHint).Span;
-
     private bool Reads(DataOperation operation) => OperationTable.Find(RequestPath.Ask, _rows.Kind, (byte)operation) is not null;
 
     private void Do(ClientThread at)
@@ -149,7 +154,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     /// <summary>Ends a call that had no effect, unless it can wait for its lost partition to begin again.</summary>
     private void OnUnavailable(string reason)
     {
-        if (At is { Core.IsDeleted: true } && FindLostFence() is { } lost) Fail(lost);
+        bool isOutdated = Generation != 0 && Generation != _client.Generation;
+        if ((isOutdated || At is { Core.IsDeleted: true }) && FindLostFence() is { } lost) Fail(lost);
+        else if (isOutdated) Fail(QuorateClusterReplacedException.Of(_rows));
         else if (_client.TryRepost(At, _isReading ? _read : _write, _isReading ? _ask : _do)) At = null;
         else Fail(_client.Unavailable(At, reason));
     }
@@ -187,7 +194,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
             _isDone = code == AnswerCode.Done;
         }
         else _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
-        if (IsWaitedFor) GoOn();
+        if (_isWaitedFor) GoOn();
         else At!.Answered(this);
     }
 
@@ -208,6 +215,26 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
 
     private void Cancel(CancellationToken cancellationToken) => Abandon(new OperationCanceledException(cancellationToken));
 
+    /// <summary>Ends the call after its timeout. Only the thread of its connection knows whether a write was sent.</summary>
+    private void OnTimeout()
+    {
+        if (!TrySettle()) return;
+        var timeout = Timeout!.Value;
+        if (_rows.FailsFast) _client.Guard.OnTimeout(_rows);
+        var unanswered = _client.TimedOut(_rows.ToString(), timeout);
+        _client.End(_isReading ? _read : _write, at => at.Core.Forget(_read));
+        if (At is not { } thread) Throw(unanswered);
+        else thread.Deliver(at =>
+        {
+            at.Core.CheckConnection();
+            Throw(_isReading || _write.Number == 0 ? unanswered : OutcomeUnknown($"no answer came within {timeout.TotalSeconds:0.###} s"));
+        });
+    }
+
+    private QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason) => new(
+        $"a change to {_rows} happened once or not at all, and nobody can say which: {FormattableString.Invariant(reason)}. " +
+        "Look before you repeat it");
+
     private void Abandon(Exception reason)
     {
         if (!TrySettle()) return;
@@ -218,7 +245,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
     private void Throw(Exception failure)
     {
         _failure = failure;
-        if (IsWaitedFor) GoOn();
+        if (_isWaitedFor) GoOn();
         else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
@@ -233,8 +260,11 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
         private bool Commits =>
             (TransactionOperation)Operation is TransactionOperation.Run or TransactionOperation.Prepare or TransactionOperation.Decide;
 
-        public void Aim(DataRows rows, DataOperation operation, bool isPatient) =>
-            (Kind, Name, Operation, IsPatient) = (rows.Kind, rows.NameBytes, (byte)operation, isPatient);
+        public WriteCommand Aim(DataRows rows, DataOperation operation)
+        {
+            (Kind, Name, Operation, Number) = (rows.Kind, rows.NameBytes, (byte)operation, 0);
+            return this;
+        }
 
         internal override void Write(ByteWriter into) => into.Bytes(call.Arguments.Written);
 
@@ -242,17 +272,17 @@ internal sealed class DataCall : IValueTaskSource<bool>, IBufferWriter<byte>, IT
 
         protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
 
-        protected internal override void OnOutcomeUnknown(string reason) => call.Fail(new QuorateOutcomeUnknownException(
-            $"a change to {call._rows} happened once or not at all, and nobody can say which: " +
-            $"{(reason.Length > 0 ? reason : "no answer came")}. Look before you repeat it"));
+        protected internal override void OnOutcomeUnknown(string reason) =>
+            call.Fail(call.OutcomeUnknown($"{(reason.Length > 0 ? reason : "no answer came")}"));
     }
 
     private sealed class ReadQuestion(DataCall call) : Question(default, [], 0)
     {
-        public void Aim(DataRows rows, DataOperation operation, bool isPatient)
+        public ReadQuestion Aim(DataRows rows, DataOperation operation)
         {
-            (Kind, Name, Operation, IsPatient) = (rows.Kind, rows.NameBytes, (byte)operation, isPatient);
+            (Kind, Name, Operation) = (rows.Kind, rows.NameBytes, (byte)operation);
             IsLinearizable = rows.Reads == ReadConsistency.Linearizable;
+            return this;
         }
 
         protected internal override void Write(ByteWriter into) => into.Bytes(call.Arguments.Written);

@@ -8,10 +8,22 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 {
     public PrimitiveKind Kind => kind;
     public string Name => name;
-    public byte[] NameBytes { get; private init; } = Encoding.UTF8.GetBytes(name);
-    public ReadConsistency Reads { get; private init; } = client.Reads;
+    public byte[] NameBytes { get; } = Encoding.UTF8.GetBytes(name);
+
+    public ReadConsistency Reads { get; private set; } = client.Reads;
+
     public ValueFormat Values => client.Values;
-    private FenceLine? Fence { get; init; }
+
+    /// <summary>Gets the time after which a call through this view fails, or <see langword="null"/>.</summary>
+    public TimeSpan? Timeout { get; private set; } = client.OperationTimeout;
+
+    /// <summary>Gets whether calls fail at once during a known outage (<see cref="OutageGuard"/>).</summary>
+    public bool FailsFast { get; private set; }
+
+    /// <summary>Gets the <see cref="Core.Call.Generation"/> of its calls.</summary>
+    public int Generation { get; private set; }
+
+    private FenceLine? Fence { get; set; }
 
     public override string ToString() => $"the {kind} \"{name}\"";
 
@@ -37,9 +49,24 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         _ => kind.ToString(),
     }}.{operation}";
 
-    public DataRows WithReads(ReadConsistency consistency) => Enum.IsDefined(consistency)
-        ? new(client, kind, name) { NameBytes = NameBytes, Fence = Fence, Reads = consistency }
+    public DataRows WithReads(ReadConsistency consistency) => Enum.IsDefined(consistency) ? With(view => view.Reads = consistency)
         : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "there are Linearizable and Session");
+
+    /// <summary>Gets a view for the calls inside a wait or a stream, to which the operation timeout does not apply.</summary>
+    public DataRows WithoutTimeout() => Timeout is null ? this : With(static view => view.Timeout = null);
+
+    /// <summary>Gets a view for an adapter: a call fails after the timeout, and at once during a known outage.</summary>
+    public DataRows FailingFast(TimeSpan timeout) =>
+        With(view => (view.Timeout, view.FailsFast) = (Timeout < timeout ? Timeout : timeout, true));
+
+    /// <summary>Gets a view for calls that build on each other, and so must not continue in a cluster that replaces this one.</summary>
+    public DataRows InThisCluster() => Generation != 0 ? this : With(view => view.Generation = client.Generation);
+
+    /// <summary>Throws if this is a view of <see cref="InThisCluster"/>, and that cluster was replaced.</summary>
+    public void ThrowIfReplaced()
+    {
+        if (Generation != 0 && Generation != client.Generation) throw QuorateClusterReplacedException.Of(this);
+    }
 
     public DataRows FencedBy(Fence fence)
     {
@@ -47,7 +74,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(fence.Token, nameof(fence));
         if (Fence is not null && !Fence.IsOf(fence))
             throw new InvalidOperationException($"this view of {this} has a fence already, and another one would take its place");
-        return new(client, kind, name) { NameBytes = NameBytes, Fence = client.Fences.Get(fence), Reads = Reads };
+        return With(view => view.Fence = client.Fences.Get(fence, client.Generation));
     }
 
     /// <summary>Gets a view with the fence and the read consistency of another primitive's view.</summary>
@@ -64,18 +91,16 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public async ValueTask<FollowedRows> FollowAsync(KeyRange range, CancellationToken cancellationToken, bool isListed = true)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        await StandAsync(cancellationToken).ConfigureAwait(false);
+        await WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
         var follow = FollowedRows.Begin(client, kind, NameBytes, range, cancellationToken, isListed);
-        if (IsFenced) follow.FenceBy(WithReads(ReadConsistency.Session));
+        if (Generation != 0) follow.LimitTo(this);
+        if (IsFenced) follow.FenceBy(WithReads(ReadConsistency.Session).WithoutTimeout());
         return follow;
     }
 
     /// <summary>Has a member check the fence, by counting an empty range of rows.</summary>
     public Task CheckFenceAsync(CancellationToken cancellationToken) =>
         RowPages.CountAsync(this, KeyRange.None, "fence", cancellationToken);
-
-    /// <summary>A call that was begun and is not made.</summary>
-    public void Release(DataCall call) => client.Calls.Return(call);
 
     /// <summary>What arguments begin with.</summary>
     public void WriteFence(ByteWriter into)
@@ -101,7 +126,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }
 
     /// <summary>Gets whether the view is fenced by a grant that this process no longer holds.</summary>
-    public bool IsFenceOver => Fence is { IsLost: true };
+    public bool IsFenceOver => Fence is { } fence && fence.IsLost(client);
 
     /// <summary>Gets a token that is canceled when <see cref="IsFenceOver"/> becomes true. Its callbacks must not block.</summary>
     public CancellationToken FenceEnded => Fence?.Ended ?? default;
@@ -128,6 +153,33 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         call.Recycle();
         return version;
     }
+
+    /// <summary>Removes one row. Returns false if there is none.</summary>
+    public async Task<bool> RemoveRowAsync(byte[] key, CancellationToken cancellationToken)
+    {
+        var call = Begin();
+        call.Change(new DataChange { Action = DataAction.Remove, Condition = DataCondition.IsThere, Key = key });
+        bool isRemoved = await ChangeAsync(call, "remove", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return isRemoved;
+    }
+
+    /// <summary>Decodes a stored key. A failure is returned, and names the primitive and the key's bytes.</summary>
+    public Decoded<TKey> ReadKey<TKey>(KeyFormat<TKey> keys, ReadOnlySpan<byte> key)
+    {
+        try
+        {
+            return new(keys.Read(key));
+        }
+        catch (FormatException wrong)
+        {
+            return Decoded<TKey>.Failed(UnreadableKey(key, wrong));
+        }
+    }
+
+    public FormatException UnreadableKey(ReadOnlySpan<byte> key, FormatException cause) => new(
+        $"Cannot read the key 0x{Convert.ToHexString(key[..Math.Min(key.Length, 64)])} of {this}: {cause.Message}. "
+        + "It was written with another key type.", cause);
 
     /// <summary>Removes these rows, however many there are, and says how many.</summary>
     public async Task<long> RemoveAsync(byte[] first, byte[] last, string told, CancellationToken cancellationToken)
@@ -156,6 +208,13 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     };
 
     public QuorateException Unreadable() => new($"the members' answer for {this} cannot be read: are they of a later release?");
+
+    private DataRows With(Action<DataRows> change)
+    {
+        var view = (DataRows)MemberwiseClone();
+        change(view);
+        return view;
+    }
 
     private async ValueTask<bool> StandFirstAsync(
         DataCall call, DataOperation operation, string told, CancellationToken cancellationToken)

@@ -18,14 +18,17 @@ internal sealed class FenceLine
     /// <summary>Of the partition whose members have confirmed it. A group that was deleted and made anew does not know it.</summary>
     private volatile ClientThread? _standsAt;
 
-    public FenceLine(Fence fence)
+    public FenceLine(Fence fence, int generation)
     {
-        _fence = fence;
+        (_fence, Generation) = (fence, generation);
         (_kind, _line, _name) = FenceNames.Read(fence);
         _standing = new SharedWork(SayAsync);
     }
 
     public Fence Fence => _fence;
+
+    /// <summary>Gets the generation of the cluster in which the fence was first used. Its token means nothing in a later one.</summary>
+    public int Generation { get; }
 
     public bool Stands => _standsAt is { IsOver: false };
 
@@ -37,19 +40,19 @@ internal sealed class FenceLine
 
     public Task StandAsync(DataRows rows, CancellationToken cancellationToken)
     {
-        _first ??= rows;
-        return _standing.RunAsync(cancellationToken);
+        _first ??= rows.WithoutTimeout();
+        return _standing.RunAsync(rows, cancellationToken);
     }
 
     /// <summary>Asks the clock, where the grant is this process's own.</summary>
-    public bool IsLost => _fence.Place is { IsHeld: false };
+    public bool IsLost(PartitionClient client) => _fence.Place is { IsHeld: false } || Generation != client.Generation;
 
     /// <summary>Gets a token that is canceled when this process's own grant is over.</summary>
     public CancellationToken Ended => _fence.Place?.Ended ?? default;
 
     public void ThrowIfLost(DataRows rows)
     {
-        if (IsLost) throw Lost(rows);
+        if (IsLost(rows.Client)) throw Lost(rows);
     }
 
     public QuorateLostException Lost(DataRows rows) => new(
@@ -60,6 +63,7 @@ internal sealed class FenceLine
         if (Stands) return; // since its caller looked
         var rows = _first!;
         var call = rows.Begin();
+        call.Generation = Generation;
         await call.Start(DataOperation.Mark, "fence", default).ConfigureAwait(false);
         _standsAt = call.At;
         call.Recycle();
@@ -73,13 +77,13 @@ internal sealed class FenceLines
     private readonly Lock _gate = new();
     private readonly Dictionary<string, FenceLine> _newest = [];
 
-    public FenceLine Get(Fence fence)
+    public FenceLine Get(Fence fence, int generation)
     {
         lock (_gate)
         {
-            if (_newest.TryGetValue(fence.Name, out var known) && known.Is(fence)) return known;
+            if (_newest.TryGetValue(fence.Name, out var known) && known.Is(fence) && known.Generation == generation) return known;
             if (_newest.Count >= Most) _newest.Clear();
-            return _newest[fence.Name] = new FenceLine(fence);
+            return _newest[fence.Name] = new FenceLine(fence, generation);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
+using Quorate.Kernel.Typed;
 
 namespace Quorate.Client.Shell;
 
@@ -10,13 +11,58 @@ namespace Quorate.Client.Shell;
 /// <item>A string is its UTF-8.</item>
 /// <item>An integer is a byte, 128 plus or minus the count of bytes that follow, then as few bytes as hold it, the highest first; of a
 /// negative one those of its magnitude, inverted. So 5 is 81 05 as a byte and as a long: a key's type may grow.</item>
-/// <item>A DateOnly is the integer of its days since 0001-01-01, a DateTimeOffset that of its UTC ticks of 100 ns since then.</item>
+/// <item>An enum is its integer. A DateOnly is the integer of its days since 0001-01-01, and a DateTime or DateTimeOffset that of its UTC
+/// ticks of 100 ns since then. A DateTime of unspecified kind counts as UTC.</item>
+/// <item>A tuple is its elements, one after the other.</item>
 /// <item>A Guid is its 16 bytes in the order in which it is written.</item>
 /// <item>In front of something else a string ends with 00 01, and a 00 of its own is 00 FF.</item>
 /// </list>
 /// </summary>
-internal abstract class KeyFormat<T>
+internal abstract class KeyFormat
 {
+    public abstract KeyFamily Family { get; }
+
+    /// <summary>Writes a key, or an element of one that others follow unless it is the last.</summary>
+    public abstract void WriteBoxed(object key, ByteWriter into, bool isLast);
+
+    /// <summary>Reads what <see cref="WriteBoxed"/> wrote, and advances past it.</summary>
+    public abstract object ReadBoxed(ref ReadOnlySpan<byte> keys, bool isLast);
+}
+
+/// <inheritdoc cref="KeyFormat"/>
+internal abstract class KeyFormat<T>(KeyFamily family) : KeyFormat
+{
+    protected KeyFormat(KeyPart part)
+        : this(KeyFamily.Of([part]))
+    {
+    }
+
+    public override KeyFamily Family => family;
+
+    /// <summary>Gets a comparer under which keys are equal exactly if their bytes are.</summary>
+    public virtual IComparer<T> Order => Comparer<T>.Default;
+
+    public override void WriteBoxed(object key, ByteWriter into, bool isLast)
+    {
+        if (isLast) Write((T)key, into);
+        else WriteFirst((T)key, into);
+    }
+
+    public override object ReadBoxed(ref ReadOnlySpan<byte> keys, bool isLast)
+    {
+        int length = keys.Length;
+        var key = isLast ? Read(keys) : ReadFirst(keys, out length);
+        keys = keys[length..];
+        return key!;
+    }
+
+    public byte[] BytesOf(T key)
+    {
+        var bytes = new ByteWriter(32);
+        Write(key, bytes);
+        return bytes.Written.ToArray();
+    }
+
     public abstract void Write(T key, ByteWriter into);
 
     /// <summary>Throws a <see cref="FormatException"/> when the bytes are no such key.</summary>
@@ -31,7 +77,7 @@ internal abstract class KeyFormat<T>
 
 internal static class KeyFormats
 {
-    private static readonly Dictionary<Type, object> s_all = new()
+    private static readonly Dictionary<Type, KeyFormat> s_all = new()
     {
         [typeof(string)] = new StringKeys(),
         [typeof(byte)] = new IntegerKeys<byte>(), [typeof(sbyte)] = new IntegerKeys<sbyte>(),
@@ -41,20 +87,45 @@ internal static class KeyFormats
         [typeof(Guid)] = new GuidKeys(), [typeof(DateOnly)] = new DateKeys(), [typeof(DateTimeOffset)] = new TimeKeys(),
     };
 
-    /// <summary>Null: such values are no keys.</summary>
-    public static KeyFormat<T>? Find<T>() => (KeyFormat<T>?)s_all.GetValueOrDefault(typeof(T));
+    /// <summary>
+    /// Finds the format of a set's items or a multimap's values. Items of all other types are serialized, including the key types that
+    /// were added later, because stored items must keep their bytes.
+    /// </summary>
+    public static KeyFormat<T>? FindForItems<T>() => (KeyFormat<T>?)s_all.GetValueOrDefault(typeof(T));
 
-    public static KeyFormat<T> Of<T>() => Find<T>() ?? throw new NotSupportedException(
-        $"{typeof(T)} cannot be a key, since its values have no order that members know. Keys are string, integers of up to 64 bits, " +
-        "Guid, DateOnly and DateTimeOffset");
+    public static KeyFormat<T> Of<T>() => Cached<T>.Format ?? throw new NotSupportedException(
+        $"{typeof(T)} cannot be a key, because the members could not sort it. Keys are strings, integers of up to 64 bits, enums, Guid, " +
+        "DateOnly, DateTime, DateTimeOffset, and tuples of up to seven of these");
 
-    private static FormatException Unreadable(string what) =>
-        new($"a key is there that is no {what}: was this name used with keys of another type?");
+    /// <summary>Gets the format that reads every key with such a part.</summary>
+    public static KeyFormat Of(KeyPart part) => part switch
+    {
+        KeyPart.String => Of<string>(),
+        KeyPart.Integer => new IntegerKeys<Int128>(),
+        KeyPart.Guid => Of<Guid>(),
+        KeyPart.Date => Of<DateOnly>(),
+        KeyPart.Time => Of<DateTimeOffset>(),
+        _ => throw new FormatException("the map's keys have a type of a later release"),
+    };
 
-    private sealed class StringKeys : KeyFormat<string>
+    private static KeyFormat? Find(Type type) => s_all.GetValueOrDefault(type)
+        ?? (type == typeof(DateTime) ? new DateTimeKeys()
+            : type.IsEnum ? Find(Enum.GetUnderlyingType(type)) is { } numbers ? new EnumKeys(type, numbers) : null
+            : TupleKeys.TryCreate(type, Find));
+
+    private static FormatException Unreadable(string what) => new($"it is not a valid {what}");
+
+    private static class Cached<T>
+    {
+        public static readonly KeyFormat<T>? Format = FindForItems<T>() ?? (Find(typeof(T)) is { } boxed ? new BoxedKeys<T>(boxed) : null);
+    }
+
+    private sealed class StringKeys() : KeyFormat<string>(KeyPart.String)
     {
         private const byte End = 1, Own = 255;
         private static readonly UTF8Encoding s_strict = new(false, throwOnInvalidBytes: true);
+
+        public override IComparer<string> Order => StringComparer.Ordinal;
 
         public override void Write(string key, ByteWriter into)
         {
@@ -88,7 +159,7 @@ internal static class KeyFormats
                 length++;
                 return Read(bytes.Written[..^1]);
             }
-            throw Unreadable("text");
+            throw Unreadable("string");
         }
 
         public override string Read(ReadOnlySpan<byte> key)
@@ -99,12 +170,12 @@ internal static class KeyFormats
             }
             catch (DecoderFallbackException)
             {
-                throw Unreadable("text");
+                throw Unreadable("string");
             }
         }
     }
 
-    private sealed class IntegerKeys<T> : KeyFormat<T> where T : IBinaryInteger<T>
+    private sealed class IntegerKeys<T>() : KeyFormat<T>(KeyPart.Integer) where T : IBinaryInteger<T>
     {
         public override void Write(T key, ByteWriter into) => WriteInteger(Int128.CreateChecked(key), into);
 
@@ -118,7 +189,7 @@ internal static class KeyFormats
         public override T ReadFirst(ReadOnlySpan<byte> keys, out int length) => Read(FirstInteger(keys, out length));
     }
 
-    private sealed class GuidKeys : KeyFormat<Guid>
+    private sealed class GuidKeys() : KeyFormat<Guid>(KeyPart.Guid)
     {
         public override void Write(Guid key, ByteWriter into) => key.TryWriteBytes(into.Take(16), bigEndian: true, out _);
 
@@ -127,7 +198,7 @@ internal static class KeyFormats
         public override Guid ReadFirst(ReadOnlySpan<byte> keys, out int length) => Read(keys[..(length = Math.Min(keys.Length, 16))]);
     }
 
-    private sealed class DateKeys : KeyFormat<DateOnly>
+    private sealed class DateKeys() : KeyFormat<DateOnly>(KeyPart.Date)
     {
         public override void Write(DateOnly key, ByteWriter into) => WriteInteger(key.DayNumber, into);
 
@@ -140,7 +211,7 @@ internal static class KeyFormats
         public override DateOnly ReadFirst(ReadOnlySpan<byte> keys, out int length) => Read(FirstInteger(keys, out length));
     }
 
-    private sealed class TimeKeys : KeyFormat<DateTimeOffset>
+    private sealed class TimeKeys() : KeyFormat<DateTimeOffset>(KeyPart.Time)
     {
         public override void Write(DateTimeOffset key, ByteWriter into) => WriteInteger(key.UtcTicks, into);
 
@@ -152,6 +223,18 @@ internal static class KeyFormats
         }
 
         public override DateTimeOffset ReadFirst(ReadOnlySpan<byte> keys, out int length) => Read(FirstInteger(keys, out length));
+    }
+
+    private sealed class DateTimeKeys() : KeyFormat<DateTime>(KeyPart.Time)
+    {
+        private readonly TimeKeys _times = new();
+
+        public override void Write(DateTime key, ByteWriter into) =>
+            WriteInteger((key.Kind == DateTimeKind.Local ? key.ToUniversalTime() : key).Ticks, into);
+
+        public override DateTime Read(ReadOnlySpan<byte> key) => _times.Read(key).UtcDateTime;
+
+        public override DateTime ReadFirst(ReadOnlySpan<byte> keys, out int length) => _times.ReadFirst(keys, out length).UtcDateTime;
     }
 
     private static void WriteInteger(Int128 value, ByteWriter into)

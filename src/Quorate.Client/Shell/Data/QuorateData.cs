@@ -1,3 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Quorate.Client.Shell;
+
 namespace Quorate;
 
 /// <summary>What reads show.</summary>
@@ -29,6 +33,28 @@ public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
 }
 
 /// <summary>Versions only grow and are never used twice, also not after an entry was removed and made anew.</summary>
-public record Versioned<T>(T Value, long Version);
+public record Versioned<T>(T Value, long Version)
+{
+    /// <summary>Gets the value.</summary>
+    /// <exception cref="QuorateUnreadableException">A listing or watch returned the entry, and its value has another type.</exception>
+    public T Value
+    {
+        get => Decoded.Value;
+        init => Decoded = new(value);
+    }
+
+    public long Version { get; init; } = Version;
+
+    internal Decoded<T> Decoded { get; init; } = new(Value);
+
+    /// <summary>Gets the value, or returns <see langword="false"/> if it cannot be read as this type.</summary>
+    public bool TryGetValue([MaybeNullWhen(false)] out T value) => Decoded.TryGet(out value);
+
+    protected virtual bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append("Value = ").Append(Decoded.ToString()).Append(", Version = ").Append(Version);
+        return true;
+    }
+}
 
 public sealed record Entry<TKey, TValue>(TKey Key, TValue Value, long Version) : Versioned<TValue>(Value, Version);

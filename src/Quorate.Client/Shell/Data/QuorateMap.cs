@@ -4,7 +4,7 @@ namespace Quorate;
 
 /// <summary>
 /// Entries sorted by key: strings by their code points, which is the ordinal order but for characters outside the basic plane, anything
-/// else by its value. Points in time come back as UTC.
+/// else by its value. Points in time come back as UTC, and a DateTime of unspecified kind counts as UTC.
 /// </summary>
 public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<TKey, TValue>> where TKey : notnull
 {

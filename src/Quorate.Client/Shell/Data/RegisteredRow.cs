@@ -4,7 +4,7 @@ using Quorate.Kernel.Typed;
 namespace Quorate.Client.Shell;
 
 /// <summary>An entry that goes with its process, and whoever made it.</summary>
-internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[] key, byte[] value)
+internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFamily family, byte[] key, byte[] value)
     : Registration(rows.Kind, rows.NameBytes), IAsyncDisposable
 {
     private readonly TaskCompletionSource _made = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -13,7 +13,13 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
     /// <summary>Where it is registered. Null: it is not known yet where its name lives.</summary>
     private volatile ClientThread? _at;
 
-    public async Task<IAsyncDisposable> MakeAsync(CancellationToken cancellationToken)
+    private volatile bool _isDisposed;
+
+    public Task<IAsyncDisposable> RegisterAsync(CancellationToken cancellationToken) => Deadline.RunAsync(rows.Timeout, MakeAsync,
+        () => throw (_at is { Core.IsServed: true } || WasSent ? OutcomeUnknown("the operation timeout passed")
+            : client.TimedOut(rows.ToString(), rows.Timeout!.Value)), cancellationToken);
+
+    private async Task<IAsyncDisposable> MakeAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var arguments = new ByteWriter();
@@ -30,16 +36,20 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
     /// <summary>As a grant is given back: it waits for no member that is away.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!_at!.TryPost(at => at.UnregisterAndTell(this, _gone))) _gone.TrySetResult();
+        _isDisposed = true;
+        Interlocked.MemoryBarrier(); // either a registration that is being routed again sees it, or its thread is seen here
+        if (_at?.TryPost(at => at.UnregisterAndTell(this, _gone)) != true) _gone.TrySetResult();
         await _gone.Task.ConfigureAwait(false);
     }
+
+    private bool IsWanted => !_isDisposed && _made.Task is { IsCompleted: false } or { IsCompletedSuccessfully: true };
 
     protected internal override bool IsFenceOver => rows.IsFenceOver;
 
     protected internal override void WriteMaking(ByteWriter into)
     {
         rows.WriteFence(into);
-        Write(into, new DataChange { Action = DataAction.Set, Key = key, Value = value, IsOwned = true });
+        Write(into, new DataChange { Action = DataAction.Set, Version = family.Code, Key = key, Value = value, IsOwned = true });
     }
 
     /// <summary>Sends no fence: the version protects a later holder's entry, and the session's end would remove this one as well.</summary>
@@ -72,14 +82,15 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
     protected internal override void OnUnavailable(string reason)
     {
         if (TryBeginAgain()) return;
-        _made.TrySetException(WasSent && _at is { Core.IsClosed: false } ? OutcomeUnknown(reason) : client.Unavailable(_at, reason));
+        var failure = WasSent && _at is { Core.IsClosed: false } ? OutcomeUnknown(reason) : client.Unavailable(_at, reason);
+        if (!_made.TrySetException(failure) && WasThere) client.EntryLost($"an entry of {rows} could not be made again: {failure.Message}");
         _gone.TrySetResult();
     }
 
-    /// <summary>An entry that was never made waits for a lost partition to begin again. One that was made is lost with it.</summary>
+    /// <summary>An entry that was never made waits for a lost partition. One that was made continues only in a replaced cluster.</summary>
     private bool TryBeginAgain()
     {
-        if (_made.Task.IsCompleted || !client.TryRepost(_at, this, Begin)) return false;
+        if (!IsWanted || (WasThere && _at is not { Core.IsReplaced: true }) || !client.TryRepost(_at, this, Begin)) return false;
         _at = null;
         return true;
     }
@@ -91,7 +102,8 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, byte[
     private void Begin(ClientThread at)
     {
         _at = at;
-        if (!_made.Task.IsCompleted) at.Core.Register(this);
+        Interlocked.MemoryBarrier();
+        if (IsWanted) at.Core.Register(this);
     }
 
     private static void Write(ByteWriter into, in DataChange change)

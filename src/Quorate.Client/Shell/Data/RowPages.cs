@@ -4,7 +4,7 @@ using Quorate.Kernel.Typed;
 namespace Quorate.Client.Shell;
 
 /// <summary>Makes an item of a row.</summary>
-internal delegate T RowReader<T>(ByteWriter page, ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value);
+internal delegate T RowReader<T>(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value);
 
 /// <summary>Reads many rows, a page at a time.</summary>
 internal static class RowPages
@@ -18,6 +18,7 @@ internal static class RowPages
     {
         var items = new List<T>();
         var rest = range;
+        rows = rows.InThisCluster();
         for (int most = FirstRows; rest is not null; most = Math.Min(most * 4, MostRows))
         {
             items.Clear();
@@ -74,7 +75,7 @@ internal static class RowPages
             last = r.Sized();
             long version = r.Int64();
             var value = r.Sized();
-            if (r.Ok) items.Add(read(page, last, version, value));
+            if (r.Ok) items.Add(read(last, version, value));
         }
         hasMore = r.Bool();
         if (hasMore) range = range.Behind(last);

@@ -12,14 +12,18 @@ internal sealed class SharedWork(Func<Task> work)
     private readonly Lock _gate = new();
     private Task _running = Task.CompletedTask;
 
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <summary>Waits for the work, as long as the view's timeout allows.</summary>
+    public Task RunAsync(DataRows view, CancellationToken cancellationToken) => Deadline.RunAsync(
+        view.Timeout, RunAsync, () => throw view.Client.TimedOut(view.ToString(), view.Timeout!.Value), cancellationToken);
+
+    private async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
                 await Join().WaitAsync(cancellationToken).ConfigureAwait(false);
-                return;
+                return true;
             }
             catch (QuorateOutcomeUnknownException)
             {

@@ -19,13 +19,16 @@ internal sealed partial class ConnectedElection
             client, PrimitiveKind.Election, Encoding.UTF8.GetBytes(Name), s_entries, cancellationToken, isListed: false);
         var sight = new LeaderSight();
         var leaders = new List<Holder?>();
-        while (true)
+        for (int generation = client.Generation; ;)
         {
-            bool mustAsk = sight.Read(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), leaders);
+            var news = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
+            bool isReplaced = generation != client.Generation; // the terms of the new cluster may be lower
+            if (isReplaced) (generation, sight) = (client.Generation, new LeaderSight());
+            bool mustAsk = isReplaced || sight.Read(news, leaders);
             foreach (var leader in leaders) yield return leader;
             leaders.Clear();
             if (!mustAsk) continue;
-            var asked = await GetLeaderAsync(cancellationToken).ConfigureAwait(false);
+            var asked = await line.AskHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
             if (sight.Learn(asked)) yield return asked;
         }
     }

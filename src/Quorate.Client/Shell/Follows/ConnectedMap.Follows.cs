@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
 namespace Quorate.Client.Shell;
@@ -6,10 +6,6 @@ namespace Quorate.Client.Shell;
 /// <summary>Watching a map, or a part of one.</summary>
 internal sealed partial class ConnectedMap<TKey, TValue>
 {
-    /// <summary>As the members have them: strings by their characters' numbers.</summary>
-    private static readonly IComparer<TKey> s_order =
-        typeof(TKey) == typeof(string) ? (IComparer<TKey>)(object)StringComparer.Ordinal : Comparer<TKey>.Default;
-
     public override async IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -27,7 +23,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
-        var entries = ImmutableSortedDictionary.CreateBuilder<TKey, TValue>(s_order);
+        var entries = new FollowedMap<TKey, TValue>.Builder(keys.Order);
         while (true)
         {
             var news = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
@@ -59,26 +55,35 @@ internal sealed partial class ConnectedMap<TKey, TValue>
             var one = RowNews.Read(ref r);
             isWhole = one.Kind == RowNewsKind.Whole;
             if (isWhole) continue;
-            var key = keys.Read(one.Key);
-            var entry = one.Kind == RowNewsKind.There ? ReadEntry(news, one.Key, one.Version, one.Value) : null;
+            if (!TryReadKey(one.Key, out var key)) continue;
+            var entry = one.Kind == RowNewsKind.There
+                ? new Entry<TKey, TValue>(key, default!, one.Version) { Decoded = ValueOf(key, one.Value) } : null;
             changes.Add(new MapChange<TKey, TValue>(key, entry, one.IsExisting));
         }
         return isWhole;
     }
 
     /// <summary>The last whole state that is told; null: none is.</summary>
-    private ImmutableSortedDictionary<TKey, TValue>? ReadStates(
-        ByteWriter news, ImmutableSortedDictionary<TKey, TValue>.Builder entries)
+    private IReadOnlyDictionary<TKey, TValue>? ReadStates(ByteWriter news, FollowedMap<TKey, TValue>.Builder entries)
     {
-        ImmutableSortedDictionary<TKey, TValue>? state = null;
+        IReadOnlyDictionary<TKey, TValue>? state = null;
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
             var one = RowNews.Read(ref r);
             if (one.Kind == RowNewsKind.Whole) state = entries.ToImmutable();
-            else if (one.Kind == RowNewsKind.Gone) entries.Remove(keys.Read(one.Key));
-            else entries[keys.Read(one.Key)] = rows.Values.Read<TValue>(news, one.Value);
+            if (one.Kind == RowNewsKind.Whole || !TryReadKey(one.Key, out var key)) continue;
+            if (one.Kind == RowNewsKind.Gone) entries.Remove(key);
+            else if (entries.Set(key, ValueOf(key, one.Value)) is { } unreadable) client.LeftOut(unreadable);
         }
         return state;
+    }
+
+    /// <summary>A stream that never ends has no place to throw for a key of another type, so it logs the key.</summary>
+    private bool TryReadKey(ReadOnlySpan<byte> bytes, [MaybeNullWhen(false)] out TKey key)
+    {
+        var read = rows.ReadKey(keys, bytes);
+        if (read.Error is { } unreadable) client.LeftOut(unreadable);
+        return read.TryGet(out key);
     }
 }
 

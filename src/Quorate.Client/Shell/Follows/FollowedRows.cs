@@ -17,7 +17,7 @@ internal sealed class FollowedRows : IDisposable
     private TaskCompletionSource _news = NewSignal();
     private Exception? _end;
     private bool _isPaused;
-    private DataRows? _fenced;
+    private DataRows? _fenced, _limited;
     private CancellationTokenRegistration _fenceEnding;
 
     /// <summary>Where it follows. Null: it is not known yet where its name lives.</summary>
@@ -51,6 +51,9 @@ internal sealed class FollowedRows : IDisposable
         _fenceEnding = view.FenceEnded.UnsafeRegister(_ => End(view.FenceLost()), null);
     }
 
+    /// <summary>Ends the follow when the cluster of a view is replaced. Otherwise it reports every row of the new cluster.</summary>
+    public void LimitTo(DataRows view) => _limited = view;
+
     /// <summary>What was heard since the last call, one <see cref="RowNews"/> after the other; it holds until the next one.</summary>
     public async ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken)
     {
@@ -59,6 +62,7 @@ internal sealed class FollowedRows : IDisposable
             cancellationToken.ThrowIfCancellationRequested();
             if (TryTake(out var news, out bool wasPaused))
             {
+                _limited?.ThrowIfReplaced();
                 if (wasPaused) Post(at => at.Core.Resume(_hearing));
                 if (_fenced is { } view) await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
                 return _read;
@@ -98,16 +102,16 @@ internal sealed class FollowedRows : IDisposable
         if (!_isDisposed) at.Core.Begin(_hearing);
     }
 
-    /// <summary>A follow waits for a lost partition only if it was never answered. Otherwise it would miss the loss.</summary>
+    /// <summary>A follow waits for a lost partition only if it was never answered. In a replaced cluster it always begins again.</summary>
     private void OnUnavailable(string reason)
     {
-        if (!_hearing.WasAnswered && _client.TryRepost(_at, _hearing, Begin)) _at = null;
+        if ((!_hearing.WasAnswered || _at is { Core.IsReplaced: true }) && _client.TryRepost(_at, _hearing, Begin)) _at = null;
         else End(_client.Unavailable(_at, reason));
     }
 
     private void Post(Action<ClientThread> work)
     {
-        if (!_at!.TryPost(work)) End(_client.Closed());
+        if (_at?.TryPost(work) == false) End(_client.Closed());
     }
 
     /// <summary>What was heard before it is read first.</summary>

@@ -1,267 +1,155 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
+using System.Diagnostics.CodeAnalysis;
 using Quorate.Client.Core;
-using Quorate.Kernel.Doors;
 using Quorate.Kernel.Typed;
 
 namespace Quorate.Client.Shell;
 
-/// <summary>
-/// The connection to one member that answers for a group of protocol `gossip`. When it breaks, the next member is taken. No session and no
-/// clock depend on it, so the thread pool's tasks are good enough.
-/// </summary>
-internal sealed class GossipLine(QuorateClientOptions options, ServerList servers, string group) : IAsyncDisposable
+/// <summary>Runs the <see cref="GossipCore"/> of one group on a client loop, and lets any thread send requests through it.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The loop's thread disposes the network when the line ends.")]
+internal sealed class GossipLine : ILoopClient
 {
-    private readonly SemaphoreSlim _connecting = new(1, 1);
-    private readonly GossipRoutes? _routes = options.Through is { } through ? new GossipRoutes(through) : null;
-    private Link? _link;
-    private int _at = Random.Shared.Next(servers.GivenCount); // it begins with a member that the user chose
-    private volatile bool _isDisposed;
+    private readonly ConnectedClient _client;
+    private readonly string _group;
+    private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _ending = new();
+    private readonly ClientNetwork _network;
+    private readonly GossipCore _core;
+    private readonly ClientLoop _loop;
+    private volatile bool _isOver;
+    private Exception? _failure;
+    private bool _isReady;
 
-    /// <summary>So long a member may wait for a change: half of the time after which it counts as hanging.</summary>
-    public int WatchMillis => (int)(options.SessionTimeout.TotalMilliseconds / 6);
-
-    /// <summary>The answer behind its code. What is no Done is thrown.</summary>
-    /// <param name="kind">What is asked.</param>
-    /// <param name="arguments">Writes them.</param>
-    /// <param name="mayRepeat">It does no harm when it happens twice.</param>
-    /// <param name="cancellationToken">The caller's.</param>
-    public async Task<byte[]> AskAsync(GossipFrame kind, Action<ByteWriter> arguments, bool mayRepeat, CancellationToken cancellationToken)
+    public GossipLine(ConnectedClient client, QuorateClientOptions options, ClientSettings settings, string group)
     {
-        long until = Environment.TickCount64 + (long)options.SessionTimeout.TotalMilliseconds;
-        for (string trouble = "no answer"; ; await Task.Delay(50, cancellationToken).ConfigureAwait(false))
-        {
-            for (int i = 0; i < servers.Count; i++)
-            {
-                Link link;
-                try
-                {
-                    link = await LinkAsync(cancellationToken).ConfigureAwait(false);
-                }
-                catch (Exception e) when (e is IOException or SocketException)
-                {
-                    trouble = e.Message;
-                    continue;
-                }
-                try
-                {
-                    return await link.AskAsync(kind, arguments, cancellationToken).ConfigureAwait(false);
-                }
-                catch (IOException e) when (mayRepeat || e is NotExecutedException)
-                {
-                    trouble = e.Message;
-                }
-                catch (IOException e)
-                {
-                    throw new QuorateOutcomeUnknownException("the connection broke before the answer came: it was added once, or not", e);
-                }
-            }
-            ObjectDisposedException.ThrowIf(_isDisposed, typeof(QuorateClient));
-            if (Environment.TickCount64 >= until)
-                throw new QuorateUnavailableException(
-                    $"no member answered for the group \"{group}\"; tried {string.Join(", ", servers.All)}. Last: {trouble}");
-        }
+        (_client, _group, WatchMillis) = (client, group, settings.SessionTimeoutMillis / 6);
+        _network = new ClientNetwork(Post, options.Tls);
+        _core = new GossipCore(options.Through?.Invoke(_network, Post) ?? _network, settings, group);
+        _loop = ClientLoop.Find();
+        _loop.Join(this);
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Gets how long a member may wait for a change: half of the time after which it counts as hanging.</summary>
+    public int WatchMillis { get; }
+
+    public bool IsOver => _isOver;
+
+    /// <summary>Sends a request, and returns its answer without the code. Any code but Done is thrown.</summary>
+    /// <param name="kind">The request.</param>
+    /// <param name="arguments">Its arguments.</param>
+    /// <param name="isWatching">
+    /// Whether it is part of a watch. The operation timeout does not apply then, and with a token it waits through outages.
+    /// </param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    public async Task<byte[]> AskAsync(GossipFrame kind, byte[] arguments, bool isWatching, CancellationToken cancellationToken)
     {
-        _isDisposed = true;
-        if (_link is { } link) await link.DisposeAsync().ConfigureAwait(false);
-        _connecting.Dispose();
+        cancellationToken.ThrowIfCancellationRequested();
+        if (1 + sizeof(long) + arguments.Length is > TypedFrames.MaxBytes and var bytes)
+            throw new InvalidOperationException($"the request has {bytes} bytes, and a gossip value has less than 1 MiB");
+        var timeout = isWatching ? null : _client.OperationTimeout;
+        var call = new Request(this, kind, arguments) { IsPatient = isWatching ? cancellationToken.CanBeCanceled : timeout is not null };
+        Post(() => _core.Ask(call));
+        using var deadline = Deadline.After(timeout);
+        using var expiring = deadline?.Token.UnsafeRegister(_ => Post(() => call.Expire(timeout!.Value)), null);
+        using var canceling = cancellationToken.UnsafeRegister((_, token) => Post(() => call.Cancel(token)), null);
+        return await call.Answer.ConfigureAwait(false);
     }
 
-    private async Task<Link> LinkAsync(CancellationToken cancellationToken)
+    public Task CloseAsync()
     {
-        if (_link is { IsOver: false } present) return present;
-        await _connecting.WaitAsync(cancellationToken).ConfigureAwait(false);
+        Post(_core.Close);
+        return _ended.Task;
+    }
+
+    long ILoopClient.WaitWith(PolledSockets sockets) => _network.WaitWith(sockets) ? _core.NextWake : 0;
+
+    void ILoopClient.Hear(Instant now, PolledSockets sockets) => _isReady = _network.IsReady(sockets);
+
+    void ILoopClient.Act(Instant now)
+    {
+        if (!_isReady && _core.NextWake > now.Micros && _posted.IsEmpty) return;
         try
         {
-            if (_link is { IsOver: false } made) return made;
-            var known = servers.All;
-            string address = known[_at %= known.Count];
-            _at++;
-            var link = new Link(await ConnectAsync(address, cancellationToken).ConfigureAwait(false), address, options.SessionTimeout / 3);
-            try
-            {
-                await link.GreetAsync(group, options, cancellationToken).ConfigureAwait(false);
-            }
-            catch (Exception)
-            {
-                await link.DisposeAsync().ConfigureAwait(false);
-                throw;
-            }
-            return _link = link;
+            _core.BeginTurn(now);
+            _network.Read();
+            RunPosted();
+            _core.Pump(now);
+            _network.Flush();
         }
-        finally
+        catch (Exception broken)
         {
-            _connecting.Release();
+            _failure = broken; // every caller receives it
+            _core.Close();
         }
+        if (_core.IsClosed) End();
     }
 
-    private async Task<Stream> ConnectAsync(string address, CancellationToken cancellationToken)
+    /// <summary>Runs work exactly once: on the loop's thread, or after the end on the calling thread against the closed core.</summary>
+    private void Post(Action work)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            address = _routes?.Open(address, socket) ?? address;
-            int colon = address.LastIndexOf(':');
-            string host = address[..colon].Trim('[', ']');
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(TimeSpan.FromSeconds(2));
-            await socket.ConnectAsync(host, int.Parse(address[(colon + 1)..], System.Globalization.CultureInfo.InvariantCulture),
-                patience.Token)
-                .ConfigureAwait(false);
-            return options.Tls is { } tls ? await TlsHandshake.ConnectAsync(socket, host, tls, patience.Token).ConfigureAwait(false)
-                : new NetworkStream(socket, ownsSocket: true);
-        }
-        catch (TlsException refused)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            throw new IOException($"{address}: TLS: {refused.Message}", refused);
-        }
-        catch (Exception e)
-        {
-            socket.Dispose();
-            if (e is OperationCanceledException or ObjectDisposedException && !cancellationToken.IsCancellationRequested)
-                throw new IOException($"{address} does not answer", e);
-            throw;
-        }
+        _posted.Enqueue(work);
+        _loop.Call();
+        if (!_isOver) return;
+        lock (_ending) RunPosted();
     }
 
-    /// <summary>The request had no effect, so it can be sent to another member even if it must not happen twice.</summary>
-    private sealed class NotExecutedException(string message) : IOException(message);
-
-    private sealed class Link(Stream stream, string address, TimeSpan patience) : IAsyncDisposable
+    private void RunPosted()
     {
-        private readonly ConcurrentDictionary<long, TaskCompletionSource<byte[]>> _open = [];
-        private readonly SemaphoreSlim _writing = new(1, 1);
-        private long _id;
+        while (_posted.TryDequeue(out var work)) work();
+    }
 
-        public bool IsOver { get; private set; }
-
-        public async Task GreetAsync(string group, QuorateClientOptions options, CancellationToken cancellationToken)
+    private void End()
+    {
+        lock (_ending)
         {
-            await stream.WriteAsync(GossipWire.Word.ToArray(), cancellationToken).ConfigureAwait(false);
-            _ = HearAsync();
-            await AskAsync(GossipFrame.Hello, w =>
-            {
-                w.Text(group);
-                w.Text(options.User ?? "");
-                w.Text(options.Password ?? "");
-            }, cancellationToken).ConfigureAwait(false);
+            _isOver = true;
+            Interlocked.MemoryBarrier(); // either Post sees the end, or its work is seen here
+            RunPosted();
+        }
+        _network.Dispose();
+        _ended.TrySetResult();
+    }
+
+    private Exception Unavailable(string reason, TimeSpan waited) => _failure is { } failure ? ConnectedClient.Broken(failure)
+        : _core.IsClosed ? _client.Closed() : _client.NoAnswer($"the group \"{_group}\"", waited, reason);
+
+    private sealed class Request(GossipLine line, GossipFrame kind, byte[] arguments) : GossipCall(kind, arguments)
+    {
+        private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<byte[]> Answer => _answer.Task;
+
+        public void Cancel(CancellationToken cancellationToken)
+        {
+            line._core.Forget(this);
+            _answer.TrySetCanceled(cancellationToken);
         }
 
-        /// <summary>A member that was stopped, or hangs, still holds its connections open: then this one is given up.</summary>
-        public async Task<byte[]> AskAsync(GossipFrame kind, Action<ByteWriter> arguments, CancellationToken cancellationToken)
+        public void Expire(TimeSpan timeout)
         {
-            try
-            {
-                return await ExchangeAsync(kind, arguments, cancellationToken).WaitAsync(patience, cancellationToken).ConfigureAwait(false);
-            }
-            catch (TimeoutException e)
-            {
-                IsOver = true;
-                await stream.DisposeAsync().ConfigureAwait(false);
-                throw new IOException($"{address} does not answer", e);
-            }
-            catch (ObjectDisposedException e)
-            {
-                throw new IOException($"{address} closed the connection", e);
-            }
+            if (line._core.Forget(this) && !MayRepeat) OnOutcomeUnknown("the operation timeout passed");
+            else _answer.TrySetException(line.Unavailable(line._core.Trouble, timeout));
         }
 
-        private async Task<byte[]> ExchangeAsync(GossipFrame kind, Action<ByteWriter> arguments, CancellationToken cancellationToken)
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
         {
-            long id = Interlocked.Increment(ref _id);
-            var answer = new TaskCompletionSource<byte[]>(TaskCreationOptions.RunContinuationsAsynchronously);
-            _open[id] = answer;
-            var w = new ByteWriter();
-            int start = TypedFrames.Begin(w, (byte)kind);
-            w.Int64(id);
-            arguments(w);
-            TypedFrames.End(w, start);
-            try
-            {
-                if (w.Length - sizeof(int) > TypedFrames.MaxBytes)
-                    throw new InvalidOperationException($"the request has {w.Length} bytes, and a gossip value has less than 1 MiB");
-                if (IsOver) throw new NotExecutedException($"{address} closed the connection");
-                await _writing.WaitAsync(cancellationToken).ConfigureAwait(false);
-                try
-                {
-                    await stream.WriteAsync(w.Array.AsMemory(0, w.Length), CancellationToken.None).ConfigureAwait(false);
-                }
-                finally
-                {
-                    _writing.Release();
-                }
-                return Read(await answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false));
-            }
-            finally
-            {
-                _open.TryRemove(id, out _);
-            }
+            if (code == AnswerCode.Done) _answer.TrySetResult(rest.Bytes(rest.Remaining).ToArray());
+            else _answer.TrySetException(RefusalOf(code, rest.Text()));
         }
 
-        public async ValueTask DisposeAsync()
-        {
-            IsOver = true;
-            await stream.DisposeAsync().ConfigureAwait(false);
-            _writing.Dispose();
-        }
+        protected internal override void OnUnavailable(string reason) =>
+            _answer.TrySetException(line.Unavailable(reason, line._client.SessionTimeout));
 
-        private byte[] Read(byte[] frame)
-        {
-            var r = new ByteReader(frame);
-            var code = (AnswerCode)r.Byte();
-            if (code == AnswerCode.Done) return frame[1..];
-            string reason = r.Text();
-            IsOver |= code == AnswerCode.Busy; // the member closes the connection, and another one may be able to answer
-            throw code switch
-            {
-                AnswerCode.Busy => new NotExecutedException(reason),
-                AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
-                AnswerCode.NoRoom => RoomErrors.Of(reason),
-                AnswerCode.No => new QuorateException(reason),
-                _ => new InvalidOperationException(reason),
-            };
-        }
+        protected internal override void OnOutcomeUnknown(string reason) => _answer.TrySetException(
+            new QuorateOutcomeUnknownException($"No answer came to an addition, so it was counted once or not at all: {reason}"));
 
-        private async Task HearAsync()
+        private static Exception RefusalOf(AnswerCode code, string reason) => code switch
         {
-            var received = new ByteWriter(4096);
-            string why = $"{address} closed the connection";
-            try
-            {
-                while (true)
-                {
-                    received.Ensure(4096);
-                    int count = await stream.ReadAsync(received.Array.AsMemory(received.Length)).ConfigureAwait(false);
-                    if (count == 0) break;
-                    received.Length += count;
-                    Hear(received);
-                }
-            }
-            catch (Exception e) when (e is IOException or ObjectDisposedException)
-            {
-                why = $"{address}: {e.Message}";
-            }
-            IsOver = true;
-            foreach (var one in _open.Values) one.TrySetException(new IOException(why));
-            await stream.DisposeAsync().ConfigureAwait(false);
-        }
-
-        private void Hear(ByteWriter received)
-        {
-            while (true)
-            {
-                var frame = TypedFrames.Next(received.Written, out bool broken);
-                if (broken) throw new IOException("it sent what is no frame of Quorate's");
-                if (frame.IsEmpty) return;
-                var r = new ByteReader(frame);
-                r.Byte();
-                if (_open.TryGetValue(r.Int64(), out var answer)) answer.TrySetResult(frame[r.Position..].ToArray());
-                received.Consume(4 + frame.Length);
-            }
-        }
+            AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
+            AnswerCode.NoRoom => RoomErrors.Of(reason),
+            AnswerCode.No => new QuorateException(reason),
+            _ => new InvalidOperationException(reason),
+        };
     }
 }

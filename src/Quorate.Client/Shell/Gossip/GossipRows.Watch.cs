@@ -20,7 +20,7 @@ internal sealed partial class GossipRows
             if (isLost)
             {
                 var gone = new SortedSet<byte[]>(told.Keys, s_order);
-                await foreach (var entry in ListAsync(cancellationToken).ConfigureAwait(false))
+                await foreach (var entry in ListAsync(cancellationToken, isWatching: true).ConfigureAwait(false))
                 {
                     gone.Remove(entry.Key);
                     if (IsNews(told, entry)) yield return entry;
@@ -39,7 +39,7 @@ internal sealed partial class GossipRows
         for (long position = 0; ;)
         {
             ReadChanges(await WaitAsync(position, cancellationToken).ConfigureAwait(false), out position, out _);
-            byte[] siblings = await ReadAsync(key, cancellationToken).ConfigureAwait(false);
+            byte[] siblings = await ReadAsync(key, cancellationToken, isWatching: true).ConfigureAwait(false);
             byte[] dots = DotsOf(siblings);
             if (told is not null && dots.AsSpan().SequenceEqual(told)) continue;
             told = dots;
@@ -61,25 +61,11 @@ internal sealed partial class GossipRows
         }
     }
 
-    /// <summary>Whoever can cancel waits for members, however long none answers.</summary>
-    private async Task<byte[]> WaitAsync(long position, CancellationToken cancellationToken)
+    private Task<byte[]> WaitAsync(long position, CancellationToken cancellationToken) => AskAsync(GossipFrame.Watch, [], w =>
     {
-        while (true)
-        {
-            try
-            {
-                return await AskAsync(GossipFrame.Watch, [], w =>
-                {
-                    w.Int64(position);
-                    w.Int32(_group.Line.WatchMillis);
-                }, cancellationToken).ConfigureAwait(false);
-            }
-            catch (QuorateUnavailableException) when (cancellationToken.CanBeCanceled)
-            {
-                // It was tried for a session time-out.
-            }
-        }
-    }
+        w.Int64(position);
+        w.Int32(_group.Line.WatchMillis);
+    }, cancellationToken, isWatching: true);
 
     private static List<(byte[] Key, byte[] Siblings)> ReadChanges(byte[] answer, out long position, out bool isLost)
     {

@@ -18,7 +18,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         byte[] message = Arguments(topic, value, static _ => { });
         await new MessageCall(client, topic, MessageOperation.Publish, message)
-            .RunAsync(client.Messaging.Words, cancellationToken).ConfigureAwait(false);
+            .RunAsync(client.Messaging.Words, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
     }
 
     public override async Task SendAsync<T>(string topic, T value, string? to = null, CancellationToken cancellationToken = default)
@@ -26,7 +26,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         ulong whom = NumberOf(to);
         byte[] message = Arguments(topic, value, w => w.UInt64(whom));
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Send, message)
-            .RunAsync(client.Messaging.Words, cancellationToken).ConfigureAwait(false);
+            .RunAsync(client.Messaging.Words, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
         if (FailureOf(answer, topic, to, "subscribes to", default) is { } failure) throw failure;
     }
 
@@ -43,9 +43,9 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
             w.Int32((int)Math.Ceiling(most.TotalMilliseconds));
         });
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Ask, question)
-            .RunAsync(client.Messaging.Questions, cancellationToken).ConfigureAwait(false);
+            .RunAsync(client.Messaging.Questions, most + client.OperationTimeout, cancellationToken).ConfigureAwait(false);
         if (FailureOf(answer, topic, to, "answers to", most) is { } failure) throw failure;
-        return Read<TReply>(answer.AsSpan(1));
+        return client.Values.Read<TReply>(answer.AsSpan(1), RowsOf(topic)).Value;
     }
 
     public override async Task<IAsyncEnumerable<Message<T>>> SubscribeAsync<T>(string topic, CancellationToken cancellationToken = default)
@@ -55,7 +55,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         try
         {
             await subscription.BeginAsync(cancellationToken).ConfigureAwait(false);
-            return ReadAsync<T>(subscription, cancellationToken);
+            return ReadAsync<T>(subscription, RowsOf(topic), cancellationToken);
         }
         catch
         {
@@ -80,28 +80,24 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     }
 
     private async IAsyncEnumerable<Message<T>> ReadAsync<T>(
-        Subscription subscription, CancellationToken subscribed, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        Subscription subscription, DataRows topic, CancellationToken subscribed,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var ending = subscription;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(subscribed, cancellationToken);
-        var messages = new List<Message<T>>();
         var heard = new HeardMessages();
         for (long position = 0; ;)
         {
             // Without a token whoever reads hears when no member answers for long.
             var token = subscribed.CanBeCanceled || cancellationToken.CanBeCanceled ? either.Token : default;
-            Read(await subscription.TakeAsync(isAhead: true, token).ConfigureAwait(false), heard, messages);
-            foreach (var message in messages)
-            {
-                position += message.Missed + 1;
-                yield return message with { Position = position };
-            }
-            messages.Clear();
+            byte[] answer = await subscription.TakeAsync(isAhead: true, token).ConfigureAwait(false);
+            foreach (var message in Read<T>(answer, topic, heard, ref position)) yield return message;
         }
     }
 
-    private void Read<T>(byte[] answer, HeardMessages heard, List<Message<T>> into)
+    private static List<Message<T>> Read<T>(byte[] answer, DataRows topic, HeardMessages heard, ref long position)
     {
+        var messages = new List<Message<T>>();
         var r = new ByteReader(answer);
         for (int left = r.Int32(); left > 0 && r.Ok; left--)
         {
@@ -109,8 +105,14 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
             r.UInt64();
             bool isNew = heard.IsNew(MessageName.Read(ref r));
             var value = r.Sized();
-            if (isNew) into.Add(new Message<T>(Read<T>(value), 0, DateTimeOffset.FromUnixTimeMilliseconds(time), missed));
+            if (!isNew) continue;
+            position += missed + 1;
+            messages.Add(new Message<T>(default!, position, DateTimeOffset.FromUnixTimeMilliseconds(time), missed)
+            {
+                Decoded = topic.Values.Read<T, long>(value, topic, "position", position),
+            });
         }
+        return messages;
     }
 
     private static (ulong Ticket, byte[] Request) Only(byte[] answer)
@@ -129,7 +131,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         try
         {
-            var reply = await handler(Read<TRequest>(request), cancellationToken).ConfigureAwait(false);
+            var reply = await handler(client.Values.Read<TRequest>(request, RowsOf(topic)).Value, cancellationToken).ConfigureAwait(false);
             return (MessageEnd.Taken, ValueOf(topic, reply));
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
@@ -153,7 +155,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         catch (Exception lost) when (lost is QuorateOutcomeUnknownException or QuorateUnavailableException)
         {
             // Its member tells whoever asked that this client is gone.
-            ((INotes)client.Thread).Note(NoteKind.ClientWork, 1, $"a reply to a question of \"{topic}\" may be lost: {lost.Message}");
+            client.Log.Note(NoteKind.ClientWork, 1, $"a reply to a question of \"{topic}\" may be lost: {lost.Message}");
         }
     }
 
@@ -169,19 +171,14 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
 
     private byte[] ValueOf<T>(string topic, T value)
     {
-        var at = client.Own.Of(topic);
-        byte[] bytes = at.BytesOf(new DataRows(at, PrimitiveKind.Topic, topic), value);
+        client.Own.Of(topic); // checks the name
+        byte[] bytes = client.Values.BytesOf(value);
         return bytes.Length <= MessageLimits.MostBytes ? bytes : throw new ArgumentException(
             $"the message has {bytes.Length} bytes, and {MessageLimits.MostBytes} are the most: put it into a map, and send its key",
             nameof(value));
     }
 
-    private T Read<T>(ReadOnlySpan<byte> value)
-    {
-        var bytes = new ByteWriter(value.Length);
-        bytes.Bytes(value);
-        return client.Values.Read<T>(bytes, bytes.Written);
-    }
+    private DataRows RowsOf(string topic) => client.Own.RowsOf(PrimitiveKind.Topic, topic);
 
     /// <summary>As <see cref="QuoratePeer.Id"/> has it: a member's in decimals, a client's in hexadecimals.</summary>
     private static ulong NumberOf(string? to)

@@ -25,6 +25,14 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     protected internal override bool IsOnce => true;
 
+    /// <summary>Runs the call, and ends it after the timeout. While a member serves, the message may be on its way by then.</summary>
+    public Task<byte[]> RunAsync(MessageWindow window, TimeSpan? timeout, CancellationToken cancellationToken) => Deadline.RunAsync(
+        timeout, token => RunAsync(window, token),
+        () => throw (IsSent || client.Thread.Core.IsServed
+            ? new QuorateOutcomeUnknownException($"No answer came in time, so a message to \"{topic}\" may arrive or not.")
+            : client.Own.Of(topic).TimedOut($"the topic \"{topic}\"", timeout!.Value)),
+        cancellationToken);
+
     /// <summary>Waits for its turn in the window, and for the answer.</summary>
     public async Task<byte[]> RunAsync(MessageWindow? window, CancellationToken cancellationToken)
     {

@@ -11,7 +11,7 @@ internal sealed class ConnectedCustom(DataRows rows, string name) : QuorateCusto
     public override async Task<TAnswer> AskAsync<TRequest, TAnswer>(TRequest request, CancellationToken cancellationToken = default)
     {
         var call = rows.Begin();
-        rows.Values.Write(request, call);
+        rows.Values.Write(request, call.Bytes);
         call.Arguments.Sized(call.Bytes.Written);
         await rows.RunAsync(call, (DataOperation)OwnOperation.Ask, "ask", cancellationToken).ConfigureAwait(false);
         var answer = Read<TAnswer>(call);
@@ -23,6 +23,6 @@ internal sealed class ConnectedCustom(DataRows rows, string name) : QuorateCusto
     {
         var r = new ByteReader(call.Bytes.Written);
         var answer = r.Sized();
-        return r.Ok ? rows.Values.Read<TAnswer>(call.Bytes, answer) : throw rows.Unreadable();
+        return r.Ok ? rows.Values.Read<TAnswer>(answer, rows).Value : throw rows.Unreadable();
     }
 }

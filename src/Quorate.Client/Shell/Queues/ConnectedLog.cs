@@ -40,8 +40,9 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
     public override async IAsyncEnumerable<Message<T>> ReadAsync(
         long from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var pages = rows.WithReads(ReadConsistency.Session); // never older than the position that was heard of
-        using var follow = await rows.FollowAsync(s_last, cancellationToken).ConfigureAwait(false);
+        var view = rows.InThisCluster().WithoutTimeout();
+        var pages = view.WithReads(ReadConsistency.Session); // never older than the position that was heard of
+        using var follow = await view.FollowAsync(s_last, cancellationToken).ConfigureAwait(false);
         var records = new List<Message<T>>();
         for (long next = Math.Max(from, 1); ;)
         {
@@ -61,8 +62,8 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         }
     }
 
-    private Message<T> Read(ByteWriter page, ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) =>
-        Records.Read<T>(rows, page, BinaryPrimitives.ReadInt64BigEndian(key[1..]), value);
+    private Message<T> Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) =>
+        Records.Read<T>(rows, BinaryPrimitives.ReadInt64BigEndian(key[1..]), value);
 
     private static byte[] KeyOf(long position)
     {
@@ -102,7 +103,7 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
 
     public override async Task<IAsyncEnumerable<Message<T>>> SubscribeAsync(CancellationToken cancellationToken = default)
     {
-        var follow = await rows.FollowAsync(KeyRange.All, cancellationToken, isListed: false).ConfigureAwait(false);
+        var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken, isListed: false).ConfigureAwait(false);
         try
         {
             var messages = new List<Message<T>>();
@@ -160,7 +161,7 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
             var one = RowNews.Read(ref r);
             if (one.Kind != RowNewsKind.There) continue;
             long position = new ByteReader(one.Value).Int64();
-            messages.Add(Records.Read<T>(rows, news, position, one.Value[sizeof(long)..]));
+            messages.Add(Records.Read<T>(rows, position, one.Value[sizeof(long)..]));
         }
     }
 }
@@ -171,7 +172,7 @@ internal static class Records
     public static async Task<long> AppendAsync<T>(DataRows rows, T value, string told, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
-        rows.Values.Write(value, call);
+        rows.Values.Write(value, call.Bytes);
         call.Arguments.Sized(call.Bytes.Written);
         await rows.RunAsync(call, (DataOperation)RecordOperation.Append, told, cancellationToken).ConfigureAwait(false);
         long position = new ByteReader(call.Bytes.Written).Int64();
@@ -180,12 +181,11 @@ internal static class Records
     }
 
     /// <param name="rows">Whose.</param>
-    /// <param name="page">Where it was read.</param>
     /// <param name="position">Its.</param>
     /// <param name="record">The time, and the value behind it.</param>
-    public static Message<T> Read<T>(DataRows rows, ByteWriter page, long position, ReadOnlySpan<byte> record)
+    public static Message<T> Read<T>(DataRows rows, long position, ReadOnlySpan<byte> record)
     {
         var time = DateTimeOffset.FromUnixTimeMilliseconds(new ByteReader(record).Int64());
-        return new(rows.Values.Read<T>(page, record[sizeof(long)..]), position, time, 0);
+        return new(default!, position, time, 0) { Decoded = rows.Values.Read<T, long>(record[sizeof(long)..], rows, "position", position) };
     }
 }

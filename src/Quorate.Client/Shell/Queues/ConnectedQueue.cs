@@ -16,6 +16,9 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
     private static readonly WorkQueueOptions s_options =
         new() { MaxAttempts = int.MaxValue, RetryDelay = TimeSpan.Zero, MaxDuration = Timeout.InfiniteTimeSpan };
 
+    /// <summary>How long an unreadable item steps back, so that the items after it are taken.</summary>
+    private static readonly TimeSpan s_unreadableDelay = TimeSpan.FromSeconds(1);
+
     private readonly ConnectedWorkQueue<T> _items = new(client, rows, QueuePart.Items, s_options);
 
     public override string Name => rows.Name;
@@ -31,13 +34,10 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
 
     public override async Task EnqueueAsync(T item, CancellationToken cancellationToken = default)
     {
-        var call = rows.Begin();
-        rows.Values.Write(item, call);
-        byte[] value = call.Bytes.Written.ToArray();
-        client.Calls.Return(call);
+        byte[] value = rows.Values.BytesOf(item);
         if (value.Length > MostBytes)
             throw new ArgumentException($"an item has {value.Length} bytes, and {MostBytes} are the most", nameof(item));
-        await rows.StandAsync(cancellationToken).ConfigureAwait(false);
+        await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
         var place = new RoomPlace(client, rows, capacity, value)
         {
             View = rows, Hand = static put => new SharedGrant(put), IsOnce = true, IsPatient = cancellationToken.CanBeCanceled,
@@ -52,13 +52,15 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
     {
         while (true)
         {
-            var item = await _items.TakeAsync(cancellationToken).ConfigureAwait(false);
+            var item = await _items.Waiting.TakeItemAsync(cancellationToken).ConfigureAwait(false);
             await using var given = item.ConfigureAwait(false);
             try
             {
                 // Not cancelled: once that is sent nobody else may get it.
-                await item.CompleteAsync(CancellationToken.None).ConfigureAwait(false);
-                return item.Value;
+                var value = item.Read();
+                await (value.Error is null ? item.CompleteAsync(CancellationToken.None)
+                    : item.RetryAsync(s_unreadableDelay, CancellationToken.None)).ConfigureAwait(false);
+                return value.Value;
             }
             catch (QuorateLostException)
             {

@@ -14,7 +14,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         ArgumentNullException.ThrowIfNull(work);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var workers = new Task[parallelism + 1];
-        for (int i = 0; i < parallelism; i++) workers[i] = WorkAsync(work, stopping);
+        for (int i = 0; i < parallelism; i++) workers[i] = Waiting.WorkAsync(work, stopping);
         workers[parallelism] = StopWithFenceAsync(stopping);
         try
         {
@@ -39,10 +39,10 @@ internal sealed partial class ConnectedWorkQueue<T>
         {
             done = await AskAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
         }
-        catch (QuorateOutcomeUnknownException)
+        catch (QuorateOutcomeUnknownException unknown) when (rows.Timeout is null)
         {
             wasSent = true;
-            done = await AskAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
+            done = await CompleteAgainAsync(place, unknown, cancellationToken).ConfigureAwait(false);
         }
         place.IsDone = done;
         if (done)
@@ -55,6 +55,19 @@ internal sealed partial class ConnectedWorkQueue<T>
         throw new QuorateOutcomeUnknownException(
             $"item {place.Id} of {rows} is gone or somebody else's. An earlier attempt to complete it was never answered: " +
             "it may have done that");
+    }
+
+    /// <summary>Repeats a completion whose answer was lost. If it cannot be sent, the outcome of the first one stays unknown.</summary>
+    private async Task<bool> CompleteAgainAsync(ItemPlace place, QuorateOutcomeUnknownException first, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await AskAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateException again) when (again is QuorateUnavailableException or QuorateClusterReplacedException)
+        {
+            throw new QuorateOutcomeUnknownException(first.Message, again);
+        }
     }
 
     public async Task RetryAsync(ItemPlace place, TimeSpan delay, CancellationToken cancellationToken)
@@ -116,7 +129,14 @@ internal sealed partial class ConnectedWorkQueue<T>
         try
         {
             await work(item, either.Token).ConfigureAwait(false);
-            if (!item.Place.IsDone) await item.CompleteAsync(CancellationToken.None).ConfigureAwait(false); // what is done is done
+            if (item.Place.IsDone) return;
+            if (item.Place.IsLost || either.IsCancellationRequested)
+            {
+                client.Note(2, $"the work on item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
+                stopping.ThrowIfCancellationRequested();
+                return;
+            }
+            await item.CompleteAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

@@ -50,12 +50,15 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     public override async Task<WorkItem<T>> TakeAsync(CancellationToken cancellationToken = default) =>
         await TakeItemAsync(cancellationToken).ConfigureAwait(false);
 
-    public T Read(ByteWriter value) => rows.Values.Read<T>(value, value.Written);
+    /// <summary>Gets this queue for workers, whose calls the operation timeout does not limit.</summary>
+    public ConnectedWorkQueue<T> Waiting => rows.Timeout is null ? this : new(client, rows.WithoutTimeout(), part, options);
+
+    public Decoded<T> Read(ItemPlace place) => rows.Values.Read<T, long>(place.Value!.Written, rows, "item", place.Id);
 
     private async Task AddAsync(T value, long delayMillis, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
-        rows.Values.Write(value, call);
+        rows.Values.Write(value, call.Bytes);
         call.Arguments.Byte((byte)part);
         call.Arguments.Int64(delayMillis);
         call.Arguments.Sized(call.Bytes.Written);
@@ -63,11 +66,11 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         call.Recycle();
     }
 
-    private async Task<HeldItem<T>> TakeItemAsync(CancellationToken cancellationToken)
+    public async Task<HeldItem<T>> TakeItemAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
-            await rows.StandAsync(cancellationToken).ConfigureAwait(false);
+            await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
             var place = new ItemPlace(client, rows, _terms)
             {
                 HeldFor = _terms.LifeMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
@@ -77,12 +80,16 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             var item = (HeldItem<T>)(await place.EnterAsync(rows.Told("take"), cancellationToken).ConfigureAwait(false))!;
             try
             {
-                if (await PrepareAsync(place, cancellationToken).ConfigureAwait(false)) return item;
+                if (await Waiting.PrepareAsync(place, cancellationToken).ConfigureAwait(false)) return item;
             }
-            catch
+            catch (Exception failed) when (failed is not QuorateClusterReplacedException)
             {
                 await item.PutBackAsync().ConfigureAwait(false);
                 throw;
+            }
+            catch (QuorateClusterReplacedException gone)
+            {
+                client.Note(1, gone.Message);
             }
             await item.PutBackAsync().ConfigureAwait(false); // somebody removed it, or it took too long: the next one
         }
@@ -103,6 +110,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     private async Task<bool> ReadLargeAsync(ItemPlace place, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
+        call.Generation = place.GrantedIn;
         call.Arguments.Int64(place.Id);
         bool isThere = await RunAsync(call, QueueOperation.Get, "get", cancellationToken).ConfigureAwait(false);
         if (isThere) place.Value = ValueOf(call);
@@ -124,6 +132,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         ItemPlace place, QueueOperation operation, string told, CancellationToken cancellationToken, long? delayMillis = null)
     {
         var call = rows.Begin();
+        call.Generation = place.GrantedIn;
         call.Arguments.Int64(place.Id);
         call.Arguments.Int64(place.Token);
         if (delayMillis is { } delay) call.Arguments.Int64(delay);

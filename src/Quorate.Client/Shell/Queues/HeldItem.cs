@@ -14,7 +14,9 @@ internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemPlace place) 
     public override CancellationToken Lost => place.Lost;
     public override long Id => place.Id;
     public override int Attempt => place.Attempt;
-    public override T Value => queue.Read(place.Value!);
+    public override T Value => Read().Value;
+
+    public Decoded<T> Read() => queue.Read(place);
 
     public override Task CompleteAsync(CancellationToken cancellationToken = default) => queue.CompleteAsync(place, cancellationToken);
 

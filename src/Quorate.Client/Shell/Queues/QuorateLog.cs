@@ -1,4 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Text;
+using Quorate.Client.Shell;
 
 namespace Quorate;
 
@@ -7,7 +10,30 @@ namespace Quorate;
 /// <param name="Time">By the members' clock, for people.</param>
 /// <param name="Missed">How many before this one came too late for you.</param>
 [Experimental("QUORATE001")]
-public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, long Missed);
+public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, long Missed)
+{
+    /// <summary>Gets the value.</summary>
+    /// <exception cref="QuorateUnreadableException">The value has another type. Later messages are not affected.</exception>
+    public T Value
+    {
+        get => Decoded.Value;
+        init => Decoded = new(value);
+    }
+
+    public long Position { get; init; } = Position;
+    public DateTimeOffset Time { get; init; } = Time;
+    public long Missed { get; init; } = Missed;
+    internal Decoded<T> Decoded { get; init; } = new(Value);
+
+    /// <summary>Gets the value, or returns <see langword="false"/> if it cannot be read as this type.</summary>
+    public bool TryGetValue([MaybeNullWhen(false)] out T value) => Decoded.TryGet(out value);
+
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(CultureInfo.CurrentCulture, $"Value = {Decoded}, Position = {Position}, Time = {Time}, Missed = {Missed}");
+        return true;
+    }
+}
 
 /// <summary>For whoever listens now.</summary>
 [Experimental("QUORATE001")]

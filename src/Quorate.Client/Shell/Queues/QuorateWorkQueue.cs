@@ -11,7 +11,8 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
 
     /// <summary>
     /// Works until you cancel, on so many items at a time. Work that returns is completed; work that throws is logged, and tried again
-    /// later. Work that was cancelled together with this call is given back as if nobody had taken it.
+    /// later. Work that ends after its token was canceled, by returning or by throwing, is not completed unless it has called
+    /// <see cref="WorkItem{T}.CompleteAsync"/>. If the caller canceled it, that counts as no attempt.
     /// </summary>
     public virtual Task RunAsync(
         int parallelism, Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken cancellationToken = default) =>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Quorate.Kernel.Typed;
@@ -5,24 +6,26 @@ using Quorate.Kernel.Typed;
 namespace Quorate.Client.Shell;
 
 /// <summary>
-/// A map of bytes, as the interfaces of .NET need it that have synchronous members beside the others: with <c>waits</c> an operation is
-/// complete when it returns, whether the thread pool has a free thread or not. It is the map that
-/// <see cref="QuorateGroup.GetMap{TKey, TValue}"/> gives for string and byte[].
+/// The map of strings to bytes behind the adapters. It takes keys of any length, copies no value, and fails fast during an outage. Inside
+/// <see cref="Blocking.Run"/> its calls need no thread of the pool.
 /// </summary>
 internal sealed class SeatMap
 {
-    private const int LongestKey = 1024, PageRows = 256;
+    /// <summary>The time after which the calls of an adapter fail, unless it is configured otherwise.</summary>
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(1);
+
+    private const int LongestKey = 1024, KeptChars = 64;
     private readonly DataRows _rows;
     private readonly KeyFormat<string> _keys = KeyFormats.Of<string>();
 
-    public SeatMap(QuorateClient client, string name)
+    public SeatMap(QuorateClient client, string group, string name, TimeSpan timeout)
     {
         var connected = client as ConnectedClient ?? throw new NotSupportedException(
             $"{client.GetType()} has no synchronous members: in a test put QuorateInMemory.Start() in its place");
-        _rows = new DataRows(connected.Own.Of(name), PrimitiveKind.Map, name);
+        _rows = (connected.GetGroup(group) as ConnectedGroup ?? connected.Own).RowsOf(PrimitiveKind.Map, name).FailingFast(timeout);
     }
 
-    /// <summary>A call whose bytes begin with the key. What is written behind it is the value.</summary>
+    /// <summary>Begins a call whose bytes start with the key. What is written after it is the value.</summary>
     public DataCall Begin(string key, out int keyLength)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -32,17 +35,17 @@ internal sealed class SeatMap
         return call;
     }
 
-    /// <summary>Null: there is none. Else the call has the value, until its caller has read it and recycles it.</summary>
-    public async Task<DataCall?> FindAsync(string key, bool waits, CancellationToken cancellationToken)
+    /// <returns>A call that holds the value until the caller recycles it, or <see langword="null"/> if there is no entry.</returns>
+    public async Task<DataCall?> FindAsync(string key, CancellationToken cancellationToken)
     {
         var call = Begin(key, out _);
         call.Arguments.Sized(call.Bytes.Written);
-        if (await RunAsync(call, DataOperation.Get, "get", waits, cancellationToken).ConfigureAwait(false)) return call;
+        if (await _rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false)) return call;
         call.Recycle();
         return null;
     }
 
-    /// <summary>What <see cref="FindAsync"/> found.</summary>
+    /// <summary>Gets what <see cref="FindAsync"/> found.</summary>
     public static ReadOnlySpan<byte> ValueOf(DataCall found, out long version)
     {
         var r = new ByteReader(found.Bytes.Written);
@@ -50,89 +53,78 @@ internal sealed class SeatMap
         return r.Sized();
     }
 
-    /// <summary>All that there is, in order.</summary>
-    public async Task<List<Entry<string, byte[]>>> ReadAllAsync(bool waits, CancellationToken cancellationToken)
+    /// <summary>Reads all entries in order. One whose key is not a string is logged and left out.</summary>
+    public async Task<List<Entry<string, byte[]>>> ReadAllAsync(CancellationToken cancellationToken)
     {
         var entries = new List<Entry<string, byte[]>>();
-        for (var rest = KeyRange.All; rest is not null;)
-        {
-            var call = _rows.Begin();
-            call.Arguments.Sized(rest.First);
-            call.Arguments.Sized(rest.End);
-            call.Arguments.Bool(false); // forwards
-            call.Arguments.Bool(true); // with values
-            call.Arguments.Int32(PageRows);
-            await RunAsync(call, DataOperation.Read, "read", waits, cancellationToken).ConfigureAwait(false);
-            rest = ReadPage(call.Bytes.Written, rest, entries);
-            call.Recycle();
-        }
+        var map = new ConnectedMap<string, byte[]>(_rows.Client, _rows, _keys, KeyRange.All);
+        await foreach (var entry in map.ReadDecodedAsync(cancellationToken).ConfigureAwait(false))
+            if (entry.Error is { } unreadable) LeaveOut(unreadable);
+            else entries.Add(entry.Value);
         return entries;
     }
 
-    /// <param name="call">From <see cref="Begin"/>.</param>
-    /// <param name="lifeMillis">0: for ever.</param>
-    public async Task SetAsync(DataCall call, int keyLength, long lifeMillis, bool waits, CancellationToken cancellationToken)
-    {
-        var written = call.Bytes.Written;
-        call.Change(new DataChange
-        {
-            Action = DataAction.Set, Key = written[..keyLength], Value = written[keyLength..], LifeMillis = lifeMillis,
-        });
-        await RunAsync(call, DataOperation.Change, "set", waits, cancellationToken).ConfigureAwait(false);
-        call.Recycle();
-    }
+    /// <summary>Logs an error for an entry that cannot be used.</summary>
+    public void LeaveOut(Exception unreadable) => _rows.Client.LeftOut(unreadable, level: 3);
 
-    /// <summary>Starts the time to live of this version anew; one that somebody else has replaced keeps its own.</summary>
-    public async Task ExpireAfterAsync(string key, long version, long lifeMillis, bool waits, CancellationToken cancellationToken)
+    /// <summary>Writes the key and value of a call from <see cref="Begin"/>. A time to live of 0 means forever.</summary>
+    public Task<bool> SetAsync(DataCall call, int keyLength, long lifeMillis, CancellationToken cancellationToken) =>
+        ChangeAsync(call, new DataChange
+        {
+            Action = DataAction.Set, Version = _keys.Family.Code, Key = call.Bytes.Written[..keyLength],
+            Value = call.Bytes.Written[keyLength..], LifeMillis = lifeMillis,
+        }, "set", cancellationToken);
+
+    /// <summary>Restarts the time to live of this version. An entry that another writer has replaced keeps its own.</summary>
+    public Task<bool> ExpireAfterAsync(string key, long version, long lifeMillis, CancellationToken cancellationToken)
     {
         var call = Begin(key, out _);
-        call.Change(new DataChange
+        return ChangeAsync(call, new DataChange
         {
             Action = DataAction.Expire, Condition = DataCondition.HasVersion, Version = version, Key = call.Bytes.Written,
             LifeMillis = lifeMillis,
-        });
-        await RunAsync(call, DataOperation.Change, "expire_after", waits, cancellationToken).ConfigureAwait(false);
+        }, "expire_after", cancellationToken);
+    }
+
+    public Task<bool> RemoveAsync(string key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return _rows.RemoveRowAsync(_keys.BytesOf(Shorten(key)), cancellationToken);
+    }
+
+    public override string ToString() => _rows.ToString();
+
+    private Task<bool> ChangeAsync(DataCall call, in DataChange change, string told, CancellationToken cancellationToken)
+    {
+        call.Change(change);
+        return SendAsync(call, told, cancellationToken);
+    }
+
+    private async Task<bool> SendAsync(DataCall call, string told, CancellationToken cancellationToken)
+    {
+        bool isDone = await _rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
         call.Recycle();
+        return isDone;
     }
 
-    public async Task RemoveAsync(string key, bool waits, CancellationToken cancellationToken)
-    {
-        var call = Begin(key, out _);
-        call.Change(new DataChange { Action = DataAction.Remove, Condition = DataCondition.IsThere, Key = call.Bytes.Written });
-        await RunAsync(call, DataOperation.Change, "remove", waits, cancellationToken).ConfigureAwait(false);
-        call.Recycle();
-    }
-
-    /// <summary>Returns what is left to read; null: nothing.</summary>
-    private KeyRange? ReadPage(ReadOnlySpan<byte> page, KeyRange range, List<Entry<string, byte[]>> into)
-    {
-        var r = new ByteReader(page);
-        ReadOnlySpan<byte> key = default;
-        int count = r.Count(16);
-        for (int left = count; left > 0 && r.Ok; left--)
-        {
-            key = r.Sized();
-            long version = r.Int64();
-            into.Add(new(_keys.Read(key), r.Sized().ToArray(), version));
-        }
-        bool hasMore = r.Bool();
-        if (r.Failed || (hasMore && count == 0)) throw _rows.Unreadable();
-        return hasMore ? range.Behind(key) : null;
-    }
-
-    private ValueTask<bool> RunAsync(
-        DataCall call, DataOperation operation, string told, bool waits, CancellationToken cancellationToken)
-    {
-        call.IsWaitedFor = waits;
-        var answer = _rows.RunAsync(call, operation, told, cancellationToken);
-        if (waits) AnswerGate.Wait(answer);
-        return answer;
-    }
-
-    /// <summary>Other stores take keys of any length, and whoever comes from them keeps the keys.</summary>
+    /// <summary>Replaces the end of a key by a hash if the key is too long or not valid UTF-16. Other stores accept any string.</summary>
     private static string Shorten(string key)
     {
-        if (key.Length <= LongestKey / 3 || Encoding.UTF8.GetByteCount(key) <= LongestKey) return key;
-        return $"{key.AsSpan(0, 64)}... {Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}";
+        bool isLong = key.Length > LongestKey / 3 && Encoding.UTF8.GetByteCount(key) > LongestKey;
+        if (!isLong && ValidLength(key) == key.Length) return key;
+        int kept = ValidLength(key.AsSpan(0, Math.Min(key.Length, KeptChars)));
+
+        // Earlier releases stored long keys under the hash of their UTF-8, which cannot tell invalid characters apart.
+        var hashed = isLong && kept == KeptChars ? Encoding.UTF8.GetBytes(key) : MemoryMarshal.AsBytes(key.AsSpan());
+        return $"{key.AsSpan(0, kept)}... {Convert.ToHexString(SHA256.HashData(hashed))}";
+    }
+
+    /// <summary>Gets the number of characters before the first half of a surrogate pair that stands alone.</summary>
+    private static int ValidLength(ReadOnlySpan<char> text)
+    {
+        int length = text.IndexOfAnyInRange('\uD800', '\uDFFF');
+        if (length < 0) return text.Length;
+        while (Rune.DecodeFromUtf16(text[length..], out _, out int used) == System.Buffers.OperationStatus.Done) length += used;
+        return length;
     }
 }

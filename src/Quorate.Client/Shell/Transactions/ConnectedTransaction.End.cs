@@ -25,6 +25,8 @@ internal sealed partial class ConnectedTransaction
         KeyValuePair<RowName, TransactedRow>[]? used = null;
         lock (_gate) _isOver = true;
         if (writes && _refused is { } view) throw view.FenceLost();
+        if (writes)
+            foreach (var removal in _itemRemovals) await removal(cancellationToken).ConfigureAwait(false);
         while (await TryCommitAsync(writes, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)
         {
             lock (_gate) used ??= [.. _byName];
@@ -60,7 +62,7 @@ internal sealed partial class ConnectedTransaction
         IReadOnlyList<TransactionShare> shares = name is null && _shares.Count == 1 ? _shares
             : await TransactionShare.JoinAsync(_shares, cancellationToken).ConfigureAwait(false);
         return name is null && shares.Count == 1 ? await SendAsync(shares[0], cancellationToken).ConfigureAwait(false)
-            : await client.Transactions.RunAsync(shares, name, contention, cancellationToken).ConfigureAwait(false);
+            : await client.Transactions.RunAsync(shares, name, _generation, contention, cancellationToken).ConfigureAwait(false);
     }
 
     private void AddWrites()
@@ -98,6 +100,7 @@ internal sealed partial class ConnectedTransaction
     private async Task<AnswerCode> SendAsync(TransactionShare share, CancellationToken cancellationToken)
     {
         var call = share.Begin();
+        call.Generation = _generation;
         share.Write(call.Arguments, contention.Ticket);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Run, "run", cancellationToken).ConfigureAwait(false);
         var code = share.Judge(isDone, call.Bytes.Written);

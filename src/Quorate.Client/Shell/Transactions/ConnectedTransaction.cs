@@ -17,6 +17,12 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     /// <summary>One view for each fence that was used in each slot, and a row that was read or written through it.</summary>
     private readonly List<(DataRows View, TransactedRow Row)> _fences = [];
+    /// <summary>For each removed item of a set, the search for its older encodings, which runs before the commit.</summary>
+    private readonly List<Func<CancellationToken, Task>> _itemRemovals = [];
+
+    /// <summary>The generation of the cluster in which the work began. Its reads mean nothing in a later one.</summary>
+    private readonly int _generation = client.Identity.Generation;
+
     private Task<TransactionName>? _name;
     private bool _isOver;
 
@@ -40,7 +46,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
         if (mine.FindKey(key) is not { } bytes) return null; // the view is of a part without it
         var (version, value) = await ReadAsync(mine.Rows, bytes, cancellationToken).ConfigureAwait(false);
-        return value is null ? null : new(key, Read<TValue>(value), version);
+        return value is null ? null : new(key, client.Values.Read<TValue, TKey>(value, mine.Rows, "key", key).Value, version);
     }
 
     public override async Task<Versioned<T>?> GetAsync<T>(QuorateVariable<T> variable, CancellationToken cancellationToken = default) =>
@@ -64,8 +70,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
         byte[] bytes = mine.FindKey(key)
             ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"this view of {mine.Rows} is of a part without that key");
-        byte[] written = mine.Rows.Client.BytesOf(mine.Rows, value);
-        Change(mine.Rows, bytes, row => row.Set(mine.Rows, written));
+        byte[] written = client.Values.BytesOf(value);
+        Change(mine.Rows, bytes, row => row.Set(mine.Rows, written, mine.Family));
     }
 
     public override void Set<T>(QuorateVariable<T> variable, T value) => Set(MapOf(variable), "", value);
@@ -79,7 +85,12 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     public override void Remove<T>(QuorateSet<T> set, T item)
     {
         var mine = Mine<ConnectedSet<T>>(set, s => s.Rows);
-        Change(mine.Rows, mine.KeyOf(item), row => row.Remove(mine.Rows));
+        byte[] key = mine.KeyOf(item);
+        Change(mine.Rows, key, row =>
+        {
+            row.Remove(mine.Rows);
+            if (mine.Items.HasOlderEncodings) _itemRemovals.Add(token => RemoveOlderAsync(mine, key, row, token));
+        });
     }
 
     public override void Add<T>(QuorateSet<T> set, T item)
@@ -97,7 +108,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     public override void Add<T>(QuorateWorkQueue<T> queue, T value)
     {
         var rows = Mine<ConnectedWorkQueue<T>>(queue, q => q.Rows).Rows;
-        byte[] item = rows.Client.BytesOf(rows, value);
+        byte[] item = client.Values.BytesOf(value);
         lock (_gate)
         {
             ThrowIfOver();
@@ -105,6 +116,15 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
                 throw new InvalidOperationException($"{rows} takes one item a transaction: put both into one, or take two queues");
             _items.Add((rows, item));
         }
+    }
+
+    /// <summary>Also removes the older encodings of an item that the transaction removes, if today's encoding is not stored.</summary>
+    private async Task RemoveOlderAsync<T>(ConnectedSet<T> set, byte[] key, TransactedRow row, CancellationToken cancellationToken)
+        where T : notnull
+    {
+        if (row.Value is not null || row.ReadVersion != 0) return; // it was added again, or is known to be stored
+        foreach (byte[] older in await set.Items.FindOlderIfMissingAsync(key, cancellationToken).ConfigureAwait(false))
+            lock (_gate) RowOf(set.Rows, older).Remove(set.Rows);
     }
 
     private DataRows RowsOf(QuorateCounter counter) => Mine<ConnectedCounter>(counter, c => c.Rows).Rows;
@@ -125,17 +145,11 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     private static ArgumentException Strange(object primitive) =>
         new($"this {primitive.GetType().Name} is not of the client whose transaction this is: take it from that one");
 
-    private TValue Read<TValue>(byte[] value)
-    {
-        var bytes = new ByteWriter(value.Length);
-        bytes.Bytes(value);
-        return client.Values.Read<TValue>(bytes, bytes.Written);
-    }
-
     private async ValueTask<(long Version, byte[]? Value)> ReadAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
     {
         if (TryRead(rows, key, out var known)) return known;
         var call = rows.Begin();
+        call.Generation = _generation;
         call.Arguments.Sized(key);
         bool isThere;
         try

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate;
 
 /// <summary>
-/// What one <see cref="QuorateGroup.TransactAsync"/> reads and writes. Writes are gathered, and so have nothing to await; reads show them,
+/// What one <see cref="QuorateGroup.TransactAsync{T}"/> reads and writes. Writes are buffered and return no task; reads show them,
 /// with version 0. The fence of every view that it reads or writes through is checked.
 /// </summary>
 [Experimental("QUORATE001")]

@@ -30,11 +30,13 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     /// <summary>Makes one attempt to commit.</summary>
     /// <param name="shares">Each of another partition.</param>
     /// <param name="name">By which somebody may ask for it; null: nobody will who has heard the answer.</param>
+    /// <param name="generation">The generation of the cluster in which the work ran. No other one decides the transaction.</param>
     /// <param name="contention">What earlier attempts have met.</param>
     /// <param name="cancellationToken">The caller's.</param>
     /// <returns>Done, No if a row has changed since it was read, or Busy if the attempt failed for another passing reason.</returns>
     public async Task<AnswerCode> RunAsync(
-        IReadOnlyList<TransactionShare> shares, TransactionName? name, Contention contention, CancellationToken cancellationToken)
+        IReadOnlyList<TransactionShare> shares, TransactionName? name, int generation, Contention contention,
+        CancellationToken cancellationToken)
     {
         var known = name ?? Next(await BeginAsync(cancellationToken).ConfigureAwait(false));
         var (id, ticket) = (known.Id, contention.Ticket);
@@ -56,9 +58,10 @@ internal sealed class SpreadTransactions(ConnectedClient client)
             FinishAll(others, id, happens: false);
             return code;
         }
-        var end = DecideAsync(inRoot, others, known, ticket, isAsked: name is not null);
+        var end = DecideAsync(inRoot, others, known, ticket, generation, isAsked: name is not null);
         Observe(end);
-        return await end.WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await Deadline.RunAsync(client.OperationTimeout, end.WaitAsync, () => throw Unknown(known), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>
@@ -157,17 +160,17 @@ internal sealed class SpreadTransactions(ConnectedClient client)
 
     /// <summary>Once it is asked for there is no way back: a caller who gives up does not hear how it ended.</summary>
     private async Task<AnswerCode> DecideAsync(
-        TransactionShare? inRoot, TransactionShare[] others, TransactionName name, long ticket, bool isAsked)
+        TransactionShare? inRoot, TransactionShare[] others, TransactionName name, long ticket, int generation, bool isAsked)
     {
         var id = name.Id;
         AnswerCode code;
         try
         {
-            code = await SayDecideAsync(inRoot, others, id, ticket, isAsked).ConfigureAwait(false);
+            code = await SayDecideAsync(inRoot, others, id, ticket, generation, isAsked).ConfigureAwait(false);
         }
         catch (QuorateOutcomeUnknownException)
         {
-            code = await AskLostAsync(name).ConfigureAwait(false);
+            code = await AskLostAsync(name, generation).ConfigureAwait(false);
         }
         catch
         {
@@ -179,9 +182,10 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     }
 
     private async Task<AnswerCode> SayDecideAsync(
-        TransactionShare? inRoot, TransactionShare[] others, TransactionId id, long ticket, bool isAsked)
+        TransactionShare? inRoot, TransactionShare[] others, TransactionId id, long ticket, int generation, bool isAsked)
     {
         var call = AtRoot();
+        (call.Generation, call.Timeout) = (generation, null);
         call.Parts = inRoot?.Parts;
         id.Write(call.Arguments);
         call.Arguments.Bool(isAsked);
@@ -199,33 +203,38 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     }
 
     /// <summary>The session was lost behind the question. No other one can decide any more, so the answer stays what it is.</summary>
-    private async Task<AnswerCode> AskLostAsync(TransactionName name)
+    private async Task<AnswerCode> AskLostAsync(TransactionName name, int generation)
     {
         lock (_gate) _session = null;
         using var known = new CancellationTokenSource(s_known);
         try
         {
-            if (await AskAsync(name, known.Token).ConfigureAwait(false) is { } happens) return happens ? AnswerCode.Done : AnswerCode.Busy;
+            return await AskAsync(name, generation, known.Token).ConfigureAwait(false) is not { } happens ? throw Unknown(name)
+                : happens ? AnswerCode.Done : AnswerCode.Busy;
         }
-        catch (OperationCanceledException)
+        catch (Exception silent)
+            when (silent is OperationCanceledException or QuorateClusterReplacedException or QuorateNotAllowedException)
         {
-            // No member could say it for so long.
+            throw Unknown(name, silent);
         }
-        throw new QuorateOutcomeUnknownException(
-            $"the transaction {name} happened whole or not at all, and no member could say which. Ask GetOutcomeAsync before you repeat it")
-        {
-            TransactionId = name.ToString(),
-        };
     }
+
+    private static QuorateOutcomeUnknownException Unknown(TransactionName name, Exception? cause = null) => new(
+        $"the transaction {name} happened whole or not at all, and no member could say which. Ask GetOutcomeAsync before you repeat it",
+        cause)
+    {
+        TransactionId = name.ToString(),
+    };
 
     /// <summary>
     /// Whether it happened; null: it is too long ago. The answer is a decision: what is undecided never happens from then on.
     /// </summary>
-    public async Task<bool?> AskAsync(TransactionName name, CancellationToken cancellationToken)
+    public async Task<bool?> AskAsync(TransactionName name, int generation, CancellationToken cancellationToken)
     {
         while (true)
         {
             var call = AtRoot();
+            (call.Generation, call.Timeout) = (generation, null);
             name.Id.Write(call.Arguments);
             call.Arguments.Int64(name.Since);
             try
@@ -278,6 +287,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     private static async Task<bool> FinishAsync(TransactionShare share, TransactionId id, bool happens)
     {
         var call = share.Begin();
+        call.Timeout = null;
         id.Write(call.Arguments);
         call.Arguments.Bool(happens);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Finish, "finish", default).ConfigureAwait(false);

@@ -30,12 +30,12 @@ internal sealed partial class ConnectedSet<T>
 {
     public DataRows Rows => rows;
 
+    public ItemFormat<T> Items => _items;
+
     public byte[] KeyOf(T item)
     {
-        var call = Begin(item);
-        byte[] key = call.Bytes.Written.ToArray();
-        rows.Release(call);
-        return key;
+        ArgumentNullException.ThrowIfNull(item);
+        return _items.BytesOf(item);
     }
 }
 

@@ -30,6 +30,8 @@ internal sealed class TransactedRow(byte[] key)
 
     private DataAction Action { get; set; }
 
+    private KeyFamily Family { get; set; }
+
     /// <summary>Nobody has to be asked how it stands. What is only added to is not known by that.</summary>
     public bool IsKnown => ReadBy is not null || (WrittenBy is not null && Action != DataAction.Add);
 
@@ -39,7 +41,8 @@ internal sealed class TransactedRow(byte[] key)
         if (!IsKnown) (ReadBy, ReadVersion, Value) = (by, version, value);
     }
 
-    public void Set(DataRows by, byte[] value) => (WrittenBy, Action, Value) = (by, DataAction.Set, value);
+    public void Set(DataRows by, byte[] value, KeyFamily family = default) =>
+        (WrittenBy, Action, Value, Family) = (by, DataAction.Set, value, family);
 
     public void Remove(DataRows by) => (WrittenBy, Action, Value) = (by, DataAction.Remove, null);
 
@@ -82,7 +85,7 @@ internal sealed class TransactedRow(byte[] key)
         number.Int64(Added);
         new DataChange
         {
-            Action = Action, Key = key, Value = Action == DataAction.Add ? number.Written : Value,
+            Action = Action, Version = Family.Code, Key = key, Value = Action == DataAction.Add ? number.Written : Value,
             LifeMillis = Action == DataAction.Set ? DataChange.KeepLife : 0,
         }.Write(into);
     }

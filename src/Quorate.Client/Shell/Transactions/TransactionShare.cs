@@ -25,8 +25,7 @@ internal sealed class TransactionShare(PartitionClient client)
         foreach (var share in shares)
         {
             if (share.Client.At is not { IsOver: false })
-                await new ServedCall(share.Client) { IsPatient = cancellationToken.CanBeCanceled }
-                    .WaitAsync(cancellationToken).ConfigureAwait(false);
+                await ServedCall.WaitAsync(share.Client, cancellationToken).ConfigureAwait(false);
             if (joined.Find(j => j.Client.At == share.Client.At) is { } same) same.Add(share);
             else joined.Add(share);
         }

@@ -28,6 +28,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     /// <summary>Suffixes that public DNS does not serve (RFC 6762, RFC 8375, ICANN's .internal, and Kubernetes services).</summary>
     private static readonly string[] s_local = [".local", ".internal", ".localhost", ".home.arpa", ".svc"];
 
+    private static readonly string[] s_proxyHeaders = ["Forwarded", "X-Forwarded-For", "X-Original-For", "X-Real-IP"];
+
     public static HttpAccess Of(IServed member, QuorateOptions options)
     {
         string[] addresses = [options.Peer, options.ZooKeeper, .. options.ParseMembers().Select(static m => m.Address)];
@@ -74,14 +76,26 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            return new ApiError($"changes need the operator's key, and it cannot be kept in {key.File}: {no.Message}", 0);
+            string why = KeyFileFor(context) is null ? "its data directory" : $"{key.File}: {no.Message}";
+            return new ApiError($"changes need the operator's key, and it cannot be kept in {why}", 0);
         }
         string error = shown.Length > 0
-            ? $"that is not the operator's key of this member: it is in {key.File} on its machine"
-            : $"changes need the operator's key of this member: run the command on its machine, where it can read {key.File}, "
+            ? $"that is not the operator's key of this member: it is in {KeyPlaceFor(context)} on its machine"
+            : $"changes need the operator's key of this member: run the command on its machine, where it can read {KeyPlaceFor(context)}, "
                 + $"or send its content as the header {OperatorKey.Header}";
-        return new ApiError(error, 0, KeyFile: key.File);
+        return new ApiError(error, 0, KeyFile: KeyFileFor(context));
     }
+
+    /// <summary>Gets the path of the key for a caller on this machine. Other callers, also through a proxy, get null.</summary>
+    private string? KeyFileFor(HttpContext context)
+    {
+        var (connection, headers) = (context.Connection, context.Request.Headers);
+        bool isLocal = connection.RemoteIpAddress is not { } caller || IPAddress.IsLoopback(caller)
+            || caller.Equals(connection.LocalIpAddress);
+        return isLocal && !s_proxyHeaders.Any(headers.ContainsKey) ? key.File : null;
+    }
+
+    private string KeyPlaceFor(HttpContext context) => KeyFileFor(context) ?? $"{Path.GetFileName(key.File)} in the data directory";
 
     /// <summary>
     /// A browser does not mark the reads of a page whose own name was made to resolve to this port. If no key is required, stored data are
@@ -93,8 +107,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         string host = context.Request.Host.Host;
         if (IsNoName(host) || IsLocalName(host) || IsAuthorized(context)) return null;
         if (IsKey(context.Request.Headers[OperatorKey.Header].ToString())) return null; // this also creates the key that the error names
-        return new ApiError($"{host} may be the name of another site: ask by the member's address, or send the content of {key.File} as "
-            + $"the header {OperatorKey.Header}", 0, KeyFile: key.File);
+        return new ApiError($"{host} may be the name of another site: ask by the member's address, or send the content of "
+            + $"{KeyPlaceFor(context)} as the header {OperatorKey.Header}", 0, KeyFile: KeyFileFor(context));
     }
 
     /// <summary>Checks for a single word, a suffix that public DNS does not serve, or a name that the operator configured.</summary>

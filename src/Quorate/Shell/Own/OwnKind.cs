@@ -9,6 +9,15 @@ internal abstract class OwnKind(string name)
 {
     public string Name => name;
 
+    [Experimental("QUORATE001")]
+    public static OwnKind Of<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(kind);
+        ArgumentNullException.ThrowIfNull(primitive);
+        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("a kind has no slash", nameof(kind));
+        return new OwnKind<TRequest, TAnswer>(kind, primitive);
+    }
+
     /// <summary>For one member.</summary>
     public abstract OwnFunction Function();
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Quorate.Client.Shell;
@@ -74,11 +73,11 @@ internal static class OwnValues
     public static byte[] Write<T>(T value)
     {
         if (value is byte[] bytes) return bytes;
-        var written = new ArrayBufferWriter<byte>();
-        s_json.Serialize(value, written);
-        return written.WrittenSpan.ToArray();
+        var written = new ByteWriter();
+        s_json.Write(value, written);
+        return written.Written.ToArray();
     }
 
     public static T Read<T>(byte[] value) =>
-        typeof(T) == typeof(byte[]) ? (T)(object)value : s_json.Deserialize<T>(new ReadOnlySequence<byte>(value));
+        typeof(T) == typeof(byte[]) ? (T)(object)value : s_json.Read<T>(value);
 }

@@ -19,7 +19,8 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
     private async Task TakeAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var wait = query["wait"].ToString() is { Length: > 0 } text and not "0" ? Spans.Parse("wait", text) : TimeSpan.Zero;
+        var wait = query["wait"].ToString() is { Length: > 0 } text && Durations.ParseSeconds(text) != 0
+            ? Spans.Parse("wait", text) : TimeSpan.Zero;
         if (wait > s_longestWait) throw new FormatException($"wait: {s_longestWait.TotalSeconds} s are the most; then ask again");
         var lease = LeaseOf(context);
         string? who = query["holder"].ToString() is { Length: > 0 } named ? named : null;

@@ -22,16 +22,21 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
             : answers.RunAsync(context, AnswerNowAsync);
     }
 
-    private Task AnswerNowAsync(HttpContext context)
+    /// <summary>Opens the map that a request names. Without the request's token, this fails when no member answers.</summary>
+    public static Task<TextMap> OpenAsync(HttpContext context, MemberClient member, string name) =>
+        TextMap.OpenAsync(member.GroupOf(context), name, context.Request.Query["keyType"].ToString(), "keyType", CancellationToken.None);
+
+    private async Task AnswerNowAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
         bool reads = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
         if (path.Key is null && !reads) throw new FormatException("the key is missing: /api/maps/NAME/KEY");
-        var map = member.GroupOf(context).GetMap<string, byte[]>(path.Name);
+        var map = await OpenAsync(context, member, path.Name).ConfigureAwait(false);
+
         // Without a token of the request: a call then ends when no member answers, and a change is not withdrawn by a broken connection.
-        if (path.Key is not { } key) return PageAsync(context, map);
-        if (reads) return GetAsync(context, map, key);
-        return HttpMethods.IsPut(context.Request.Method) ? PutAsync(context, map, key) : DeleteAsync(context, map, key);
+        await (path.Key is not { } key ? PageAsync(context, map) : reads ? GetAsync(context, map.All, key)
+            : HttpMethods.IsPut(context.Request.Method) ? PutAsync(context, map.All, key) : DeleteAsync(context, map.All, key))
+            .ConfigureAwait(false);
     }
 
     // ---- An entry
@@ -94,20 +99,21 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
 
     // ---- Many entries
 
-    private static async Task PageAsync(HttpContext context, QuorateMap<string, byte[]> map)
+    private static async Task PageAsync(HttpContext context, TextMap map)
     {
         var query = context.Request.Query;
         int most = LimitOf(query["limit"].ToString());
-        map = map.StartingWith(query["prefix"].ToString());
-        if (query["from"].ToString() is { Length: > 0 } first) map = map.From(first);
+        var part = map.Part(query["prefix"].ToString(), query["from"].ToString());
         using var bytes = new MemoryStream();
         using var json = new Utf8JsonWriter(bytes, JsonText.Writing);
         string? next = null;
-        int count = 0;
+        int count = 0, unreadable = 0;
         json.WriteStartObject();
         json.WriteStartArray("entries");
-        await foreach (var entry in map.ReadAllAsync().ConfigureAwait(false))
+        await foreach (var read in part.ReadDecodedAsync(CancellationToken.None).ConfigureAwait(false))
         {
+            unreadable += read.Error is null ? 0 : 1;
+            if (!read.TryGet(out var entry)) continue;
             bool isFull = count++ == most || bytes.Length + json.BytesPending > PageBytes;
             if (isFull) next = entry.Key;
             if (isFull) break;
@@ -117,6 +123,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
         }
         json.WriteEndArray();
         if (next is not null) json.WriteString("next", next);
+        if (unreadable > 0) json.WriteNumber("unreadableKeys", unreadable);
         json.WriteEndObject();
         json.Flush();
         bytes.WriteByte((byte)'\n');

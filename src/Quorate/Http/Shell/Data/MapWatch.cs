@@ -36,9 +36,10 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         var path = DataPath.Of(context);
         string prefix = context.Request.Query["prefix"].ToString();
         if (path.Key is not null) throw new FormatException("a map is watched, not an entry: /api/maps/NAME?prefix=KEY");
-        var client = member.GroupOf(context).Of(path.Name);
-        // Without a token: that nobody serves is said now. Later it goes on through outages of any length.
-        await new ServedCall(client).WaitAsync(CancellationToken.None).ConfigureAwait(false);
+
+        // That no member serves is reported now. Once the watch has begun, it goes on through outages of any length.
+        var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
+        var range = map.RangeOf(prefix);
         context.Response.ContentType = ContentType;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers[ProxyBuffering] = "no";
@@ -47,11 +48,10 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         // An application that stops would wait for its last answer.
         var stopping = context.RequestServices?.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        using var rows = FollowedRows.Begin(
-            client, PrimitiveKind.Map, Encoding.UTF8.GetBytes(path.Name), KeyRange.Under(Encoding.UTF8.GetBytes(prefix)), either.Token);
+        using var rows = FollowedRows.Begin(map.Rows.Client, PrimitiveKind.Map, map.Rows.NameBytes, range, either.Token);
         try
         {
-            await TellAsync(context, rows, either.Token).ConfigureAwait(false);
+            await TellAsync(context, map, rows, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -59,7 +59,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         }
     }
 
-    private static async Task TellAsync(HttpContext context, FollowedRows rows, CancellationToken stop)
+    private static async Task TellAsync(HttpContext context, TextMap map, FollowedRows rows, CancellationToken stop)
     {
         var heard = rows.TakeAsync(stop).AsTask();
         while (true)
@@ -67,7 +67,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
             byte[] events = ":\n\n"u8.ToArray(); // a comment
             try
             {
-                events = EventsOf(await heard.WaitAsync(s_quiet, stop).ConfigureAwait(false));
+                events = EventsOf(map, await heard.WaitAsync(s_quiet, stop).ConfigureAwait(false));
                 heard = rows.TakeAsync(stop).AsTask();
             }
             catch (TimeoutException)
@@ -79,7 +79,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         }
     }
 
-    private static byte[] EventsOf(ByteWriter news)
+    private static byte[] EventsOf(TextMap map, ByteWriter news)
     {
         using var events = new MemoryStream();
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
@@ -87,7 +87,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
             var one = RowNews.Read(ref r);
             string version = EntryJson.VersionOf(one.Version);
             events.Write(Encoding.UTF8.GetBytes($"id: {version}\nevent: {NameOf(one.Kind)}\ndata: "));
-            events.Write(DataOf(one, version));
+            events.Write(DataOf(map, one, version));
             events.Write("\n\n"u8);
         }
         return events.ToArray();
@@ -100,13 +100,15 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         _ => "whole",
     };
 
-    private static byte[] DataOf(in RowNews news, string version)
+    private static byte[] DataOf(TextMap map, in RowNews news, string version)
     {
-        string? key = news.Kind is RowNewsKind.There or RowNewsKind.Gone ? Encoding.UTF8.GetString(news.Key) : null;
+        string? key = null, field = "key";
+        if (news.Kind is RowNewsKind.There or RowNewsKind.Gone && !map.Rows.ReadKey(map.Keys, news.Key).TryGet(out key))
+            (field, key) = ("keyBytes", Convert.ToHexString(news.Key));
         byte[]? value = news.Kind == RowNewsKind.There ? news.Value.ToArray() : null;
         return EntryJson.Line(json =>
         {
-            if (key is not null) json.WriteString("key", key);
+            if (key is not null) json.WriteString(field, key);
             json.WriteString("version", version);
             if (value is not null) JsonText.WriteValue(json, value);
         });

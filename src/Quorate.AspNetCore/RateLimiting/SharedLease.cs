@@ -2,8 +2,8 @@ using System.Threading.RateLimiting;
 
 namespace Quorate.AspNetCore;
 
-/// <summary>Of tokens, which nobody gives back.</summary>
-/// <param name="retryAfter">When it is worth while to ask again, where that is known.</param>
+/// <summary>The result of a request for tokens. Tokens are used up, so disposing it returns nothing.</summary>
+/// <param name="retryAfter">When the bucket will have enough tokens, if that is known.</param>
 internal sealed class SharedLease(TimeSpan? retryAfter, bool isAcquired = false) : RateLimitLease
 {
     public static readonly SharedLease Granted = new(null, isAcquired: true);

@@ -1,0 +1,19 @@
+using Quorate.Client.Shell;
+
+namespace Quorate;
+
+/// <summary>Configures where the distributed cache stores its entries, and how long it waits for the cluster.</summary>
+public sealed class QuorateCacheOptions
+{
+    /// <summary>Gets or sets the name of the map. The default is "cache".</summary>
+    public string Map { get; set; } = "cache";
+
+    /// <summary>Gets or sets the partition group of the map, which must exist. The default is "default".</summary>
+    public string Group { get; set; } = "default";
+
+    /// <summary>
+    /// Gets or sets the time after which a call fails. Once no member has served for that long, calls fail at once. The default is one
+    /// second.
+    /// </summary>
+    public TimeSpan Timeout { get; set; } = SeatMap.DefaultTimeout;
+}

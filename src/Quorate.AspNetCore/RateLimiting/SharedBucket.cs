@@ -1,0 +1,88 @@
+using System.Buffers.Binary;
+using System.Threading.RateLimiting;
+using Quorate.Client.Shell;
+
+namespace Quorate.AspNetCore;
+
+/// <summary>
+/// The tokens that all instances have left, as an entry of a map: their number, and the time up to which the bucket was filled. That time
+/// only moves forward, so each period counts once whichever instance's clock reports it first. The entry expires when the bucket must be
+/// full, and a missing entry is a full bucket, so a wrong clock can block it for no longer than that.
+/// </summary>
+internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, TokenBucketRateLimiterOptions options)
+{
+    private const int Length = 2 * sizeof(long);
+    private static readonly TimeSpan s_longest = TimeSpan.FromDays(365);
+    private readonly long _periodTicks = options.ReplenishmentPeriod.Ticks;
+    private volatile Entry<string, byte[]>? _known;
+    private long _knownAt;
+
+    /// <summary>Gets the tokens as of the last answer of the cluster, with those that were added since.</summary>
+    public long Tokens => Fill(_known, Now).Tokens;
+
+    /// <summary>Gets the time since the cluster last answered.</summary>
+    public TimeSpan Age => TimeSpan.FromMicroseconds(ClientClock.Micros() - Volatile.Read(ref _knownAt));
+
+    private static long Now => DateTimeOffset.UtcNow.UtcTicks;
+
+    /// <summary>Gets how long it takes until the bucket has so many tokens, which is negative if it has had them for a while.</summary>
+    public TimeSpan TimeUntil(long tokens)
+    {
+        if (_known is not { Value.Length: Length } entry) return -Age;
+        var (stored, filled) = Decode(entry.Value);
+        return TimeSpan.FromTicks(Math.Min(filled + TimeToAdd(tokens - stored).Ticks - Now, TimeToAdd(options.TokenLimit).Ticks));
+    }
+
+    /// <summary>Takes tokens atomically.</summary>
+    /// <param name="choose">Returns how many to take of those that there are; a negative number returns tokens. It may run again.</param>
+    /// <returns>The number that was taken.</returns>
+    public async Task<long> TakeAsync(Func<long, long> choose)
+    {
+        long until = ClientClock.Micros() + (long)SeatMap.DefaultTimeout.TotalMicroseconds;
+        var entry = _known; // the write fails if this is outdated
+        for (bool isFresh = false; ; isFresh = true)
+        {
+            var (tokens, filled) = Fill(entry, Now);
+            long taken = choose(tokens);
+            if (taken == 0 ? isFresh : await TryWriteAsync(entry, tokens - taken, filled).ConfigureAwait(false)) return taken;
+            if (isFresh && ClientClock.Micros() > until)
+                throw new QuorateUnavailableException($"Cannot take tokens of \"{name}\": other instances always came first.");
+            Remember(entry = await map.GetAsync(name).ConfigureAwait(false));
+        }
+    }
+
+    private static (long Tokens, long Filled) Decode(byte[] row) =>
+        (BinaryPrimitives.ReadInt64LittleEndian(row), BinaryPrimitives.ReadInt64LittleEndian(row.AsSpan(sizeof(long))));
+
+    private TimeSpan TimeToAdd(long tokens) => TimeSpan.FromTicks(
+        (long)Math.Min(s_longest.Ticks, Math.Ceiling(Math.Max(tokens, 0) / (double)options.TokensPerPeriod) * _periodTicks));
+
+    private async Task<bool> TryWriteAsync(Entry<string, byte[]>? before, long tokens, long filled)
+    {
+        byte[] row = new byte[Length];
+        BinaryPrimitives.WriteInt64LittleEndian(row, Math.Min(tokens, options.TokenLimit));
+        BinaryPrimitives.WriteInt64LittleEndian(row.AsSpan(sizeof(long)), filled);
+        var life = TimeToAdd(options.TokenLimit);
+        var writing = before is null ? map.TryAddAsync(name, row, life)
+            : map is ConnectedMap<string, byte[]> connected ? connected.TryUpdateAsync(name, row, before.Version, life)
+            : map.TryUpdateAsync(name, row, before.Version);
+        if (await writing.ConfigureAwait(false) is not { } version) return false;
+        Remember(new(name, row, version));
+        return true;
+    }
+
+    private void Remember(Entry<string, byte[]>? entry)
+    {
+        _known = entry;
+        Volatile.Write(ref _knownAt, ClientClock.Micros());
+    }
+
+    private (long Tokens, long Filled) Fill(Entry<string, byte[]>? entry, long now)
+    {
+        if (entry is not { Value.Length: Length }) return (options.TokenLimit, now);
+        var (tokens, filled) = Decode(entry.Value);
+        long periods = Math.Max(0, (now - filled) / _periodTicks);
+        long more = periods >= options.TokenLimit ? options.TokenLimit : periods * options.TokensPerPeriod;
+        return (Math.Min(options.TokenLimit, tokens + more), filled + periods * _periodTicks);
+    }
+}

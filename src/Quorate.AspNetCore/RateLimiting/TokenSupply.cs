@@ -1,0 +1,120 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Threading.RateLimiting;
+using Quorate.Client.Shell;
+
+namespace Quorate.AspNetCore;
+
+/// <summary>
+/// Takes tokens from the shared bucket for one instance. A request gets all of its tokens or none, and concurrent requests share a round
+/// trip. A busy instance takes some tokens ahead while the bucket has plenty, and returns the unused ones after <see cref="Hold"/>.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "Its semaphores have no wait handle.")]
+internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOptions options)
+{
+    /// <summary>How long tokens are held ahead, and so for how long an answer that there are too few is trusted.</summary>
+    public static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The last so many tokens are never taken ahead, unless more than that are added per second.</summary>
+    private const int Exact = 1_000;
+
+    private readonly Lock _gate = new();
+
+    /// <summary>Callers that block have their own turn, so that they never wait for a caller that needs the thread pool.</summary>
+    private readonly SemaphoreSlim _blockingTurn = new(1), _awaitingTurn = new(1);
+
+    private readonly LinkedList<int> _wanted = [];
+    private readonly bool _refillsFast = options.TokensPerPeriod / options.ReplenishmentPeriod.TotalSeconds > Exact;
+    private long _held, _ahead, _fetchedAt;
+    private bool _isReturning;
+
+    public long Held => Volatile.Read(ref _held);
+
+    /// <summary>Takes tokens. A request for none asks whether there are any.</summary>
+    public async Task<bool> TryTakeAsync(int tokens)
+    {
+        if (TryDecide(tokens) is { } known) return known;
+        var turn = Blocking.IsOn ? _blockingTurn : _awaitingTurn;
+        LinkedListNode<int> wanted;
+        lock (_gate) wanted = _wanted.AddLast(tokens);
+        if (Blocking.IsOn) turn.Wait();
+        else await turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            lock (_gate) _wanted.Remove(wanted);
+            return TryDecide(tokens) ?? await FetchAsync(tokens).ConfigureAwait(false);
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    /// <summary>Keeps tokens that were taken and not used, until another request needs them or they are returned.</summary>
+    public void Keep(long tokens)
+    {
+        lock (_gate)
+        {
+            _held += tokens;
+            if (_held == 0 || _isReturning) return;
+            _isReturning = true;
+        }
+        _ = Task.Run(ReturnLaterAsync);
+    }
+
+    /// <summary>Returns the held tokens to the bucket. If that fails, the bucket regains them over time.</summary>
+    public async Task ReturnAsync()
+    {
+        long held;
+        lock (_gate) (held, _held, _isReturning) = (_held, 0, false);
+        if (held > 0) await ((Task)bucket.TakeAsync(_ => -held)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Answers from the held tokens, or from a recent answer of the cluster. Returns null if the cluster must be asked.</summary>
+    private bool? TryDecide(int tokens)
+    {
+        int needed = Math.Max(tokens, 1);
+        lock (_gate)
+        {
+            if (_held < needed) return _held + bucket.Tokens < needed && bucket.Age < Hold ? false : null;
+            _held -= tokens;
+            return true;
+        }
+    }
+
+    private async Task<bool> FetchAsync(int tokens)
+    {
+        long own, ahead, now = ClientClock.Micros();
+        int[] others;
+        lock (_gate)
+        {
+            _ahead = now - _fetchedAt < Hold.TotalMicroseconds / 2 ? Math.Min(2 * _ahead + 1, options.TokenLimit) : _ahead / 4;
+            (own, _held, ahead, others, _fetchedAt) = (_held, 0, _ahead, [.. _wanted], now);
+        }
+        try
+        {
+            own += await bucket.TakeAsync(there => Choose(there, Math.Max(tokens - own, 0), others, ahead)).ConfigureAwait(false);
+            if (own < tokens) return false;
+            own -= tokens;
+            return tokens > 0 || own + bucket.Tokens > 0;
+        }
+        finally
+        {
+            Keep(own);
+        }
+    }
+
+    /// <summary>Chooses how many tokens to take: those of this request, of the waiting ones that fit, and some ahead.</summary>
+    private long Choose(long there, long needed, int[] others, long ahead)
+    {
+        if (needed > there || needed == 0) return 0;
+        foreach (int other in others)
+            if (needed + other <= there) needed += other;
+        return needed + Math.Clamp((there - needed - (_refillsFast ? 0 : Exact)) / 16, 0, ahead);
+    }
+
+    private async Task ReturnLaterAsync()
+    {
+        await Task.Delay(Hold).ConfigureAwait(false);
+        await ReturnAsync().ConfigureAwait(false);
+    }
+}

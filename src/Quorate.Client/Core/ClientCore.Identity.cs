@@ -1,0 +1,86 @@
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Client.Core;
+
+/// <summary>What the core does when it meets another cluster, or its own one with an earlier state (primitives.md §13).</summary>
+internal sealed partial class ClientCore
+{
+    private readonly ClusterIdentity _identity;
+
+    /// <summary>The generation of the cluster in which this core was created. Only the root's core outlasts it.</summary>
+    private readonly int _generation;
+
+    /// <summary>Identifies the sequence of versions that this core has seen. Versions of different histories cannot be compared.</summary>
+    private object _history = new();
+
+    /// <summary>Gets whether this core of a partition has ended because its cluster was replaced. It counts as deleted, too.</summary>
+    public bool IsReplaced { get; private set; }
+
+    private bool IsRoot => _settings.Partition == 0;
+
+    /// <summary>Adds the addresses that the connected member has reported, with commas between them.</summary>
+    internal void LearnAddresses(string addresses, ulong cluster = 0)
+    {
+        var usable = _servers.Learn(addresses, Server);
+        if (IsRoot) _identity.Learn(cluster, addresses.Split(',').Length, [.. usable, Server]);
+    }
+
+    /// <summary>Ends the connection if the member belongs to another cluster, whose verdict says nothing about this session.</summary>
+    private bool TryLeaveOtherCluster(ulong cluster, Verdict verdict)
+    {
+        if (!_identity.IsOther(cluster))
+        {
+            if (IsRoot) _identity.OnAnswered(Server);
+            return false;
+        }
+        string reason = _identity.Describe(cluster);
+        if (verdict == Verdict.Welcome) CloseOtherSession();
+        if (IsRoot && _identity.OnOtherAnswered(Server, cluster)) _notes.Note(NoteKind.ClientOtherCluster, 3, _identity.Mismatch);
+        bool isReplaced = IsRoot && verdict != Verdict.NotServing
+            && _identity.IsReplacedAt(Server, _servers.Count, LostAt != Instant.Never);
+        if (isReplaced)
+        {
+            Replace(cluster, $"cluster {ClusterIds.Format(_identity.Id)} was replaced by cluster {ClusterIds.Format(cluster)}");
+            ForgetSession();
+        }
+        HangUp(reason);
+        if (isReplaced) (_failures, _dialAt) = (0, _now.Micros);
+        return true;
+    }
+
+    private void CloseOtherSession()
+    {
+        var w = _connection!.Output;
+        TypedFrames.End(w, TypedFrames.Begin(w, (byte)ClientFrame.Bye));
+        _connection.Flush();
+        _connection.Close();
+        _connection = null;
+    }
+
+    /// <summary>Handles a member that has welcomed the client at a lower version than the client has seen.</summary>
+    private void OnStateWentBack(ulong cluster)
+    {
+        if (IsRoot) Replace(cluster, "the cluster has an earlier state than this client has seen, so it was wiped or restored");
+        else if (_session == 0) (_zxid, _history) = (0, new object());
+    }
+
+    private void Replace(ulong cluster, string what)
+    {
+        _notes.Note(NoteKind.ClientOtherCluster, 3, $"{what}, as {Server} shows. The client continues there: it loses what it held, and "
+            + "reloads what it follows. Writes that were acknowledged before may be gone");
+        Lose("the cluster was replaced");
+        _identity.Replace(cluster);
+        (_zxid, _history) = (0, new object());
+        _settings.OnReplaced?.Invoke();
+    }
+
+    /// <summary>Ends the core of a partition whose cluster was replaced. Its number may mean another partition there.</summary>
+    private void EndIfReplaced()
+    {
+        if (IsRoot || _closing || _generation == _identity.Generation) return;
+        IsReplaced = true;
+        EndDeleted("the cluster was replaced");
+    }
+
+    private bool IsOutdated(Call call) => call.Generation != 0 && call.Generation != _identity.Generation;
+}

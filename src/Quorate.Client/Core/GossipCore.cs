@@ -1,0 +1,227 @@
+using Quorate.Kernel.Typed;
+
+namespace Quorate.Client.Core;
+
+/// <summary>A request to a gossip group. Its callbacks run inside the turns of a <see cref="GossipCore"/>.</summary>
+internal abstract class GossipCall(GossipFrame kind, byte[] arguments)
+{
+    public GossipFrame Kind => kind;
+    public byte[] Arguments => arguments;
+
+    /// <summary>Gets whether the request may be sent again after its answer was lost.</summary>
+    public bool MayRepeat => kind != GossipFrame.Add;
+
+    internal long Id { get; set; }
+
+    /// <summary>Gets or sets the monotonic microseconds at which the call ends if no member serves. Never: its caller ends it.</summary>
+    internal long Until { get; set; }
+
+    internal long SentAt { get; set; }
+
+    /// <summary>Gets or sets whether the call waits for a member for as long as its caller does.</summary>
+    public bool IsPatient { get; set; }
+
+    protected internal abstract void OnReply(AnswerCode code, ref ByteReader rest);
+
+    /// <summary>Reports that no member has answered. A call that may not be repeated had no effect.</summary>
+    protected internal abstract void OnUnavailable(string reason);
+
+    protected internal abstract void OnOutcomeUnknown(string reason);
+}
+
+/// <summary>
+/// Keeps one connection to a member that serves a gossip group, and continues at another member when it breaks. There is no session, and
+/// it connects only while calls wait. It is driven like <see cref="ClientCore"/>, over the same network, addresses and cluster identity.
+/// </summary>
+internal sealed class GossipCore : IConnectionOwner
+{
+    private const long ConnectMicros = 2_000_000;
+    private readonly INetwork _network;
+    private readonly ClientSettings _settings;
+    private readonly string _group;
+    private readonly ServerList _servers;
+    private readonly long _timeoutMicros;
+    private readonly SortedDictionary<long, GossipCall> _unsent = [], _sent = [];
+    private Prng _prng;
+    private Connection? _connection;
+    private long _now, _id, _dialAt, _greetedBy;
+    private int _failures;
+    private ulong _cluster;
+    private string _server = "";
+
+    public GossipCore(INetwork network, ClientSettings settings, string group)
+    {
+        (_network, _settings, _group, _prng) = (network, settings, group, new Prng(settings.Seed));
+        _servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count));
+        _timeoutMicros = settings.SessionTimeoutMillis * Instant.MicrosPerMilli;
+    }
+
+    public long NextWake { get; private set; } = Instant.Never;
+    public bool IsServed { get; private set; }
+    public bool IsClosed { get; private set; }
+
+    /// <summary>Gets why the last connection or attempt ended.</summary>
+    public string Trouble { get; private set; } = "no answer";
+
+    /// <summary>Gets the time after which a member that does not answer is left.</summary>
+    private long AnswerMicros => _timeoutMicros / 3;
+
+    private long GiveUpAt => _connection is null ? Instant.Never : !IsServed ? _greetedBy
+        : _sent.Count > 0 ? _sent.First().Value.SentAt + AnswerMicros : Instant.Never;
+
+    public void BeginTurn(Instant now) => _now = now.Micros;
+
+    public void Ask(GossipCall call)
+    {
+        (call.Id, call.Until) = (++_id, call.IsPatient ? Instant.Never : _now + _timeoutMicros);
+        if (IsClosed) call.OnUnavailable("");
+        else _unsent.Add(call.Id, call);
+    }
+
+    /// <summary>Ends a call without a callback. Returns whether it was on its way to a member.</summary>
+    public bool Forget(GossipCall call) => !_unsent.Remove(call.Id) && _sent.Remove(call.Id);
+
+    public void Pump(Instant now)
+    {
+        BeginTurn(now);
+        if (IsServed && _settings.Identity.IsOther(_cluster)) HangUp("the cluster was replaced");
+        if (GiveUpAt <= _now) HangUp("it does not answer");
+        if (!IsServed) EndLate();
+        if (_connection is null && _unsent.Count > 0 && _dialAt <= _now) Dial();
+        while (IsServed && _unsent.Count > 0 && _connection!.Unsent < ClientLimits.AheadBytes) Send(_unsent.First().Value);
+        long next = _unsent.Count == 0 ? Instant.Never : IsServed ? _now + ClientLimits.FullMicros
+            : Math.Min(_unsent.Values.Min(static call => call.Until), _connection is null ? _dialAt : Instant.Never);
+        NextWake = Math.Min(next, GiveUpAt);
+    }
+
+    public void Close()
+    {
+        IsClosed = true;
+        HangUp("the client was disposed");
+        foreach (var call in TakeAll(_unsent)) call.OnUnavailable("");
+    }
+
+    void IConnectionOwner.OnConnected(Connection connection)
+    {
+        if (connection != _connection) return;
+        var w = connection.Output;
+        w.Bytes(GossipWire.Word);
+        int frame = TypedFrames.Begin(w, (byte)GossipFrame.Hello);
+        w.Int64(0);
+        w.Text(_group);
+        w.Text(_settings.User);
+        w.Text(_settings.Password);
+        TypedFrames.End(w, frame);
+        connection.Flush();
+        _greetedBy = _now + AnswerMicros;
+    }
+
+    int IConnectionOwner.OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        int used = 0;
+        while (connection == _connection)
+        {
+            var frame = TypedFrames.Next(bytes[used..], out bool broken);
+            if (broken) HangUp(ClientLimits.NotQuorate);
+            if (frame.IsEmpty) break;
+            used += sizeof(int) + frame.Length;
+            Receive(new ByteReader(frame[1..]));
+        }
+        return connection == _connection ? used : bytes.Length;
+    }
+
+    void IConnectionOwner.OnClosed(Connection connection, string reason)
+    {
+        if (connection == _connection) HangUp(reason);
+    }
+
+    private static GossipCall[] TakeAll(SortedDictionary<long, GossipCall> calls)
+    {
+        GossipCall[] all = [.. calls.Values];
+        calls.Clear();
+        return all;
+    }
+
+    /// <summary>The first attempt goes to an address that the user gave. Later ones also use those that the root has learned.</summary>
+    private void Dial()
+    {
+        if (_failures > 0 && _settings.Root is { } root) _servers.Add(root.All);
+        (_server, _greetedBy) = (_servers.Next(), _now + ConnectMicros);
+        _connection = _network.Connect(_server, this);
+    }
+
+    private void Send(GossipCall call)
+    {
+        _unsent.Remove(call.Id);
+        _sent.Add(call.Id, call);
+        call.SentAt = _now;
+        var w = _connection!.Output;
+        int frame = TypedFrames.Begin(w, (byte)call.Kind);
+        w.Int64(call.Id);
+        w.Bytes(call.Arguments);
+        TypedFrames.End(w, frame);
+        _connection.Flush();
+    }
+
+    private void Receive(ByteReader r)
+    {
+        long id = r.Int64();
+        var code = (AnswerCode)r.Byte();
+        if (!IsServed) ReceiveGreeting(code, r);
+        else if (code == AnswerCode.Busy)
+        {
+            // The request had no effect, and the member closes the connection.
+            if (_sent.Remove(id, out var refused)) _unsent.Add(id, refused);
+            HangUp(r.Text());
+        }
+        else if (_sent.Remove(id, out var call))
+        {
+            _failures = 0;
+            call.OnReply(code, ref r);
+        }
+    }
+
+    private void ReceiveGreeting(AnswerCode code, ByteReader r)
+    {
+        var refusal = r;
+        string reason = r.Text();
+        ulong cluster = ClusterIds.Read(ref r);
+        var identity = _settings.Identity;
+
+        // Without a quorum the root cannot learn the cluster. The first member that serves this group then decides.
+        if (identity.IsOther(cluster)) HangUp(identity.Describe(cluster));
+        else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster) HangUp("it belongs to another cluster");
+        else if (code == AnswerCode.Done) (IsServed, _cluster) = (true, cluster);
+        else
+        {
+            HangUp(reason);
+            if (code == AnswerCode.Busy) return;
+            foreach (var call in TakeAll(_unsent))
+            {
+                var rest = refusal;
+                call.OnReply(code, ref rest);
+            }
+        }
+    }
+
+    private void HangUp(string reason)
+    {
+        _connection?.Abort();
+        (_connection, IsServed, Trouble) = (null, false, $"{_server}: {reason}");
+        _dialAt = _now + _servers.PauseAfter(++_failures, ref _prng);
+        foreach (var call in TakeAll(_sent))
+        {
+            if (call.MayRepeat) _unsent.Add(call.Id, call);
+            else call.OnOutcomeUnknown(Trouble);
+        }
+    }
+
+    private void EndLate()
+    {
+        foreach (var call in _unsent.Values.Where(call => call.Until <= _now).ToArray())
+        {
+            _unsent.Remove(call.Id);
+            call.OnUnavailable(Trouble);
+        }
+    }
+}
