@@ -7,36 +7,36 @@ namespace Banks;
 /// <summary>PostgreSQL as a part of transactions: PREPARE TRANSACTION keeps a promise that survives its crash.</summary>
 internal sealed class PostgresResource(NpgsqlDataSource database) : ICommitResource
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
-    private readonly ConcurrentDictionary<string, NpgsqlConnection> _open = new();
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+    private readonly ConcurrentDictionary<string, OpenWork> _open = new();
 
     // A server has one list of prepared transactions for all of its databases, and two of them may be in one transaction.
     private readonly string _suffix = "@" + new NpgsqlConnectionStringBuilder(database.ConnectionString).Database;
 
-    /// <summary>Does a transaction's work, and leaves it open. Whoever is not asked to commit it within five seconds undoes it.</summary>
-    public async Task DoAsync(string transaction, string sql)
+    /// <summary>Opens this database's part of a transaction. The part is rolled back unless it is prepared within five seconds.</summary>
+    public async Task BeginAsync(string transaction)
     {
-        var connection = await database.OpenConnectionAsync();
-        try
+        var work = new OpenWork(await database.OpenConnectionAsync());
+        await work.ExecuteAsync("BEGIN");
+        if (!_open.TryAdd(transaction, work))
         {
-            await ExecuteAsync(connection, "BEGIN");
-            await ExecuteAsync(connection, sql);
+            await work.CloseAsync();
+            throw new InvalidOperationException($"Transaction {transaction} has already begun.");
         }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
-        _open[transaction] = connection;
-        _ = Task.Delay(s_patience).ContinueWith(_ => UndoAsync(transaction), TaskScheduler.Default);
+        _ = Task.Delay(s_timeout).ContinueWith(_ => UndoAsync(transaction), TaskScheduler.Default);
     }
+
+    /// <summary>
+    /// Executes a statement in an open part. It never opens one: after a timeout or a restart the earlier statements are gone, and the
+    /// later ones must not be committed without them.
+    /// </summary>
+    public Task DoAsync(string transaction, string sql) => _open.TryGetValue(transaction, out var work) ? work.ExecuteAsync(sql)
+        : throw new InvalidOperationException($"Transaction {transaction} is not open: it has not begun, or it was rolled back.");
 
     public async Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken)
     {
-        bool isOpen = _open.TryRemove(transaction, out var connection);
-        await using (connection)
-            if (isOpen) await ExecuteAsync(connection!, $"PREPARE TRANSACTION '{transaction}{_suffix}'");
-        // Of a transaction in which a statement had failed it makes a ROLLBACK, without an error.
+        bool isOpen = _open.TryRemove(transaction, out var work);
+        if (work is not null) await work.CloseAsync($"PREPARE TRANSACTION '{transaction}{_suffix}'");
         if ((await FindPreparedAsync(cancellationToken)).Contains(transaction)) return CommitVote.Yes;
         return isOpen ? CommitVote.No : CommitVote.Nothing;
     }
@@ -58,8 +58,8 @@ internal sealed class PostgresResource(NpgsqlDataSource database) : ICommitResou
 
     private async Task<bool> UndoAsync(string transaction)
     {
-        if (!_open.TryRemove(transaction, out var connection)) return false;
-        await connection.DisposeAsync(); // back in the pool, which ends what it had begun
+        if (!_open.TryRemove(transaction, out var work)) return false;
+        await work.CloseAsync();
         return true;
     }
 
@@ -68,19 +68,13 @@ internal sealed class PostgresResource(NpgsqlDataSource database) : ICommitResou
     {
         try
         {
-            await using var connection = await database.OpenConnectionAsync();
-            await ExecuteAsync(connection, sql);
+            await using var command = database.CreateCommand(sql);
+            await command.ExecuteNonQueryAsync();
             return true;
         }
         catch (PostgresException none) when (none.SqlState == PostgresErrorCodes.UndefinedObject)
         {
             return false;
         }
-    }
-
-    private static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
-    {
-        await using var command = new NpgsqlCommand(sql, connection);
-        await command.ExecuteNonQueryAsync();
     }
 }

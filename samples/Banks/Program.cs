@@ -42,11 +42,11 @@ app.MapPost("/transfers", async (int amount) =>
     {
         for (int bank = 1; bank <= 2; bank++)
         {
-            if (bank == here) await safe.DoAsync(transaction, $"UPDATE safe SET balance = balance - {amount}");
+            if (bank == here) await AddAsync(transaction, -amount);
             else (await other.PostAsync($"parts/{transaction}?amount={amount}", null)).EnsureSuccessStatusCode();
         }
     }
-    catch (Exception no) when (no is NpgsqlException or HttpRequestException or TaskCanceledException)
+    catch (Exception no) when (no is NpgsqlException or InvalidOperationException or HttpRequestException or TaskCanceledException)
     {
         await safe.AbortAsync(transaction, default); // nobody was asked to commit it, so nobody will
         return Results.Problem(no.Message, statusCode: 409);
@@ -54,8 +54,7 @@ app.MapPost("/transfers", async (int amount) =>
     var outcome = await commit.CommitAsync(transaction, [here, there]);
     return outcome.Committed ? Results.Ok() : Results.Problem(outcome.Reason, statusCode: 409);
 });
-app.MapPost("/parts/{transaction}", (string transaction, int amount) =>
-    safe.DoAsync(transaction, $"UPDATE safe SET balance = balance + {amount}"));
+app.MapPost("/parts/{transaction}", AddAsync);
 app.MapGet("/balance", async () =>
 {
     await using var read = database.CreateCommand("SELECT balance FROM safe");
@@ -63,3 +62,9 @@ app.MapGet("/balance", async () =>
 });
 
 await app.RunAsync();
+
+async Task AddAsync(string transaction, int amount)
+{
+    await safe.BeginAsync(transaction);
+    await safe.DoAsync(transaction, FormattableString.Invariant($"UPDATE safe SET balance = balance + {amount}"));
+}
