@@ -139,7 +139,7 @@ public sealed class ClientTests(SharedCluster shared) : SharedClusterTest(shared
         await client.GetQueue<int>(Name, 1).DequeueAsync(Stop);
         string[] operations = ["lock.acquire", "map.set", "variable.set", "set.add", "queue.take", "queue.complete"];
         Assert.All(operations, operation => Assert.Contains($"db.client.operation.duration {operation}", measured));
-        var span = Assert.Single(spans, span => span.DisplayName == $"lock.acquire {Name}");
+        var span = Assert.Single(spans, span => span.DisplayName == "lock.acquire" && Name.Equals(span.GetTagItem("db.collection.name")));
         Assert.Equal($"{grant.Fence.Token}", $"{span.GetTagItem("quorate.fence.token")}");
     }
 

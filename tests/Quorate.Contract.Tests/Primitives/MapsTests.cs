@@ -52,7 +52,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         var client = Connect(group);
         await AssertSortedAsync("", "a", "a\0", "ab", "b", "é");
         await AssertSortedAsync(long.MinValue, -256, -1, 0, 255, 256, long.MaxValue);
-        await AssertSortedAsync(Guid.Empty, new Guid("00000001-0000-0000-0000-000000000000"), Guid.AllBitsSet);
+        await AssertSortedAsync(Guid.Empty, new Guid("00000001-0000-0000-0000-000000000000"), new Guid(new string('f', 32)));
         await AssertSortedAsync(DateOnly.MinValue, new DateOnly(2024, 2, 29), DateOnly.MaxValue);
         await AssertSortedAsync(DateTimeOffset.MinValue, DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue);
         string[] prefixed = await KeysAsync(client.GetMap<string, int>($"{Name}:String").StartingWith("a"));

@@ -1,0 +1,82 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Quorate.Docs.Tests;
+
+/// <summary>A C# block of a page for users, compiled as a program with its own using lines and the SDK's implicit ones.</summary>
+/// <param name="Page">The path of the page in the repository.</param>
+/// <param name="Line">The line at which the block begins.</param>
+/// <param name="Code">The block.</param>
+internal sealed partial record Example(string Page, int Line, string Code)
+{
+    private static readonly string[] s_implicit =
+    [
+        "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Threading", "System.Threading.Tasks",
+    ];
+
+    private static readonly string[] s_implicitInWeb =
+    [
+        "Microsoft.AspNetCore.Builder", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Http", "Microsoft.AspNetCore.Routing",
+        "Microsoft.Extensions.Configuration", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting",
+        "Microsoft.Extensions.Logging",
+    ];
+
+    private static readonly MetadataReference[] s_references = [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+        .Split(Path.PathSeparator).Select(static file => MetadataReference.CreateFromFile(file))];
+
+    public static IReadOnlyList<Example> All { get; } = [.. FindPages().SelectMany(Read)];
+
+    public bool IsWeb => WebNames().IsMatch(Code);
+
+    private static string Root => Path.GetFullPath(Path.Join(FolderOf(), "../.."));
+
+    /// <summary>Compiles the block, with the types that earlier blocks of its page declare.</summary>
+    /// <param name="localize">Replaces the addresses and directories in it.</param>
+    public MethodInfo Compile(Func<string, string> localize)
+    {
+        var code = SyntaxFactory.ParseCompilationUnit(localize(Code));
+        var last = code.Members.LastOrDefault(static member => member is GlobalStatementSyntax);
+        var mark = SyntaxFactory.GlobalStatement(SyntaxFactory.ParseStatement($"{nameof(Surroundings.BeginLastStatement)}();"));
+        code = code.WithMembers(code.Members.Insert(last is null ? 0 : code.Members.IndexOf(last), mark));
+
+        string[] namespaces = [.. s_implicit, .. IsWeb ? s_implicitInWeb : [], $"static {typeof(Surroundings).FullName}"];
+        var declarations = All.Where(other => other.Page == Page && other.Line < Line)
+            .Select(static other => SyntaxFactory.ParseCompilationUnit(other.Code))
+            .Where(static other => !other.Members.Any(static member => member is GlobalStatementSyntax));
+        var usings = SyntaxFactory.ParseCompilationUnit(string.Concat(namespaces.Select(static name => $"global using {name};")));
+        string[] allowed = ["QUORATE001", "CS1998"]; // the SDK's compiler no longer warns of an async lambda without await
+        var options = new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable)
+            .WithSpecificDiagnosticOptions(allowed.ToDictionary(static id => id, static _ => ReportDiagnostic.Suppress));
+        var trees = declarations.Append(usings).Append(code).Select(static unit => CSharpSyntaxTree.ParseText(unit.ToFullString()));
+
+        using var image = new MemoryStream();
+        var result = CSharpCompilation.Create($"Example{Guid.NewGuid():N}", trees, s_references, options).Emit(image);
+        Assert.Empty(result.Diagnostics.Where(static d => d.Severity >= DiagnosticSeverity.Warning).Select(static d => d.ToString()));
+        return Assembly.Load(image.ToArray()).EntryPoint!;
+    }
+
+    public override string ToString() => $"{Page}:{Line}";
+
+    private static string FolderOf([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
+
+    private static IEnumerable<string> FindPages() => Directory.GetFiles(Path.Join(Root, "docs"), "*.md", SearchOption.AllDirectories)
+        .Concat(Directory.GetDirectories(Path.Join(Root, "src")).SelectMany(static project => Directory.GetFiles(project, "package.md")))
+        .Select(static page => Path.GetRelativePath(Root, page)).Concat(["README.md", "samples/README.md"]);
+
+    private static IEnumerable<Example> Read(string page)
+    {
+        string text = File.ReadAllText(Path.Join(Root, page));
+        return Blocks().Matches(text)
+            .Select(block => new Example(page, text.AsSpan(0, block.Index).Count('\n') + 1, block.Groups[1].Value));
+    }
+
+    [GeneratedRegex(@"```(?:csharp|cs|c#)\r?\n(.*?)```", RegexOptions.Singleline)]
+    private static partial Regex Blocks();
+
+    [GeneratedRegex(@"\b(builder|app)\.")]
+    private static partial Regex WebNames();
+}

@@ -1,0 +1,119 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Quorate.Cli.Dev;
+using Quorate.Shell;
+
+namespace Quorate.Docs.Tests;
+
+/// <summary>Compiles and runs every C# block of the README, the manual and the package pages against a member in memory.</summary>
+public sealed partial class ExampleTests : IDisposable
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
+    private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("quorate-docs-tests-");
+    private readonly CancellationTokenSource _stopping = new();
+
+    public static TheoryData<string> Places => [.. Example.All.Select(static example => example.ToString())];
+
+    [Theory, MemberData(nameof(Places))]
+    public async Task An_example_compiles_and_runs(string place)
+    {
+        await using var client = QuorateInMemory.Start(static o => o.AddPrimitive("seats", new FreeSeats()), out string address);
+        var example = Example.All.Single(found => found.ToString() == place);
+        await PrepareAsync(client, example.Code);
+        using var ended = new CancellationTokenSource();
+        var answering = client.Messages.AnswerAsync<int, int>("half", static (n, _) => Task.FromResult(n / 2), ended.Token);
+        Surroundings.Begin(client, CreateBuilder(address, example.Code), _stopping);
+
+        await RunAsync(example.Compile(code => Localize(code, address)));
+        if (example.IsWeb && !example.Code.Contains("builder.Build()", StringComparison.Ordinal))
+        {
+            await using var app = Surroundings.app;
+            await app.StartAsync().WaitAsync(s_timeout);
+            await app.StopAsync().WaitAsync(s_timeout);
+        }
+
+        await ended.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => answering);
+    }
+
+    [Fact]
+    public void An_example_without_its_using_line_does_not_compile()
+    {
+        var example = new Example("page.md", 1, "await using var client = QuorateInMemory.Start();");
+        Assert.Contains("CS0103", Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => example.Compile(static code => code)).Message);
+    }
+
+    public void Dispose()
+    {
+        _stopping.Dispose();
+        _data.Delete(recursive: true);
+    }
+
+    /// <summary>Creates the groups that the page creates on the command line.</summary>
+    private static async Task PrepareAsync(QuorateClient client, string code)
+    {
+        if (code.Contains("GetGroup(", StringComparison.Ordinal))
+            await client.Groups.CreateAsync("orders", new QuorateGroupOptions { Partitions = 2 });
+        if (code.Contains("GetGossip(", StringComparison.Ordinal))
+            await client.Groups.CreateAsync("presence", new QuorateGroupOptions { Protocol = "gossip" });
+    }
+
+    private async Task RunAsync(MethodInfo main)
+    {
+        var running = Task.Factory.StartNew(
+            () => main.Invoke(null, BindingFlags.DoNotWrapExceptions, null, [Array.Empty<string>()], null), CancellationToken.None,
+            TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var failure = await Record.ExceptionAsync(() => running.WaitAsync(s_timeout));
+        if (failure is not OperationCanceledException || !_stopping.IsCancellationRequested) Assert.Null(failure);
+    }
+
+    private WebApplicationBuilder CreateBuilder(string address, string code)
+    {
+        var builder = WebApplication.CreateBuilder([$"--ConnectionStrings:quorate={address}", $"--Quorate:data={_data.FullName}"]);
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Logging.ClearProviders();
+        builder.Services.PostConfigure<QuorateOptions>(static options => options.ZooKeeper = "127.0.0.1:0");
+        if (NeedsMember().IsMatch(code)) builder.Services.AddQuorate(static options => options.Storage = "memory");
+        if (code.Contains("app.Run()", StringComparison.Ordinal))
+            builder.Services.AddHostedService(services => new Stopper(services.GetRequiredService<IHostApplicationLifetime>()));
+        return builder;
+    }
+
+    /// <summary>Gives the example addresses on loopback and a temporary directory.</summary>
+    private string Localize(string code, string address)
+    {
+        code = ClientAddresses().Replace(code, address);
+        code = PeerAddress().Replace(code, static _ => $"127.0.0.1:{PortClaims.Claim(1)}");
+        code = Directories().Replace(code, $"\"{_data.FullName}\"");
+        return code.Replace("new QuorateOptions { Id", "new QuorateOptions { ZooKeeper = \"127.0.0.1:0\", Id", StringComparison.Ordinal);
+    }
+
+    [GeneratedRegex(@"[0-9.]+:2181(,[0-9.]+:2181)*")]
+    private static partial Regex ClientAddresses();
+
+    [GeneratedRegex(@"[0-9.]+:7101")]
+    private static partial Regex PeerAddress();
+
+    [GeneratedRegex("\"(/var/lib/app/quorate|quorate-data|data/commit)\"")]
+    private static partial Regex Directories();
+
+    [GeneratedRegex(@"<QuorateMember>|MapQuorate|AddQuoratePrimitive")]
+    private static partial Regex NeedsMember();
+
+    private sealed class FreeSeats : CustomPrimitive<Dictionary<string, string>, bool>
+    {
+        public override bool Answer(Dictionary<string, string> request, CustomRows rows) => rows.Get<string>(request["seat"]) is null;
+    }
+
+    /// <summary>Stops an application as soon as it has started.</summary>
+    private sealed class Stopper(IHostApplicationLifetime lifetime) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+            Task.FromResult(lifetime.ApplicationStarted.Register(lifetime.StopApplication));
+    }
+}
