@@ -35,13 +35,13 @@ public sealed class WebOutageTests
         using var late = new WebInstance(8, servers, new CookieContainer());
         await CheckOutageAsync(instances, "blue");
         await late.WaitUntilListeningAsync();
-        Assert.Equal("none", await late.GetAsync("/setting"));
+        Assert.Equal(("none", "500"), (await late.GetAsync("/setting"), await late.GetAsync("/visits"))); // it has no keys for cookies
 
         foreach (var member in cluster.Ensemble.Members) member.Start();
         cluster.Ensemble.WaitUntilAllServe(120);
         await settings.SetAsync("Color", "green");
         await CheckServingAsync(instances, "green", visits);
-        await Wait.UntilAsync(async () => await late.GetAsync("/setting") == "green");
+        await Wait.UntilAsync(async () => await late.GetAsync("/setting") == "green" && await late.GetAsync("/visits") == "1");
     }
 
     /// <summary>Returns the number of visits in the session, which all instances share.</summary>

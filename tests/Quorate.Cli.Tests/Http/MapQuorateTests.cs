@@ -98,6 +98,8 @@ public class MapQuorateTests
         string file = Path.Combine(data, "operator.key"), key = File.ReadAllText(file).Trim();
         var said = JsonDocument.Parse(await refused.Content.ReadAsStringAsync()).RootElement;
         Assert.Equal((HttpStatusCode.Forbidden, file), (refused.StatusCode, said.GetProperty("keyFile").GetString()));
+        var remote = await SendAsync(client, HttpMethod.Post, remove, ("X-Forwarded-For", "192.0.2.1"));
+        Assert.DoesNotContain(data, await remote.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
         Assert.Equal(403, await CodeAsync(client, HttpMethod.Post, remove, ("Quorate-Key", new string('0', key.Length))));
         // A page of another site that knew the key could not use it either.

@@ -6,6 +6,24 @@ namespace Quorate.Cli.Tests.Typed;
 public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
 {
     [Fact]
+    public void Commands_over_HTTP_go_to_the_address_of_the_shell()
+    {
+        using var shell = Command.Start(["shell", "--servers", member.Servers, "--http", member.Http]);
+        shell.Type("status --json");
+        shell.Type("exit");
+        Assert.Equal(0, shell.WaitForEnd(30));
+        Assert.Contains(member.Http, shell.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_unexpected_exception_is_an_exit_code()
+    {
+        var failing = new System.CommandLine.Command("quorate");
+        failing.SetAction(int (_) => throw new InvalidCastException("unexpected"));
+        Assert.Equal(1, Program.Run(failing, []));
+    }
+
+    [Fact]
     public void Lines_from_a_pipe_are_commands()
     {
         using var shell = Command.Start(["shell", "--servers", member.Servers]);

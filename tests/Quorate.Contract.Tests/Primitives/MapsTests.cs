@@ -156,7 +156,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         var client = Connect(group);
         await client.GetMap<string, string>(Name).SetAsync("key", "text", Stop);
         await Assert.ThrowsAnyAsync<JsonException>(() => client.GetMap<string, int>(Name).GetAsync("key", Stop));
-        await Assert.ThrowsAnyAsync<FormatException>(() => client.GetMap<Guid, string>(Name).FollowAsync(Stop).FirstAsync(Stop).AsTask());
+        await Assert.ThrowsAnyAsync<FormatException>(() => client.GetMap<Guid, string>(Name).ReadAllAsync(Stop).FirstAsync(Stop).AsTask());
     }
 
     private async Task<TKey[]> KeysAsync<TKey>(QuorateMap<TKey, int> map) where TKey : notnull =>

@@ -19,7 +19,7 @@ builder.Services.AddRateLimiter(limiting =>
 });
 
 var app = builder.Build();
-app.UseRateLimiter().UseSession();
+app.UseRateLimiter().UseWhen(context => context.Request.Path == "/visits", pages => pages.UseSession());
 app.MapGet("/runtime", () => Environment.Version.Major);
 app.MapGet("/visits", (HttpContext context) =>
 {
