@@ -38,7 +38,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
     public bool WaitWith(PolledSockets sockets)
     {
         if (_connection is not { } connection) return true;
-        if (connection.Socket is { } socket) sockets.Add(socket, connection.IsConnecting, connection.Output.Length > 0);
+        if (connection.Socket is { } socket) sockets.Add(socket, connection.IsConnecting, connection.HasUnsent);
         return !connection.HasEnded;
     }
 
@@ -48,7 +48,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         _canRead = _canWrite = false;
         if (_connection is not { } connection) return false;
         if (connection.Socket is { } socket) (_canRead, _canWrite) = (sockets.CanRead(socket), sockets.CanWrite(socket));
-        return _canRead || _canWrite || connection.HasEnded || connection.Line is not null; // a line has its socket to itself
+        return _canRead || _canWrite || connection.HasEnded;
     }
 
     /// <summary>Tells the owner what happened and what arrived.</summary>
@@ -57,7 +57,6 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         if (_connection is not { } connection) return;
         if (connection.IsConnecting && _canWrite) connection.Conclude();
         if (_connection == connection && _canRead) connection.Receive(_buffer);
-        if (_connection == connection && connection.Line is not null) connection.ReceiveSecure(_buffer);
         connection.TellClosed();
     }
 
@@ -96,10 +95,11 @@ internal sealed class ClientConnection : Connection
 
     public Socket? Socket { get; private set; }
 
-    /// <summary>Encrypts, and has the socket once that is connected; null: nothing does.</summary>
+    /// <summary>Gets the TLS of the connection, if any. It has the socket during its handshake.</summary>
     public SecureLine? Line { get; init; }
     public bool IsConnecting { get; private set; }
     public bool IsOver { get; private set; }
+    public bool HasUnsent => Output.Length > 0 || Line is { HasUnsent: true };
 
     /// <summary>It broke, and its owner does not know yet.</summary>
     public bool HasEnded => !IsOver && Socket is null && !IsConnecting && _closed is not null;
@@ -113,7 +113,6 @@ internal sealed class ClientConnection : Connection
     public override void Close()
     {
         SendOutput();
-        Line?.Close(orderly: true);
         Abort();
     }
 
@@ -121,7 +120,6 @@ internal sealed class ClientConnection : Connection
     {
         IsOver = true;
         Owner = null;
-        if (Line is not null) Line.IsOver = true;
         Drop();
     }
 
@@ -157,7 +155,8 @@ internal sealed class ClientConnection : Connection
 
     public void Receive(byte[] buffer)
     {
-        while (Socket is { } socket)
+        if (Line is not null) ReceiveSecure(Line, buffer);
+        while (Line is null && Socket is { } socket)
         {
             int count = socket.Receive(buffer, SocketFlags.None, out var error);
             if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return;
@@ -171,38 +170,30 @@ internal sealed class ClientConnection : Connection
         }
     }
 
-    /// <summary>What the line has decrypted.</summary>
-    public void ReceiveSecure(byte[] buffer)
+    private void ReceiveSecure(SecureLine line, byte[] buffer)
     {
-        while (!IsOver && !IsConnecting && _closed is null)
-        {
-            int count = Line!.Read(buffer);
-            if (count == SecureStream.WouldBlock) return;
+        while (Socket is not null && !IsConnecting && line.Read(buffer) is not SecureLine.WouldBlock and var count)
             if (count > 0) Deliver(buffer.AsSpan(0, count));
-            else Break(Line.FailureText);
-        }
+            else Break(line.FailureText);
     }
 
-    /// <summary>The member and this client have shown each other what they had to, or one did not like it.</summary>
-    private void Greeted(string? failure)
+    /// <summary>Takes the socket back after the TLS handshake.</summary>
+    private void Greeted(Socket socket, string? failure)
     {
-        if (IsOver) return;
-        IsConnecting = false;
-        _closed = failure;
-        if (failure is null) Owner!.OnConnected(this);
-        else Next();
+        (Socket, IsConnecting, _closed) = (socket, false, failure);
+        if (failure is null)
+        {
+            Owner!.OnConnected(this);
+            return;
+        }
+        Drop();
+        Next();
     }
 
     public void SendOutput()
     {
-        while (Line is not null && !IsConnecting && _closed is null && Output.Length > 0)
-        {
-            int count = Line.Write(Output.Written);
-            if (count == SecureStream.WouldBlock) return;
-            if (count > 0) Output.Consume(count);
-            else Break(Line.FailureText);
-        }
-        while (!IsConnecting && Output.Length > 0 && Socket is { } socket)
+        if (Line is not null && !IsConnecting && Socket is not null && !Line.TrySend(Output)) Break(Line.FailureText);
+        while (Line is null && !IsConnecting && Output.Length > 0 && Socket is { } socket)
         {
             int count = socket.Send(Output.Written, SocketFlags.None, out var error);
             if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return;
@@ -246,7 +237,7 @@ internal sealed class ClientConnection : Connection
 
     private void Drop()
     {
-        Line?.Close(orderly: false);
+        Line?.Close();
         Socket?.Dispose();
         Socket = null;
         IsConnecting = false;

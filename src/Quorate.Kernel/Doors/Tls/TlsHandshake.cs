@@ -72,26 +72,32 @@ internal static class TlsHandshake
     }
 
     /// <summary>
-    /// We connected. <paramref name="options"/> may name a callback of its own, which judges then. On a failure the socket is closed.
+    /// We connected. <paramref name="options"/> may name a callback of its own, which judges then. On a failure the wire is closed.
     /// </summary>
-    /// <param name="socket">Connected.</param>
+    /// <param name="wire">Connected.</param>
     /// <param name="host">Whom the other end's certificate has to name.</param>
     /// <param name="options">Of the caller; copied.</param>
     /// <param name="patience">Ends it.</param>
-    public static Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
+    public static Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
         CancellationToken patience) => options is TlsFileOptions files
-        ? ConnectAsync(socket, host, files.Certificates.Refresh(), patience) : ConnectAsync(socket, host, options, null, patience);
+        ? ConnectAsync(wire, host, files.Certificates.Refresh(), patience) : ConnectAsync(wire, host, options, null, patience);
+
+    public static Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
+        CancellationToken patience) => ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, options, patience);
 
     /// <summary>The same with a certificate and authorities that were read from files.</summary>
     public static Task<SslStream> ConnectAsync(Socket socket, string host, TlsIdentity identity, CancellationToken patience) =>
-        ConnectAsync(socket, host,
+        ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, identity, patience);
+
+    private static Task<SslStream> ConnectAsync(Stream wire, string host, TlsIdentity identity, CancellationToken patience) =>
+        ConnectAsync(wire, host,
             new SslClientAuthenticationOptions { ClientCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy() },
             identity.Authorities, patience);
 
-    private static async Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
+    private static async Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
         X509Certificate2Collection? authorities, CancellationToken patience)
     {
-        var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        var stream = new SslStream(wire);
         string? refused = null;
         try
         {

@@ -1,0 +1,32 @@
+using Quorate.AspNetCore.Tests;
+
+namespace Quorate.Net8.Tests;
+
+public sealed class TlsTests
+{
+    /// <summary>The member is a process of its own, because its side of TLS does use the thread pool.</summary>
+    [Fact]
+    public async Task A_connection_is_opened_and_used_without_the_thread_pool()
+    {
+        using var authority = new Authority();
+        int port = Ports.Free();
+        using var cluster = Cluster.Start(
+            1, $"secureClientPort={port}", $"tlsCertificate={authority.Give("member")}", $"tlsAuthority={authority.File}");
+        string servers = $"127.0.0.1:{port};tlsAuthority={authority.File};tlsCertificate={authority.Give("client")}";
+        QuorateClient client = null!;
+
+        await StarvedPool.RunAsync(() =>
+        {
+            client = QuorateClient.Create(servers);
+            using var handle = new QuorateDistributedSynchronizationProvider(client).CreateLock("a").Acquire();
+        });
+
+        await using (client)
+        {
+            var variable = client.GetVariable<byte[]>("large");
+            byte[] large = [.. Enumerable.Range(0, 4_000_000).Select(i => (byte)(i / 251))];
+            await Task.WhenAll(variable.SetAsync(large), variable.SetAsync(large), variable.SetAsync(large));
+            Assert.True((await variable.GetAsync())!.Value.SequenceEqual(large));
+        }
+    }
+}
