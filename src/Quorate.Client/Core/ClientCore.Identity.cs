@@ -5,6 +5,9 @@ namespace Quorate.Client.Core;
 /// <summary>What the core does when it meets another cluster, or its own one with an earlier state (primitives.md §13).</summary>
 internal sealed partial class ClientCore
 {
+    /// <summary>A recovered cluster continues far more than this above every version of its predecessor.</summary>
+    private const long RecoveryJump = 1L << 44;
+
     private readonly ClusterIdentity _identity;
 
     /// <summary>The generation of the cluster in which this core was created. Only the root's core outlasts it.</summary>
@@ -22,13 +25,18 @@ internal sealed partial class ClientCore
     internal void LearnAddresses(string addresses, ulong cluster = 0)
     {
         var usable = _servers.Learn(addresses, Server);
-        if (IsRoot) _identity.Learn(cluster, addresses.Split(',').Length, [.. usable, Server]);
+        if (IsRoot) _identity.Learn(cluster, addresses, [.. usable, Server]);
     }
 
     /// <summary>Ends the connection if the member belongs to another cluster, whose verdict says nothing about this session.</summary>
-    private bool TryLeaveOtherCluster(ulong cluster, Verdict verdict)
+    /// <param name="cluster">The id that the member has reported, or 0.</param>
+    /// <param name="verdict">Its answer to the greeting.</param>
+    /// <param name="zxid">The version in its welcome.</param>
+    /// <param name="addresses">The addresses in its welcome.</param>
+    private bool TryLeaveOtherCluster(ulong cluster, Verdict verdict, long zxid = 0, string addresses = "")
     {
-        if (!_identity.IsOther(cluster))
+        bool hasSession = LostAt != Instant.Never;
+        if (!_identity.IsOther(cluster) && !IsOtherWithoutId(cluster, verdict, addresses, hasSession))
         {
             if (IsRoot) _identity.OnAnswered(Server);
             return false;
@@ -36,17 +44,30 @@ internal sealed partial class ClientCore
         string reason = _identity.Describe(cluster);
         if (verdict == Verdict.Welcome) CloseOtherSession();
         if (IsRoot && _identity.OnOtherAnswered(Server, cluster)) _notes.Note(NoteKind.ClientOtherCluster, 3, _identity.Mismatch);
-        bool isReplaced = IsRoot && verdict != Verdict.NotServing
-            && _identity.IsReplacedAt(Server, _servers.Count, LostAt != Instant.Never);
-        if (isReplaced)
-        {
-            Replace(cluster, $"cluster {ClusterIds.Format(_identity.Id)} was replaced by cluster {ClusterIds.Format(cluster)}");
-            ForgetSession();
-        }
+        bool isCandidate = IsRoot && verdict != Verdict.NotServing && _identity.MayBeReplacedAt(Server, _servers.Count);
+        bool isReplaced = isCandidate && (_identity.HasMostAddressesReplaced
+            || (!hasSession && (zxid - _zxid >= RecoveryJump || _identity.AreAllOther(_settings.Servers))));
+        if (isReplaced) Replace(cluster, $"cluster {ClusterIds.Format(_identity.Id)} was replaced by cluster {ClusterIds.Format(cluster)}");
+
+        // Only a welcome shows whether the other cluster was recovered, and only a greeting without a session gets one.
+        bool startsOver = isReplaced || (isCandidate && !hasSession && _session != 0);
+        if (startsOver) ForgetSession();
         HangUp(reason);
-        if (isReplaced) (_failures, _dialAt) = (0, _now.Micros);
+        if (startsOver) (_failures, _dialAt) = (0, _now.Micros);
         return true;
     }
+
+    /// <summary>
+    /// Judges a member of an earlier release, which reports no id, at an address that the client's cluster has never had. It belongs to
+    /// that cluster if it resumes the session or lists one of its members. Until then it cannot end a session that may still be valid.
+    /// </summary>
+    private bool IsOtherWithoutId(ulong cluster, Verdict verdict, string addresses, bool hasSession) =>
+        cluster == 0 && _identity.Id != 0 && !_identity.Knows(Server) && verdict switch
+        {
+            Verdict.Welcome => _session == 0 && !_identity.SharesMember(addresses),
+            Verdict.UnknownSession or Verdict.WrongPassword or Verdict.Deleted => hasSession,
+            _ => false,
+        };
 
     private void CloseOtherSession()
     {

@@ -122,7 +122,7 @@ internal sealed partial class ClientCore
         string addresses = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
         if (r.Failed || timeout <= 0 || session == 0) return false;
-        if (TryLeaveOtherCluster(cluster, verdict)) return true;
+        if (TryLeaveOtherCluster(cluster, verdict, zxid, addresses)) return true;
         if (_session != 0 && session != _session) return false;
         if (zxid < _zxid) OnStateWentBack(cluster);
         (_session, _passwordLow, _passwordHigh, _timeoutMicros) = (session, low, high, timeout);

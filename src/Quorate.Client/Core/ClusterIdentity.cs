@@ -3,20 +3,22 @@ using Quorate.Kernel.Typed;
 namespace Quorate.Client.Core;
 
 /// <summary>
-/// Tracks which cluster a client uses, and decides whether another cluster has replaced it (primitives.md §13). Only the core of the root
-/// changes it. Other threads read <see cref="Id"/>, <see cref="Generation"/> and <see cref="Mismatch"/>.
+/// Tracks which cluster a client uses, and at which addresses other clusters answer (primitives.md §13). Only the core of the root changes
+/// it. Other threads read <see cref="Id"/>, <see cref="Generation"/>, <see cref="Mismatch"/> and the addresses, whose arrays are replaced
+/// and never changed.
 /// </summary>
 internal sealed class ClusterIdentity
 {
     private const int MostAddresses = 256;
 
     /// <summary>The addresses at which the cluster has served this client, or that it has reported as those of its members.</summary>
-    private readonly List<string> _addresses = [];
+    private string[] _addresses = [];
 
-    /// <summary>Those of them at which another cluster has answered since the client's own cluster last did.</summary>
-    private readonly List<string> _replaced = [];
+    /// <summary>The addresses at which another cluster has answered since the client's own cluster last did.</summary>
+    private readonly List<string> _others = [];
 
-    private int _members, _failedAttempts;
+    private string[] _members = [];
+    private int _failedAttempts;
     private string _mismatched = "";
 
     /// <summary>Gets the id of the cluster, or 0 before a member has reported one.</summary>
@@ -25,63 +27,65 @@ internal sealed class ClusterIdentity
     /// <summary>Gets a number that begins at 1 and rises whenever the cluster is replaced.</summary>
     public int Generation { get; private set; } = 1;
 
-    /// <summary>Gets a description of the last address that leads to an unrelated cluster, or an empty string.</summary>
+    /// <summary>Gets a description of an address that leads to another cluster, or an empty string.</summary>
     public string Mismatch { get; private set; } = "";
+
+    /// <summary>Gets whether another cluster answers at the addresses of most members.</summary>
+    public bool HasMostAddressesReplaced => 2 * _others.Count(Knows) > _members.Length;
 
     public bool IsOther(ulong id) => id != 0 && Id != 0 && id != Id;
 
-    public string Describe(ulong other) =>
-        $"it belongs to cluster {ClusterIds.Format(other)}, and this client uses cluster {ClusterIds.Format(Id)}";
+    public bool Knows(string server) => _addresses.Contains(server);
+
+    public bool AreAllOther(IEnumerable<string> servers) => servers.All(_others.Contains);
+
+    /// <summary>Determines whether a list of members, with commas, can be that of the client's cluster.</summary>
+    public bool SharesMember(string members) => members.Length == 0 || members.Split(',').Any(_members.Contains);
+
+    public string Describe(ulong other) => $"it belongs to {(other == 0 ? "another cluster" : $"cluster {ClusterIds.Format(other)}")}, "
+        + $"and this client uses cluster {ClusterIds.Format(Id)}";
 
     /// <summary>Records that a member of the client's cluster has answered a greeting, even if with a refusal.</summary>
     public void OnAnswered(string server)
     {
         _failedAttempts = 0;
-        _replaced.Clear();
+        _others.Clear();
         if (server == _mismatched) _mismatched = Mismatch = "";
     }
 
     public void OnAttemptFailed() => _failedAttempts++;
 
-    /// <summary>Records the cluster that serves the client, and the addresses of its members.</summary>
-    public void Learn(ulong id, int members, IEnumerable<string> addresses)
+    /// <summary>Records the cluster that serves the client.</summary>
+    /// <param name="id">Its id, or 0.</param>
+    /// <param name="members">The addresses that it has reported, with commas.</param>
+    /// <param name="addresses">The addresses at which this client can reach it.</param>
+    public void Learn(ulong id, string members, IEnumerable<string> addresses)
     {
         if (Id == 0) Id = id;
-        _members = members;
-        foreach (string address in addresses)
-        {
-            _addresses.Remove(address);
-            _addresses.Add(address);
-        }
-        if (_addresses.Count > MostAddresses) _addresses.RemoveRange(0, _addresses.Count - MostAddresses);
+        _members = members.Split(',');
+        _addresses = [.. addresses.Union(_addresses).Take(MostAddresses)];
     }
 
     /// <summary>Records that another cluster has answered at an address.</summary>
-    /// <returns><see langword="true"/> if this has changed <see cref="Mismatch"/>: the address never led to the client's cluster.</returns>
+    /// <returns><see langword="true"/> if this has changed <see cref="Mismatch"/>.</returns>
     public bool OnOtherAnswered(string server, ulong id)
     {
-        if (_addresses.Contains(server))
-        {
-            if (!_replaced.Contains(server)) _replaced.Add(server);
-            return false;
-        }
+        if (!_others.Contains(server) && _others.Count < MostAddresses) _others.Add(server);
         if (_mismatched.Length > 0) return false;
-        (_mismatched, Mismatch) = (server, $"The client does not use {server}: {Describe(id)}. List the members of one cluster only");
+        string advice = Knows(server) ? "It continues there only if that cluster turns out to have replaced its own"
+            : "List the members of one cluster only";
+        (_mismatched, Mismatch) = (server, $"The client does not use {server}: {Describe(id)}. {advice}");
         return true;
     }
 
-    /// <summary>
-    /// Determines whether the cluster that answers at an address has replaced the client's. No member of the old one may have answered in
-    /// a whole round of attempts. Unless most of its addresses lead to another cluster now, the session must have timed out as well.
-    /// </summary>
-    public bool IsReplacedAt(string server, int servers, bool hasSession) =>
-        _replaced.Contains(server) && _failedAttempts >= servers && (!hasSession || 2 * _replaced.Count > _members);
+    /// <summary>Determines whether an address was the cluster's, and no member of it has answered in a whole round of attempts.</summary>
+    public bool MayBeReplacedAt(string server, int servers) => Knows(server) && _failedAttempts >= servers;
 
     /// <summary>Begins a new generation. The id stays the same if the cluster was restored from a copy of its directories.</summary>
     public void Replace(ulong id)
     {
         (Id, _mismatched, Mismatch) = (id, "", "");
         Generation++;
-        _replaced.Clear();
+        _others.Clear();
     }
 }

@@ -20,6 +20,12 @@ internal sealed class Stage : INotes
     public ClientCore Core { get; }
     public List<string> Notes { get; } = [];
 
+    /// <summary>Gets or sets the cluster id that the member reports. Members of a2f511f report none.</summary>
+    public ulong Cluster { get; set; }
+
+    /// <summary>Gets or sets the version in the member's welcome.</summary>
+    public long? MemberZxid { get; set; }
+
     /// <summary>Monotone microseconds.</summary>
     public long Now { get; private set; } = 1000 * Second;
 
@@ -78,7 +84,7 @@ internal sealed class Stage : INotes
         w.UInt64(11);
         w.UInt64(22);
         w.Int32(9_000);
-        w.Int64(Math.Max(100, Core.Zxid));
+        w.Int64(MemberZxid ?? Math.Max(100, Core.Zxid));
         w.Int64(last);
         w.Int32(answers?.Length ?? 0);
         foreach (var (number, answer) in answers ?? [])
@@ -88,12 +94,14 @@ internal sealed class Stage : INotes
             w.Sized(answer);
         }
         w.Text(others);
+        if (Cluster != 0) ClusterIds.Write(w, Cluster);
     });
 
     public void Refuse(Verdict verdict, string reason = "") => Tell(MemberFrame.Welcome, w =>
     {
         w.Byte((byte)verdict);
         w.Text(reason);
+        if (Cluster != 0) ClusterIds.Write(w, Cluster);
     });
 
     /// <summary>The answer of a Join: a token of 0 waits.</summary>
