@@ -50,6 +50,7 @@ public sealed class KeyTests(SharedCluster shared) : SharedClusterTest(shared)
         using var http = Cluster.Http();
 
         Assert.Equal(0, Cluster.Run("map", "put", Name, """["north",6]""", "nut").Code);
+        Assert.Equal(1, Cluster.Run("map", "put", Name, "[null,6]", "nut").Code);
         using var put = await http.PutAsync($"/api/maps/{Name}/[\"south\",-1]", new StringContent("\"pin\""), Stop);
         using var wrong = await http.PutAsync($"/api/maps/{Name}/seven", new StringContent("7"), Stop);
 

@@ -75,3 +75,27 @@ internal sealed class Secret
         return this;
     }
 }
+
+/// <summary>All accounts begin with the same list.</summary>
+internal sealed class Account
+{
+    public Account() { }
+
+    public Account(string role) => Roles = [role];
+
+    public static List<string> None { get; } = [];
+
+    public List<string> Roles { get; } = None;
+}
+
+internal sealed class Tagged
+{
+    public IReadOnlySet<int>? Tags { get; set; }
+}
+
+internal sealed class Computed
+{
+    public int Amount { get; set; }
+    public Job AsJob => new Refund("a", Amount);
+    public Stack<int> AsStack => new([0, Amount]);
+}

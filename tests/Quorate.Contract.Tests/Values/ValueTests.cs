@@ -21,6 +21,7 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         await CheckAsync(Gen.Select(Gen.Int, Texts, (number, text) => Tuple.Create(number, KeyValuePair.Create(text, number))));
         await CheckAsync(Gen.Select(Gen.Int, Texts.Null(), s_doubles, (n, text, x) => new Fields(n) { Text = text, Pair = (n, x) }));
         await CheckAsync(Gen.Select(Gen.Int, Texts.Array[0, 4], (seed, texts) => new Basket(seed, texts)));
+        await CheckAsync(Gen.Int.Select(amount => new Computed { Amount = amount }));
         await CheckAsync(Gen.Int.Select(radius => (Shape)new Circle(radius)));
         await CheckAsync(Gen.Select(
             Gen.Decimal, s_doubles, Gen.Enum<Color>(), Gen.DateTime, Gen.TimeSpan.Nullable(), Gen.Guid, Gen.Char['a', 'z'].Array[0, 3],
@@ -36,6 +37,9 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         await RefusedAsync(new Page { Number = 3 }, "Number", "class");
         await RefusedAsync(new Secret().With(4), "doubled", "setter");
         await RefusedAsync(new Host("ab\ud83d"), "surrogate", "Cut it");
+        await RefusedAsync("a😀".ToCharArray(), "surrogate", "Cut it");
+        await RefusedAsync(new StringBuilder("abc"), "StringBuilder", "string");
+        await RefusedAsync(new List<int> { 1 }.AsReadOnly(), "ReadOnlyCollection", "a list");
     }
 
     [Fact]
@@ -44,6 +48,23 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         var batch = Connect().GetVariable<Batch>(Name);
         await batch.SetAsync(new([new Job("a")]), Stop);
         await Assert.ThrowsAsync<NotSupportedException>(() => batch.SetAsync(new([new Refund("a", 5)]), Stop));
+
+        var tagged = Connect().GetVariable<Tagged>(Name);
+        await tagged.SetAsync(new(), Stop);
+        await Assert.ThrowsAsync<NotSupportedException>(() => tagged.SetAsync(new() { Tags = new HashSet<int> { 1 } }, Stop));
+    }
+
+    [Fact]
+    public async Task A_collection_that_objects_share_is_never_filled()
+    {
+        var accounts = Connect().GetMap<string, Account>(Name);
+        await accounts.SetAsync("ada", new("admin"), Stop);
+        await accounts.SetAsync("bob", new("guest"), Stop);
+
+        var read = await Connect().GetMap<string, Account>(Name).ReadAllAsync(Stop).Select(entry => entry.Value).ToListAsync(Stop);
+
+        Assert.Equal(["admin", "guest"], read.SelectMany(account => account.Roles));
+        Assert.Empty(Account.None);
     }
 
     [Fact]

@@ -53,11 +53,12 @@ internal static class HiddenMembers
         if (property?.SetMethod is not null) return property.SetValue;
         var stored = member.AttributeProvider as FieldInfo ?? (property is null ? null : FindField(property));
         if (!IsCollection(member.PropertyType)) return stored is null ? null : stored.SetValue;
-        if (stored is not null) return (owner, value) => SetCollection(stored, owner, value);
+        var ownership = new CollectionOwnership();
+        if (stored is not null) return (owner, value) => SetCollection(stored, ownership, owner, value);
 
         // Without reflection, a get-only collection cannot be told from a computed one. Filling a computed one has no effect.
         bool isInspectable = property is not null && RuntimeFeature.IsDynamicCodeSupported;
-        return isInspectable ? null : (owner, value) => TryFill(get(owner), value);
+        return isInspectable ? null : (owner, value) => TryFill(ownership.IfOwn(get(owner)), value);
     }
 
     /// <summary>Finds the field that a getter returns, as it is or as a read-only view or copy.</summary>
@@ -77,9 +78,9 @@ internal static class HiddenMembers
     private static bool IsCollection(Type type) => type != typeof(string) && typeof(IEnumerable).IsAssignableFrom(type);
 
     /// <summary>Fills the owner's own collection if it can, which keeps its comparer and its subscribers.</summary>
-    private static void SetCollection(FieldInfo stored, object owner, object? value)
+    private static void SetCollection(FieldInfo stored, CollectionOwnership ownership, object owner, object? value)
     {
-        object? present = stored.GetValue(owner);
+        object? present = ownership.IfOwn(stored.GetValue(owner));
         if (TryFill(present, value) || IsViewOfAnother(present)) return;
         if (value is null || stored.FieldType.IsInstanceOfType(value)) stored.SetValue(owner, value);
     }

@@ -20,7 +20,7 @@ internal sealed class JsonContracts
         Plain.MakeReadOnly();
         Complete = Derive(includesFields: true);
         _withoutFields = new(() => Derive(includesFields: false));
-        _strict = new(() => Derive(includesFields: true, new WellFormedStrings()));
+        _strict = new(() => Derive(includesFields: true, new WellFormedStrings(), new WellFormedChars()));
     }
 
     /// <summary>Gets the application's options, under which releases up to a2f511f stored values.</summary>
@@ -39,12 +39,12 @@ internal sealed class JsonContracts
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = OnlyWithReflection)]
     private static void AddReflection(JsonSerializerOptions options) => options.TypeInfoResolver ??= new DefaultJsonTypeInfoResolver();
 
-    private JsonSerializerOptions Derive(bool includesFields, JsonConverter? converter = null)
+    private JsonSerializerOptions Derive(bool includesFields, params JsonConverter[] converters)
     {
         var options = new JsonSerializerOptions(Plain) { TypeInfoResolver = Plain.TypeInfoResolver!.WithAddedModifier(Extend) };
         options.IncludeFields |= includesFields;
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
-        if (converter is not null) options.Converters.Add(converter);
+        foreach (var converter in converters) options.Converters.Add(converter);
         options.MakeReadOnly();
         return options;
     }
@@ -62,6 +62,14 @@ internal sealed class JsonContracts
         };
     }
 
+    private sealed class WellFormedChars : JsonConverter<char>
+    {
+        public override char Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString()![0];
+
+        public override void Write(Utf8JsonWriter writer, char value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(WellFormedStrings.Checked(value.ToString()));
+    }
+
     private sealed class WellFormedStrings : JsonConverter<string>
     {
         private static readonly UTF8Encoding s_strict = new(false, throwOnInvalidBytes: true);
@@ -74,7 +82,7 @@ internal sealed class JsonContracts
         public override void WriteAsPropertyName(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
             writer.WritePropertyName(Checked(value));
 
-        private static byte[] Checked(string value)
+        public static byte[] Checked(string value)
         {
             try
             {

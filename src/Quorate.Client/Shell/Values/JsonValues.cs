@@ -29,10 +29,15 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
             if (allowsLoss || into.Written[start..].IndexOf(@"\uFFFD"u8) < 0 || !type.Complete.Options.IncludeFields) return;
             _codec.BytesOf(value, (JsonTypeInfo<T>)_contracts.Strict.GetTypeInfo(typeof(T)));
         }
+        catch (NotSupportedException) when (allowsLoss)
+        {
+            into.Length = start;
+            _codec.Write(value, type.Plain, into); // without the fields that cannot be serialized
+        }
         catch (NotSupportedException refusal)
         {
             throw new NotSupportedException($"Cannot store this {typeof(T)}, because it would lose data. {refusal.Message} "
-                + "To store it anyway, set QuorateClientOptions.AllowLossyValues.", refusal);
+                + "Exclude a member that need not be stored with [JsonIgnore], or set QuorateClientOptions.AllowLossyValues.", refusal);
         }
     }
 
@@ -68,7 +73,12 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         try
         {
             isComplete = true;
-            return _codec.Read(json, type.Complete);
+            while (true)
+            {
+                int sights = CollectionOwnership.FirstSights;
+                var value = _codec.Read(json, type.Complete);
+                if (sights == CollectionOwnership.FirstSights) return value;
+            }
         }
         catch (Exception failure) when (failure is not JsonException)
         {
@@ -83,20 +93,22 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         int start = into.Length;
         using var inspection = ValueInspection.Begin(type.Tried);
         _codec.Write(value, type.Complete, into);
-        if (!inspection.NeedsTrial) return;
+        if (!inspection.NeedsTrial && type.IsPlain) return;
         var written = into.Written[start..];
-        byte[] readBack = ReadBack(written, type, out bool isComplete);
+        inspection.BeginTrial();
+        byte[] readBack = ReadBack(written, type, inspection, out bool isComplete);
+        inspection.ThrowIfDerivedTypeIsLost();
         if (!written.SequenceEqual(readBack)
             && s_unordered.Find(written.ToArray(), _codec.BytesOf(value, type.Complete), readBack) is { } path)
         {
             throw new NotSupportedException($"The member {path} would be read back differently. Give it a public setter or a constructor "
-                + "parameter, or exclude it with [JsonIgnore]. A derived type needs a discriminator in [JsonDerivedType].");
+                + "parameter. A derived type needs a discriminator in [JsonDerivedType].");
         }
         if (isComplete) inspection.Succeed();
     }
 
     /// <summary>Returns the encoding of what a reader would get.</summary>
-    private byte[] ReadBack<T>(ReadOnlySpan<byte> written, StoredType<T> type, out bool isComplete)
+    private byte[] ReadBack<T>(ReadOnlySpan<byte> written, StoredType<T> type, ValueInspection inspection, out bool isComplete)
     {
         try
         {
@@ -104,8 +116,9 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw new NotSupportedException($"It could not be read back: {failure.Message} Give the type a parameterless constructor, or "
-                + "mark a constructor whose parameters match its properties with [JsonConstructor].", failure);
+            inspection.ThrowIfDerivedTypeIsLost();
+            throw new NotSupportedException($"It could not be read back: {failure.Message} Give the type a parameterless constructor or a "
+                + "[JsonConstructor], or declare a collection as an array, a list, a set or a dictionary.", failure);
         }
     }
 
@@ -139,6 +152,8 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         /// <summary>Gets whether a converter writes the whole value, so that there are no members to inspect.</summary>
         public bool IsScalar { get; } =
             complete.Kind == JsonTypeInfoKind.None && typeof(T) != typeof(object) && Nullable.GetUnderlyingType(typeof(T)) is null;
+
+        public bool IsPlain { get; } = ValueInspection.IsPlain(typeof(T), complete.Options);
 
         public string? Loss { get; } = ValueInspection.FindLoss(typeof(T), complete.Options);
 

@@ -83,7 +83,8 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
         try
         {
             using var read = JsonDocument.Parse(key);
-            string[] elements = [.. read.RootElement.EnumerateArray().Select(static element => element.ToString())];
+            string[] elements = [.. read.RootElement.EnumerateArray()
+                .Select(element => element.ValueKind is JsonValueKind.String or JsonValueKind.Number ? $"{element}" : throw Wrong(key))];
             return elements.Length == _parts.Length ? elements : throw Wrong(key);
         }
         catch (Exception wrong) when (wrong is JsonException or InvalidOperationException)
