@@ -3,6 +3,7 @@ using System.Xml;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 using Quorate.Client.Shell;
+using Quorate.Kernel.Typed;
 
 namespace Quorate.AspNetCore;
 
@@ -17,15 +18,25 @@ internal sealed class KeyRepository(SeatMap map)
     : IXmlRepository
 #endif
 {
+    /// <summary>
+    /// The name of the key that begins a key ring. Of the instances that find the ring empty at once, only one stores its key, and the
+    /// others find that key when they read the ring again. Otherwise an instance could miss another one's key for a day.
+    /// </summary>
+    private const string FirstKey = "key-first";
+
+    private volatile bool _wasEmpty;
+
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
 
     public void StoreElement(XElement element, string friendlyName)
     {
         ArgumentNullException.ThrowIfNull(element);
-        string name = string.IsNullOrEmpty(friendlyName) ? Guid.NewGuid().ToString() : friendlyName;
+        bool isFirst = _wasEmpty && element.Name.LocalName == "key";
+        _wasEmpty = false;
+        string name = isFirst ? FirstKey : string.IsNullOrEmpty(friendlyName) ? Guid.NewGuid().ToString() : friendlyName;
         var call = map.Begin(name, out int keyLength);
         call.Bytes.Bytes(Encoding.UTF8.GetBytes(element.ToString(SaveOptions.DisableFormatting)));
-        Blocking.Run(() => map.SetAsync(call, keyLength, 0, default));
+        Blocking.Run(() => map.SetAsync(call, keyLength, 0, isFirst ? DataCondition.IsAbsent : default, default));
     }
 
 #if NET9_0_OR_GREATER
@@ -43,7 +54,9 @@ internal sealed class KeyRepository(SeatMap map)
     private List<StoredElement> Read()
     {
         var stored = new List<StoredElement>();
-        foreach (var entry in Blocking.Run(() => map.ReadAllAsync(default)))
+        var entries = Blocking.Run(() => map.ReadAllAsync(default));
+        _wasEmpty = entries.Count == 0;
+        foreach (var entry in entries)
         {
             try
             {

@@ -90,7 +90,7 @@ internal sealed class QuorateCache(SeatMap map)
         life.Write(call.Bytes);
         foreach (var part in value) call.Bytes.Bytes(part.Span);
         long askedAt = ClientClock.Micros();
-        await map.SetAsync(call, keyLength, left, cancellationToken).ConfigureAwait(false);
+        await map.SetAsync(call, keyLength, left, condition: default, cancellationToken).ConfigureAwait(false);
         if (life.SlidingMillis > 0) _renewals.Add(key, askedAt);
         return true;
     }

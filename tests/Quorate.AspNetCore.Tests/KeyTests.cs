@@ -36,7 +36,20 @@ public class KeyTests : IAsyncLifetime
         }
         var next = (await _instances.StartAsync(Begin())).Services.GetRequiredService<IDataProtectionProvider>().CreateProtector("cookies");
         Assert.Equal("user 7", next.Unprotect(protectors[0].Protect("user 7")));
-        Assert.InRange(await _instances.Member.GetMap<string, byte[]>("data-protection").CountAsync(), 1, 4);
+        Assert.Equal(1, await _instances.Member.GetMap<string, byte[]>("data-protection").CountAsync());
+    }
+
+    [Fact]
+    public async Task Of_two_instances_that_find_no_key_only_one_stores_its_own()
+    {
+        await using var first = Begin().Build();
+        await using var second = Begin().Build();
+        IKeyManager[] managers = [first.Services.GetRequiredService<IKeyManager>(), second.Services.GetRequiredService<IKeyManager>()];
+        Assert.All(managers, manager => Assert.Empty(manager.GetAllKeys()));
+
+        var created = managers.Select(manager => manager.CreateNewKey(DateTimeOffset.UtcNow, DateTimeOffset.MaxValue).KeyId).ToList();
+
+        Assert.All(managers, manager => Assert.Equal(created[0], Assert.Single(manager.GetAllKeys()).KeyId));
     }
 
     [Fact]

@@ -68,10 +68,11 @@ internal sealed class SeatMap
     public void LeaveOut(Exception unreadable) => _rows.Client.LeftOut(unreadable, level: 3);
 
     /// <summary>Writes the key and value of a call from <see cref="Begin"/>. A time to live of 0 means forever.</summary>
-    public Task<bool> SetAsync(DataCall call, int keyLength, long lifeMillis, CancellationToken cancellationToken) =>
+    public Task<bool> SetAsync(
+        DataCall call, int keyLength, long lifeMillis, DataCondition condition, CancellationToken cancellationToken) =>
         ChangeAsync(call, new DataChange
         {
-            Action = DataAction.Set, Version = _keys.Family.Code, Key = call.Bytes.Written[..keyLength],
+            Action = DataAction.Set, Condition = condition, Version = _keys.Family.Code, Key = call.Bytes.Written[..keyLength],
             Value = call.Bytes.Written[keyLength..], LifeMillis = lifeMillis,
         }, "set", cancellationToken);
 
