@@ -91,7 +91,8 @@ public class PackageTests(Outside outside)
     }
 
     private static IEnumerable<string> Dependencies(XElement about) =>
-        about.Descendants().Single(e => e.Attribute("targetFramework")?.Value == "net10.0").Elements()
+        about.Elements().Single(e => e.Name.LocalName == "dependencies").Elements()
+            .Single(group => group.Attribute("targetFramework")?.Value == "net10.0").Elements()
             .Select(e => $"{e.Attribute("id")!.Value} {e.Attribute("version")!.Value}");
 
     /// <summary>A debugger steps into our sources, and a stack trace has their lines, without anything to download.</summary>

@@ -31,6 +31,7 @@ internal static class MapCommand
     {
         Argument<string> name = Name(), key = Key(), value = new("VALUE") { Description = ValueText };
         var life = new Option<string?>("--ttl") { Description = "the entry goes after so long: 30s, 5m, 2h, 7d", HelpName = "TIME" };
+        life.Validators.Add(static given => LifeOf(given.Tokens[^1].Value)); // before a member is asked
         var command = new Command("put", "Gives an entry a value, whether it is there or not, and prints its new version.")
         {
             name, key, value, life,
