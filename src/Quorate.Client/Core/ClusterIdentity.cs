@@ -17,6 +17,9 @@ internal sealed class ClusterIdentity
     /// <summary>The addresses at which another cluster has answered since the client's own cluster last did.</summary>
     private readonly List<string> _others = [];
 
+    /// <summary>The addresses of the present members at which the cluster has answered.</summary>
+    private readonly HashSet<string> _reached = [];
+
     private string[] _members = [];
     private int _failedAttempts;
     private string _mismatched = "";
@@ -37,10 +40,11 @@ internal sealed class ClusterIdentity
 
     public bool Knows(string server) => _addresses.Contains(server);
 
-    public bool AreAllOther(IEnumerable<string> servers) => servers.All(_others.Contains);
+    /// <summary>Determines whether another cluster answers at the given addresses and at all members that were reached.</summary>
+    public bool AreAllOther(IEnumerable<string> given) => given.Concat(_reached).All(_others.Contains);
 
-    /// <summary>Determines whether a list of members, with commas, can be that of the client's cluster.</summary>
-    public bool SharesMember(string members) => members.Length == 0 || members.Split(',').Any(_members.Contains);
+    /// <summary>Determines whether a list of members, with commas, has a known one. A member without peers sends an empty list.</summary>
+    public bool SharesMember(string members) => members.Length > 0 && members.Split(',').Any(_members.Contains);
 
     public string Describe(ulong other) => $"it belongs to {(other == 0 ? "another cluster" : $"cluster {ClusterIds.Format(other)}")}, "
         + $"and this client uses cluster {ClusterIds.Format(Id)}";
@@ -49,6 +53,7 @@ internal sealed class ClusterIdentity
     public void OnAnswered(string server)
     {
         _failedAttempts = 0;
+        if (_members.Contains(server)) _reached.Add(server);
         _others.Clear();
         if (server == _mismatched) _mismatched = Mismatch = "";
     }
@@ -63,6 +68,7 @@ internal sealed class ClusterIdentity
     {
         if (Id == 0) Id = id;
         _members = members.Split(',');
+        _reached.IntersectWith(_members);
         _addresses = [.. addresses.Union(_addresses).Take(MostAddresses)];
     }
 
@@ -86,6 +92,7 @@ internal sealed class ClusterIdentity
     {
         (Id, _mismatched, Mismatch) = (id, "", "");
         Generation++;
+        _reached.Clear();
         _others.Clear();
     }
 }

@@ -207,6 +207,7 @@ internal sealed class ClientThread : ILoopClient
         long until = Core.LostAt;
         if (until != Instant.Never && _session == Core.Session) return _lease.Extend(until);
         _lease.End();
+        _session = 0; // a cluster that replaces this one may issue the same id again
         if (until != Instant.Never) (_session, _lease) = (Core.Session, new Lease(until));
         return true;
     }

@@ -26,6 +26,7 @@ public sealed class IdentityTests
 
     [Theory]
     [InlineData("x:9", false)]
+    [InlineData("", false)]
     [InlineData(Members, true)]
     public void A_member_without_an_id_at_an_unknown_address_must_list_a_known_member(string listed, bool isUsed)
     {
@@ -33,6 +34,16 @@ public sealed class IdentityTests
         stage.Cluster = 0;
 
         Assert.Equal(isUsed, RunUntilServed(stage, "x:9", listed));
+    }
+
+    [Fact]
+    public void The_only_given_address_is_no_evidence_once_the_client_has_used_another_member()
+    {
+        var stage = ServedBy("c:3");
+        Assert.True(RunUntilServed(stage, "a:1", Members));
+        (stage.Cluster, stage.MemberZxid) = (2, Wiped);
+
+        Assert.False(RunUntilServed(stage, "c:3"));
     }
 
     private static Stage ServedBy(string given)

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Cli.Dev;
+using Quorate.Client.Tests.Shell;
 using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Hosting;
@@ -39,6 +41,24 @@ public sealed class EmbeddedHostTests : IDisposable
             await host.StopAsync(_timeout.Token);
             GC.KeepAlive(grant);
         }
+    }
+
+    [Fact]
+    public async Task A_session_in_a_wiped_cluster_is_valid_although_it_has_the_id_of_the_lost_one()
+    {
+        using var log = new HeardLog();
+        var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = _address, LoggerFactory = log });
+        for (int run = 0; run < 2; run++)
+        {
+            await using var member = new QuorateMember(new() { Storage = "memory", ZooKeeper = _address }, NullLogger.Instance);
+            member.Start();
+            await client.GetCounter("n").GetAsync(_timeout.Token);
+            await (await client.GetLock("a").AcquireAsync(_timeout.Token)).DisposeAsync();
+        }
+        await client.DisposeAsync();
+
+        Assert.Contains(log.Lines, line => line.Event == 2007);
+        Assert.DoesNotContain(log.Lines, line => line.Text.Contains("its time-out passed", StringComparison.Ordinal));
     }
 
     [Fact]
