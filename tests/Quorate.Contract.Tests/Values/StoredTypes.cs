@@ -22,12 +22,14 @@ internal sealed class Fields(int fixedNumber)
 internal sealed class Basket
 {
     private readonly List<string> _lines = [];
+    private List<int>? _lazy;
 
     public Basket(int seed, string[] texts)
     {
         (Total, Id, Default) = (seed, seed + 1L, [seed]);
         _lines.AddRange(texts);
         Tags.UnionWith(texts);
+        Lazy.Add(seed);
         foreach (string text in texts) Counts[text] = seed;
     }
 
@@ -39,6 +41,7 @@ internal sealed class Basket
     public List<int> Default { get; } = [1, 2];
     public HashSet<string> Tags { get; } = [];
     public Dictionary<string, int> Counts { get; } = [];
+    public List<int> Lazy => _lazy ??= [];
     public int LineCount => _lines.Count;
 }
 

@@ -61,16 +61,17 @@ internal static class HiddenMembers
         return isInspectable ? null : (owner, value) => TryFill(ownership.IfOwn(get(owner)), value);
     }
 
-    /// <summary>Finds the field that a getter returns, as it is or as a read-only view or copy.</summary>
+    /// <summary>Finds the field that a getter returns: as it is, created on first use, or as a read-only view.</summary>
     private static FieldInfo? FindField(PropertyInfo property)
     {
-        const byte LoadThis = 0x02, LoadField = 0x7B, Call = 0x28, CallVirtual = 0x6F, Return = 0x2A;
+        const byte LoadThis = 0x02, LoadField = 0x7B, Call = 0x28, CallVirtual = 0x6F, Return = 0x2A, Duplicate = 0x25, IfSet = 0x2D;
         var owner = property.DeclaringType!;
         if (owner.GetField($"<{property.Name}>k__BackingField", Instance) is { } backing) return backing;
         if (!RuntimeFeature.IsDynamicCodeSupported) return null;
         if (property.GetMethod?.GetMethodBody()?.GetILAsByteArray() is not [LoadThis, LoadField, _, _, _, _, .., Return] code) return null;
         var arguments = owner.GenericTypeArguments;
-        bool returnsField = code.Length == 7 || (code is { Length: 12 } && code[6] is Call or CallVirtual
+        bool isCreatedOnUse = IsCollection(property.PropertyType) && code.AsSpan(6) is [Duplicate, IfSet, ..];
+        bool returnsField = code.Length == 7 || isCreatedOnUse || (code is { Length: 12 } && code[6] is Call or CallVirtual
             && owner.Module.ResolveMethod(BitConverter.ToInt32(code, 7), arguments, null)!.Name is "AsReadOnly" or "AsEnumerable");
         return returnsField ? owner.Module.ResolveField(BitConverter.ToInt32(code, 2), arguments, null) : null;
     }
