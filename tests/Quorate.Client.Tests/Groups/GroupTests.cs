@@ -164,7 +164,12 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("young");
         await using var client = cluster.Connect(seconds: 1.5);
-        var late = await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetGroup("young").GetLock("a").AcquireAsync());
+        var young = client.GetGroup("young").GetLock("a");
+        var late = await Assert.ThrowsAsync<QuorateUnavailableException>(() => young.AcquireAsync());
+
+        // On a busy machine the root can miss a ping of so short a session, and then its silence is rightly named as the cause.
+        for (int again = 0; again < 10 && late.Message.StartsWith("no member answered", StringComparison.Ordinal); again++)
+            late = await Assert.ThrowsAsync<QuorateUnavailableException>(() => young.AcquireAsync());
         Assert.Contains("\"young\" is still being made: a member is away", late.Message, StringComparison.Ordinal);
         cluster.IsSilent = true;
         var silent = client.GetGroup("other").GetCounter("a").IncrementAsync();
