@@ -18,7 +18,7 @@ internal sealed class ClusterIdentity
     private readonly List<string> _others = [];
 
     /// <summary>The addresses of the present members at which the cluster has answered.</summary>
-    private readonly HashSet<string> _reached = [];
+    private readonly List<string> _reached = [];
 
     private string[] _members = [];
     private int _failedAttempts;
@@ -53,7 +53,7 @@ internal sealed class ClusterIdentity
     public void OnAnswered(string server)
     {
         _failedAttempts = 0;
-        if (_members.Contains(server)) _reached.Add(server);
+        if (_members.Contains(server) && !_reached.Contains(server)) _reached.Add(server);
         _others.Clear();
         if (server == _mismatched) _mismatched = Mismatch = "";
     }
@@ -68,7 +68,7 @@ internal sealed class ClusterIdentity
     {
         if (Id == 0) Id = id;
         _members = members.Split(',');
-        _reached.IntersectWith(_members);
+        _reached.RemoveAll(server => !_members.Contains(server));
         _addresses = [.. addresses.Union(_addresses).Take(MostAddresses)];
     }
 

@@ -20,7 +20,8 @@ public partial class PrintedPages
 
     /// <summary>Without what only a page needs: the namespace, and the cluster's addresses.</summary>
     private static string Plain(IEnumerable<string> lines) => Addresses().Replace(
-        string.Join('\n', lines.Select(line => line.Trim()).Where(line => !line.StartsWith("using Quorate", StringComparison.Ordinal))).Trim(), "Create(member.Address)");
+        string.Join('\n', lines.Select(line => line.Trim())
+            .Where(line => !line.StartsWith("using Quorate", StringComparison.Ordinal))).Trim(), "Create(member.Address)");
 
     private static SortedSet<string> Between(IEnumerable<string> files, string begin, string end)
     {
