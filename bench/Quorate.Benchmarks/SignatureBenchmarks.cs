@@ -1,6 +1,6 @@
 using BenchmarkDotNet.Attributes;
 using Quorate.Protocols.Pbft;
-using Quorate.Runtime.Signatures.Doors;
+using Quorate.Runtime.Signatures.Cryptography;
 
 namespace Quorate.Benchmarks;
 

@@ -2,8 +2,8 @@ using System.Text;
 using System.Xml;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection.Repositories;
-using Quorate.Client.Shell;
-using Quorate.Kernel.Typed;
+using Quorate.Client;
+using Quorate.Wire;
 
 namespace Quorate.AspNetCore;
 

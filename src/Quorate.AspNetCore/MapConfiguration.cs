@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Configuration;
-using Quorate.Client.Shell;
-using Quorate.Kernel.Typed;
+using Quorate.Client;
+using Quorate.Wire;
 
 namespace Quorate.AspNetCore;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using Microsoft.Extensions.Caching.Distributed;
-using Quorate.Client.Shell;
+using Quorate.Client;
 
 namespace Quorate.AspNetCore;
 

@@ -1,4 +1,4 @@
-using Quorate.Client.Shell;
+using Quorate.Client;
 
 namespace Quorate;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Caching.Distributed;
 using Quorate;
 using Quorate.AspNetCore;
-using Quorate.Client.Shell;
+using Quorate.Client;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

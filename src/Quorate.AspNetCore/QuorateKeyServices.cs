@@ -2,8 +2,8 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Options;
 using Quorate.AspNetCore;
-using Quorate.Client.Shell;
-using Quorate.Kernel.Typed;
+using Quorate.Client;
+using Quorate.Wire;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -1,6 +1,6 @@
 using System.Threading.RateLimiting;
 using Quorate.AspNetCore;
-using Quorate.Client.Shell;
+using Quorate.Client;
 
 namespace Quorate;
 

@@ -2,16 +2,18 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
-using Quorate.Cli.Ask;
-using Quorate.Cli.Bench;
-using Quorate.Cli.Chaos;
+using Quorate.Cli.Data;
 using Quorate.Cli.Dev;
 using Quorate.Cli.Keys;
+using Quorate.Cli.Operate;
 using Quorate.Cli.Prompt;
 using Quorate.Cli.Recover;
 using Quorate.Cli.Replay;
 using Quorate.Cli.Serve;
-using Quorate.Cli.Typed;
+using Quorate.Commands;
+using Quorate.Lab.Bench;
+using Quorate.Lab.Chaos;
+using Quorate.Lab.Sim;
 
 namespace Quorate.Cli;
 

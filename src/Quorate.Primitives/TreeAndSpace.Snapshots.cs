@@ -1,5 +1,3 @@
-using Quorate.Primitives.Space;
-
 namespace Quorate.Primitives;
 
 /// <summary>

@@ -1,7 +1,6 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Primitives.Space.Lines;
+using Quorate.Primitives.Locks;
 using Quorate.Primitives.Tree;
+using Quorate.Wire;
 
 namespace Quorate.Primitives;
 

@@ -1,4 +1,3 @@
-using Quorate.Kernel.Typed;
 using Quorate.Protocols.CasPaxos;
 using Quorate.Protocols.MultiPaxos;
 using Quorate.Protocols.Pbft;
@@ -6,6 +5,7 @@ using Quorate.Protocols.PrimaryBackup;
 using Quorate.Protocols.Raft;
 using Quorate.Protocols.Totem;
 using Quorate.Protocols.Zab;
+using Quorate.Wire;
 
 namespace Quorate.Runtime;
 
@@ -136,7 +136,7 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         }), () => new PrimaryBackupCodec());
 
     public static GroupProtocol Raft(RaftOptions options) =>
-        new(Formation.FormedList.Raft, () => new RaftCore(options), () => new RaftCodec());
+        new(Bootstrap.FormedList.Raft, () => new RaftCore(options), () => new RaftCodec());
 
     public static GroupProtocol MultiPaxos(MultiPaxosOptions options) =>
         new("multi-paxos", () => new MultiPaxosCore(options), () => new MultiPaxosCodec(), CountsByRule: true, EntriesAreVotes: true);

@@ -1,4 +1,4 @@
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Replica;
 using Quorate.Storage;

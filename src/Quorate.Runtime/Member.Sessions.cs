@@ -1,5 +1,5 @@
 using Quorate.Runtime.Certified;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 

@@ -1,6 +1,6 @@
 using Quorate.Protocols.Pbft;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Certified;
-using Quorate.Runtime.Formation;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
@@ -27,7 +27,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     private PeerRuns? _linked;
 
     // Null in a member that needs no formation: it has no past either that others could remember.
-    private Formation.Formation? _formation;
+    private Bootstrap.Formation? _formation;
     private PeerFacts? _facts;
     private CopyWatch? _copies;
     private Instant _now;
@@ -118,7 +118,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
 
     private void StartFormation(FormedList? stored)
     {
-        _formation = new Formation.Formation(_options.Self, _store!.Identity.Directory, _options.ClusterName, _options.Members,
+        _formation = new Bootstrap.Formation(_options.Self, _store!.Identity.Directory, _options.ClusterName, _options.Members,
             _options.FormWithQuorum, _mesh!, this, Notes, _options.Protocol.Name, _options.Quorums);
         _formation.Start(stored, _remembers, _options.Group?.Formed);
         if (_unsaved is { } unsaved) throw unsaved;

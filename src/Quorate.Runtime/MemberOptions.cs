@@ -38,7 +38,7 @@ internal sealed class MemberOptions
     public required StorageOptions Storage { get; init; }
 
     /// <summary>How a group that is formed now counts its votes; afterwards the recorded configuration says it.</summary>
-    public Formation.QuorumChoice Quorums { get; init; } = Formation.QuorumChoice.Majority;
+    public Bootstrap.QuorumChoice Quorums { get; init; } = Bootstrap.QuorumChoice.Majority;
 
     /// <summary>
     /// The group as its keys file says it; null for one whose members believe their links. It is formed by that alone.
@@ -66,7 +66,7 @@ internal sealed class MemberOptions
     public string HttpLogin { get; init; } = "";
 
     /// <summary>What its operator says of it: its zone, its rack, and whatever groups may ask for.</summary>
-    public IReadOnlyList<Kernel.Typed.Label> Labels { get; init; } = [];
+    public IReadOnlyList<Wire.Label> Labels { get; init; } = [];
 
     /// <summary>
     /// The version of its software, told to everybody who wants to know who is there; empty: it neither watches nor tells.

@@ -1,5 +1,3 @@
-using Quorate.Kernel.Typed;
-
 namespace Quorate.Storage;
 
 /// <summary>The replicas that this directory holds beside the root's. They are written down beside the work, one write at a time.</summary>

@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Primitives.Space.Transactions;
-using Quorate.Runtime.Faces;
+using Quorate.Primitives;
+using Quorate.Primitives.Transactions;
+using Quorate.Runtime.Frontends;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

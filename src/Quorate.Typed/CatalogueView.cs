@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Primitives.Space.Groups;
-using Quorate.Primitives.Space.Transactions;
+using Quorate.Primitives;
+using Quorate.Primitives.Groups;
+using Quorate.Primitives.Transactions;
 using Quorate.Runtime.Groups;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

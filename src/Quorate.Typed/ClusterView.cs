@@ -1,9 +1,9 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime;
 using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Messages;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Messages;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

@@ -1,6 +1,6 @@
 using Quorate.Runtime;
-using Quorate.Runtime.Faces;
 using Quorate.Runtime.Fencing;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Membership;
 
 namespace Quorate.Typed;

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Numerics;
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
 using Quorate.Primitives.Tree;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Memory;
 using Quorate.Typed.Fencing;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

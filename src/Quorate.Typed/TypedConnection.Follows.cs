@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

@@ -1,7 +1,7 @@
 using System.Text;
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Memory;
 using Quorate.Runtime.Messages;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

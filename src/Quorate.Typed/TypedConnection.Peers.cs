@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Protocols.Gossip;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

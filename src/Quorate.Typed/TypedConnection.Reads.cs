@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

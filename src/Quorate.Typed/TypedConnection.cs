@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

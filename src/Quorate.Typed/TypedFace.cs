@@ -1,6 +1,5 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Runtime.Faces;
+using Quorate.Primitives;
+using Quorate.Runtime.Frontends;
 
 namespace Quorate.Typed;
 

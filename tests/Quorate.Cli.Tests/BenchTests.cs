@@ -1,4 +1,6 @@
-using Quorate.Cli.Bench;
+using Quorate.Commands;
+using Quorate.Lab.Bench;
+using Quorate.Lab.Sim;
 
 namespace Quorate.Cli.Tests;
 

@@ -1,6 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Quorate.Kernel.Doors;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Tests;
 

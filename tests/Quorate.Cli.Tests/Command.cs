@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Tests;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Bench;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
+using Quorate.Lab.Bench;
 using Xunit.Abstractions;
 
 namespace Quorate.Cli.Tests;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Bench;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
+using Quorate.Lab.Bench;
 
 namespace Quorate.Cli.Tests;
 
@@ -31,7 +31,7 @@ public partial class DevTests
         using (var client = BenchConnection.Open(servers[1]))
         {
             client.Sync("/kept");
-            Assert.Equal(Wire.NodeExists, client.Create("/kept", []).Error);
+            Assert.Equal(RawRequests.NodeExists, client.Create("/kept", []).Error);
         }
         await TransferAsync(http);
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Quorate.Cli.Bench;
+using Quorate.Lab.Bench;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;

@@ -1,4 +1,5 @@
-using Quorate.Runtime.Signatures.Doors;
+using Quorate.Commands;
+using Quorate.Runtime.Signatures.Cryptography;
 
 namespace Quorate.Cli.Tests;
 
@@ -61,13 +62,13 @@ public class KeysTests
     public void What_a_group_is_formed_with_is_a_part_of_it()
     {
         using var directory = new TemporaryDirectory();
-        Dev.LocalCluster Cluster(params string[] sets) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=pbft", .. sets]);
+        Commands.LocalCluster Cluster(params string[] sets) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=pbft", .. sets]);
         Assert.Contains("rotateEvery: 'x'", Assert.Throws<CommandException>(Cluster("rotateEvery=x").MakeKeys).Message, StringComparison.Ordinal);
         Cluster("rotateEvery=1000", "fastReads=true").MakeKeys();
         string text = File.ReadAllText(Cluster().KeysFile);
         var group = KeysFile.Parse(text, "pbft", out _)!;
         Assert.Equal((1000, true, text), (group.Rules.RotateEvery, group.Rules.FastReads, KeysFile.Write(group)));
-        Assert.Equal(group.Formed.Rules, Runtime.Formation.FormedList.Decode(group.Formed.Encode())!.Rules);
+        Assert.Equal(group.Formed.Rules, Runtime.Bootstrap.FormedList.Decode(group.Formed.Encode())!.Rules);
 
         // Nobody of a group without it believes a word of this one, and no directory changes sides.
         var without = KeysFile.Parse(text.Replace("rotateEvery=1000\n", ""), "pbft", out _)!;
@@ -129,11 +130,11 @@ public class KeysTests
         using var directory = new TemporaryDirectory();
         string file = Path.Combine(directory.Path, "group.keys");
         QuorateOptions Of(int id, int data) => new() { Id = id, Protocol = "pbft", Keys = file, Data = DataOf(directory, data) };
-        string Refused(int id, int data) => Assert.ThrowsAny<Exception>(() => Shell.KeyedPlace.Open(Of(id, data))).Message;
+        string Refused(int id, int data) => Assert.ThrowsAny<Exception>(() => Hosting.KeyedPlace.Open(Of(id, data))).Message;
         var members = Enumerable.Range(1, 4).Select(id => Shell.NewMember.Create((byte)id, DataOf(directory, id), "disk", new Address("127.0.0.1", 7100 + id))).ToArray();
         Assert.Contains(file, Refused(1, 1), StringComparison.Ordinal);
         File.WriteAllLines(file, members.Select(KeysFile.LineOf));
-        var place = Shell.KeyedPlace.Open(Of(3, 3));
+        var place = Hosting.KeyedPlace.Open(Of(3, 3));
         Assert.Equal((members[2].Key, members[2].Directory), (place.Key.Public, place.Self.Directory));
         Assert.Contains("no line for member 5", Refused(5, 1), StringComparison.Ordinal);
         Assert.Contains("another key for member 1", Refused(1, 2), StringComparison.Ordinal);
@@ -146,13 +147,13 @@ public class KeysTests
     public void A_local_cluster_makes_its_keys_once()
     {
         using var directory = new TemporaryDirectory();
-        Dev.LocalCluster Cluster(string protocol) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=" + protocol]);
+        Commands.LocalCluster Cluster(string protocol) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=" + protocol]);
         Cluster("raft").MakeKeys();
         Assert.False(File.Exists(Cluster("raft").KeysFile));
         Cluster("pbft").Empty(); // nothing is there yet
         Cluster("pbft").MakeKeys();
         string keys = File.ReadAllText(Cluster("pbft").KeysFile);
-        for (int id = 1; id <= 4; id++) Assert.Equal(id, Shell.KeyedPlace.Open(new QuorateOptions { Id = id, Protocol = "pbft", Keys = Cluster("pbft").KeysFile, Data = Cluster("pbft").DataOf(id - 1) }).Self.Id.Value);
+        for (int id = 1; id <= 4; id++) Assert.Equal(id, Hosting.KeyedPlace.Open(new QuorateOptions { Id = id, Protocol = "pbft", Keys = Cluster("pbft").KeysFile, Data = Cluster("pbft").DataOf(id - 1) }).Self.Id.Value);
         Cluster("pbft").MakeKeys();
         Assert.Equal(keys, File.ReadAllText(Cluster("pbft").KeysFile));
         File.Delete(Cluster("pbft").KeysFile);

@@ -4,12 +4,13 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Cli.Bench;
 using Quorate.Cli.Dev;
+using Quorate.Commands;
+using Quorate.Lab.Bench;
 using Quorate.Protocols.Pbft;
 using Quorate.Runtime.Certified;
 using Quorate.Runtime.Signatures;
-using Quorate.Runtime.Signatures.Doors;
+using Quorate.Runtime.Signatures.Cryptography;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;
@@ -126,11 +127,11 @@ public sealed class LiarTests : IDisposable
     private static string Read(BenchConnection client, string path)
     {
         var w = new ByteWriter();
-        Wire.Get(w, 77, Encoding.UTF8.GetBytes(path));
+        RawRequests.Get(w, 77, Encoding.UTF8.GetBytes(path));
         client.Socket.Send(w.Written);
         byte[] reply = new byte[4096];
         int have = 0;
-        while (Wire.FrameLength(reply.AsSpan(0, have)) == 0) have += client.Socket.Receive(reply.AsSpan(have));
+        while (RawRequests.FrameLength(reply.AsSpan(0, have)) == 0) have += client.Socket.Receive(reply.AsSpan(have));
         int length = BinaryPrimitives.ReadInt32BigEndian(reply.AsSpan(20));
         return Encoding.UTF8.GetString(reply, 24, length);
     }

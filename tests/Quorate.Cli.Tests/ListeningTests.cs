@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 using Quorate.Doors;
 
 namespace Quorate.Cli.Tests;

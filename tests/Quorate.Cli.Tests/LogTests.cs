@@ -4,7 +4,8 @@ using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Quorate.Doors;
+using Quorate.Commands;
+using Quorate.Hosting;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;

@@ -1,7 +1,7 @@
-using Quorate.Doors;
-using Quorate.Shell;
-using Quorate.Storage.Doors;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Hosting;
+using Quorate.Shell;
+using Quorate.Storage.FileSystem;
 
 namespace Quorate.Cli.Tests;
 

@@ -1,5 +1,6 @@
 using Quorate.Cli.Serve;
-using Quorate.Shell;
+using Quorate.Commands;
+using Quorate.Hosting;
 
 namespace Quorate.Cli.Tests;
 

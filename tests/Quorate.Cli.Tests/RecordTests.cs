@@ -1,8 +1,9 @@
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Cli.Bench;
+using Quorate.Lab.Bench;
 using Quorate.Runtime.Recorder;
+using Quorate.Runtime.Recorder.Capture;
 using Quorate.Runtime.Recorder.Doors;
 using Quorate.Shell;
 
@@ -200,7 +201,7 @@ public sealed class RecordTests : IDisposable
             // 200 KB each, and no state: a read of a node that is not there.
             var asking = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value).Socket;
             var w = new ByteWriter();
-            Wire.Get(w, 1, Encoding.ASCII.GetBytes("/" + new string('n', 200_000)));
+            RawRequests.Get(w, 1, Encoding.ASCII.GetBytes("/" + new string('n', 200_000)));
             var reply = new byte[64];
             for (int i = 0; i < 500; i++)
             {

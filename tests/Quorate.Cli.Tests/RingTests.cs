@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Ask;
-using Quorate.Cli.Dev;
+using Quorate.Cli.Operate;
+using Quorate.Commands;
 using Quorate.Http;
 
 namespace Quorate.Cli.Tests;

@@ -2,6 +2,7 @@ using System.Net.Http;
 using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Serve;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Tests;
 
@@ -103,7 +104,7 @@ public sealed partial class SecuritySettingsTests : IDisposable
     {
         var lines = Enumerable.Range(1, 4).Select(id =>
         {
-            var key = Runtime.Signatures.Doors.MemberKey.Create(Path.Join(_directory.Path, $"m{id}"));
+            var key = Runtime.Signatures.Cryptography.MemberKey.Create(Path.Join(_directory.Path, $"m{id}"));
             return $"{id}\t127.0.0.1:710{id}\t000000000000000{id}\t{key.Public}";
         });
         Assert.True(KeysFile.Parse(string.Join('\n', lines), "pbft", out string reason) is not null, reason);

@@ -1,8 +1,8 @@
 using System.Net.Http;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Bench;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
+using Quorate.Lab.Bench;
 
 namespace Quorate.Cli.Tests;
 
@@ -34,7 +34,7 @@ public partial class ServeTests
                 Assert.Equal(member.Pid.ToString(System.Globalization.CultureInfo.InvariantCulture), File.ReadAllText(pidFile).Trim());
                 using (var client = BenchConnection.Open(zookeeper))
                 {
-                    int expected = signal == Signals.Kill ? 0 : Wire.NodeExists;
+                    int expected = signal == Signals.Kill ? 0 : RawRequests.NodeExists;
                     Assert.Equal(expected, client.Create("/kept", "x"u8).Error);
                     Assert.Equal(0, client.Set("/kept"u8, "y"u8).Error);
                 }
@@ -49,7 +49,7 @@ public partial class ServeTests
         }
         var (again, address, _) = Serve(Path.Combine(directory.Path, "data"));
         using (again)
-        using (var client = BenchConnection.Open(address)) Assert.Equal(Wire.NodeExists, client.Create("/kept", []).Error);
+        using (var client = BenchConnection.Open(address)) Assert.Equal(RawRequests.NodeExists, client.Create("/kept", []).Error);
     }
 
     /// <summary>`quorate serve` alone has no address for others: it says so, and keeps its data when it gets one and another joins.</summary>
@@ -75,7 +75,7 @@ public partial class ServeTests
             using var joiner = Command.Start("serve", "--id", "2", "--members", $"{one},2={two}", "--data", data + "2", "--zookeeper", "127.0.0.1:0", "--http", "none", "--set", "segmentBytes=33554432");
             joiner.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
             using var client = BenchConnection.Open(Address.Parse(Regex.Match(joiner.Out, @"zookeeper=(\S+)").Groups[1].Value, out _)!.Value);
-            Assert.Equal(Wire.NodeExists, client.Create("/kept", []).Error);
+            Assert.Equal(RawRequests.NodeExists, client.Create("/kept", []).Error);
         }
     }
 
@@ -84,7 +84,7 @@ public partial class ServeTests
     public void Members_that_all_moved_find_each_other_by_their_new_lists()
     {
         using var directory = new TemporaryDirectory();
-        foreach (int expected in new[] { 0, Wire.NodeExists })
+        foreach (int expected in new[] { 0, RawRequests.NodeExists })
         {
             int peer = LocalCluster.FreePorts(2).Peer;
             string both = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"1=127.0.0.1:{peer},2=127.0.0.1:{peer + 1}");

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Quorate.Cli.Serve;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Tests;
 
@@ -126,7 +127,7 @@ public class SettingsTests
 
     private static void AreLabelled(QuorateOptions options) => Assert.Equal(
         [("films", "disk=ssd,zone=a,b"), ("orders", "")],
-        options.WantedGroups().Select(static g => (g.Name, Kernel.Typed.Labels.Text(g.Labels))));
+        options.WantedGroups().Select(static g => (g.Name, Wire.Labels.Text(g.Labels))));
 
     private static void AreBoth(QuorateOptions options) => Assert.Equal(
         [("orders", 8, null), ("cache", 4, "primary-backup")],

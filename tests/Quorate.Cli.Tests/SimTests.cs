@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Quorate.Lab.Sim;
 using Quorate.Simulation;
 using Quorate.Simulation.Shrink;
 

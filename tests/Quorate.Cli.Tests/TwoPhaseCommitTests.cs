@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Tests;
 

@@ -1,4 +1,4 @@
-using Quorate.Shell;
+using Quorate.Hosting;
 
 namespace Quorate.Cli.Tests;
 

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 using Quorate.Shell;
 
 namespace Quorate.Docs.Tests;

@@ -30,7 +30,7 @@ public class PackageTests(Outside outside)
     public void The_client_is_a_small_package()
     {
         using var package = ZipFile.OpenRead(FileOf("Quorate.Client"));
-        AssertAssemblies(package, ".Client", ".Kernel");
+        AssertAssemblies(package, ".Client", ".Kernel", ".Wire");
         string[] beside = ["README.md", "CHANGELOG.md", "lib/net10.0/Quorate.Client.xml"];
         foreach (string file in beside) Assert.NotNull(package.GetEntry(file));
         Assert.Equal(

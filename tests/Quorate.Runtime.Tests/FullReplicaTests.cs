@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Memory;
 using Quorate.Runtime.Tests.Harness;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests;
 

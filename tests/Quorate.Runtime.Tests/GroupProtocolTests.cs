@@ -1,5 +1,3 @@
-using Quorate.Runtime;
-
 namespace Quorate.Runtime.Tests;
 
 /// <summary>What every protocol that keeps the tree owes its users beside agreement.</summary>

@@ -1,4 +1,4 @@
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 
 namespace Quorate.Runtime.Tests;
 

@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests;
 

@@ -1,4 +1,4 @@
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Sessions;
 using Quorate.Runtime.Tests.Harness;
 using Quorate.Simulation;

@@ -1,5 +1,3 @@
-using Quorate.Storage;
-
 namespace Quorate.Storage.Tests;
 
 /// <summary>DESIGN §9: the steady state of the journal allocates nothing an entry.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using Quorate.Storage;
-using Quorate.Storage.Doors;
+using Quorate.Storage.FileSystem;
 
 namespace Quorate.Storage.Tests;
 

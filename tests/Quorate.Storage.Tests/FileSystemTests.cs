@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using Quorate.Storage.Doors;
+using Quorate.Storage.FileSystem;
 
 namespace Quorate.Storage.Tests;
 

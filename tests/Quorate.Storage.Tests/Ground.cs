@@ -1,6 +1,5 @@
 using Quorate.Simulation;
-using Quorate.Storage;
-using Quorate.Storage.Doors;
+using Quorate.Storage.FileSystem;
 
 namespace Quorate.Storage.Tests;
 

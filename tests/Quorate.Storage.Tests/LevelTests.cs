@@ -1,5 +1,3 @@
-using Quorate.Storage;
-
 namespace Quorate.Storage.Tests;
 
 /// <summary>One suite, run at three levels and over both disks (DESIGN §2): behind one contract.</summary>

@@ -1,5 +1,3 @@
-using Quorate.Storage;
-
 namespace Quorate.Storage.Tests;
 
 /// <summary>The heap that the logs of one journal may need (storage.md §3.4).</summary>

@@ -8,23 +8,26 @@ public static class Arrows
     private static readonly SortedDictionary<string, string[]> s_mayReference = new(StringComparer.Ordinal)
     {
         ["Quorate.Kernel"] = [],
+        ["Quorate.Wire"] = ["Quorate.Kernel"],
         ["Quorate.Protocols"] = ["Quorate.Kernel"],
-        ["Quorate.Primitives"] = ["Quorate.Kernel"],
+        ["Quorate.Primitives"] = ["Quorate.Wire"],
         ["Quorate.Storage"] = ["Quorate.Kernel"],
-        ["Quorate.Transport"] = ["Quorate.Kernel"],
+        ["Quorate.Transport"] = ["Quorate.Wire"],
         ["Quorate.Runtime"] = ["Quorate.Kernel", "Quorate.Protocols", "Quorate.Primitives", "Quorate.Storage", "Quorate.Transport"],
         ["Quorate.ZooKeeper"] = ["Quorate.Runtime"],
         ["Quorate.Typed"] = ["Quorate.Runtime"],
-        ["Quorate.Client"] = ["Quorate.Kernel"],
+        ["Quorate.Client"] = ["Quorate.Wire"],
         ["Quorate"] = ["Quorate.ZooKeeper", "Quorate.Typed", "Quorate.Client"],
         ["Quorate.Simulation"] = ["Quorate.ZooKeeper", "Quorate.Typed", "Quorate.Client"],
-        ["Quorate.Cli"] = ["Quorate", "Quorate.Simulation"],
+        ["Quorate.Commands"] = ["Quorate"],
+        ["Quorate.Lab"] = ["Quorate.Commands", "Quorate.Simulation"],
+        ["Quorate.Cli"] = ["Quorate.Commands", "Quorate.Lab"],
         ["Quorate.DistributedLock"] = ["Quorate.Client"],
         ["Quorate.AspNetCore"] = ["Quorate.Client"],
     };
 
     /// <summary>Other projects use only the framework, and on .NET 8 the packages that later frameworks contain.</summary>
-    private static readonly string[] s_mayUsePackages = ["Quorate.Cli", "Quorate.DistributedLock"];
+    private static readonly string[] s_mayUsePackages = ["Quorate.Commands", "Quorate.DistributedLock"];
 
     public static IReadOnlyList<Breach> Judge(IEnumerable<(string Project, string Xml)> projects)
     {

@@ -3,7 +3,7 @@ namespace Quorate.Style;
 public class FenceTests
 {
     [Fact]
-    public void Nothing_outside_doors_and_shells_knows_time_chance_threads_or_hash_order() => Verdict.None(Fence.Judge(House.Sources("src")));
+    public void Only_exempt_places_use_clocks_randomness_threads_or_hash_order() => Verdict.None(Fence.Judge(House.Sources("src")));
 
     [Theory]
     [InlineData("long X() => DateTime.UtcNow.Ticks;", "DateTime")]
@@ -41,11 +41,17 @@ public class FenceTests
     }
 
     [Theory]
-    [InlineData("src/Quorate.Storage/Doors/Snippet.cs")]
-    [InlineData("src/Quorate/Shell/Snippet.cs")]
+    [InlineData("src/Quorate.Storage/FileSystem/Snippet.cs")]
+    [InlineData("src/Quorate.Client/Locks/Snippet.cs")]
     [InlineData("src/Quorate.Cli/Snippet.cs")]
-    public void Doors_shells_and_the_command_line_are_outside(string name) =>
+    public void Exempt_places_are_not_checked(string name) =>
         Assert.Empty(Fence.Judge([new Source(name, "class Snippet { long X() => DateTime.UtcNow.Ticks; }")]));
+
+    [Theory]
+    [InlineData("src/Quorate.Client/Core/Snippet.cs")]
+    [InlineData("src/Quorate.Storage/Doors/Snippet.cs")]
+    public void Other_places_are_checked(string name) =>
+        Assert.NotEmpty(Fence.Judge([new Source(name, "class Snippet { long X() => DateTime.UtcNow.Ticks; }")]));
 
     [Fact]
     public void Lookups_and_sorted_walks_pass() =>

@@ -1,7 +1,7 @@
 using System.Text;
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Tests.Space.Groups;
+using Quorate.Primitives.Tests.RowStores.Groups;
 using Quorate.Typed.Tests.Ground;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 

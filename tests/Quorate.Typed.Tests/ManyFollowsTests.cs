@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
 using Quorate.Typed.Tests.Ground;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 

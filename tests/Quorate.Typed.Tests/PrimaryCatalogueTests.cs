@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space.Groups;
-using Quorate.Primitives.Tests.Space;
-using Quorate.Primitives.Tests.Space.Groups;
+using Quorate.Primitives.Groups;
+using Quorate.Primitives.Tests.RowStores;
+using Quorate.Primitives.Tests.RowStores.Groups;
 using Quorate.Protocols.PrimaryBackup;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 

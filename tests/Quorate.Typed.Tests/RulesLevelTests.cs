@@ -1,4 +1,3 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Membership;
 using Quorate.Typed.Tests.Ground;
 

@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Typed.Tests.Ground;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.ZooKeeper.Tests.Ground;
 
 namespace Quorate.ZooKeeper.Tests;

@@ -1,5 +1,4 @@
 using System.Text;
-using Quorate.Primitives.Tree;
 using Quorate.ZooKeeper.Tests.Ground;
 
 namespace Quorate.ZooKeeper.Tests;

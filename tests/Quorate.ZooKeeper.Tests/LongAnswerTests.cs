@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.ZooKeeper.Client;
+using Quorate.Simulation.ZooKeeperClients;
 using Quorate.ZooKeeper.Tests.Ground;
 
 namespace Quorate.ZooKeeper.Tests;

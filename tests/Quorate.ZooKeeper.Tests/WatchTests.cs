@@ -1,4 +1,4 @@
-using Quorate.ZooKeeper.Client;
+using Quorate.Simulation.ZooKeeperClients;
 using Quorate.ZooKeeper.Tests.Ground;
 
 namespace Quorate.ZooKeeper.Tests;

@@ -1,5 +1,5 @@
 using System.Threading.RateLimiting;
-using Quorate.Client.Shell;
+using Quorate.Client;
 
 namespace Quorate.AspNetCore;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.RateLimiting;
-using Quorate.Client.Shell;
+using Quorate.Client;
 
 namespace Quorate.AspNetCore;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Quorate.Cli.Serve;
+using Quorate.Commands;
 using Quorate.Runtime;
 using Quorate.Runtime.Signatures;
 

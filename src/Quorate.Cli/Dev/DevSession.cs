@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Dev;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Quorate.Http;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Cli.Http;
 

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Quorate.Http;
-using Quorate.Kernel.Doors;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Http;
 

@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
-using Quorate.Kernel.Doors;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Http;
 

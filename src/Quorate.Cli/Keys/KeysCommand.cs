@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Quorate.Commands;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Keys;

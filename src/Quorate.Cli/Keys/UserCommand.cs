@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text;
-using Quorate.Shell;
-using Quorate.Storage.Doors;
+using Quorate.Commands;
+using Quorate.Hosting;
+using Quorate.Storage.FileSystem;
 using Quorate.Typed;
 
 namespace Quorate.Cli.Keys;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using Quorate.Cli.Ask;
-using Quorate.Cli.Typed;
-using Quorate.Client.Shell;
+using Quorate.Cli.Data;
+using Quorate.Cli.Operate;
+using Quorate.Client;
 
 namespace Quorate.Cli.Prompt;
 

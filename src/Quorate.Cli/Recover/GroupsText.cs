@@ -1,6 +1,6 @@
 using System.Globalization;
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
+using Quorate.Wire;
 
 namespace Quorate.Cli.Recover;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
-using Quorate.Runtime.Formation;
+using Quorate.Commands;
+using Quorate.Runtime.Bootstrap;
 
 namespace Quorate.Cli.Recover;
 

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
-using Quorate.Doors;
+using Quorate.Commands;
+using Quorate.Hosting;
 using Quorate.Primitives;
 using Quorate.Protocols.PrimaryBackup;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Storage;
-using Quorate.Storage.Doors;
-using Quorate.Transport.Doors;
+using Quorate.Storage.FileSystem;
+using Quorate.Transport.Sockets;
 using Quorate.Typed;
 
 namespace Quorate.Cli.Recover;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Quorate.Primitives;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Storage;
 
 namespace Quorate.Cli.Recover;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Quorate.Commands;
 using Quorate.Runtime.Recorder;
 using Quorate.Runtime.Recorder.Doors;
 using Quorate.Shell;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Serve;
 

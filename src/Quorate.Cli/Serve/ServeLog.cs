@@ -3,8 +3,9 @@ using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Quorate.Shell;
 using Microsoft.Extensions.Logging;
+using Quorate.Commands;
+using Quorate.Hosting;
 
 namespace Quorate.Cli.Serve;
 

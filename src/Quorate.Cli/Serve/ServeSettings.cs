@@ -1,3 +1,5 @@
+using Quorate.Commands;
+
 namespace Quorate.Cli.Serve;
 
 /// <summary>

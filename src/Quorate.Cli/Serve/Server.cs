@@ -1,11 +1,13 @@
 using System.Globalization;
+using Microsoft.AspNetCore.Http;
 using Quorate.Cli.Http;
+using Quorate.Commands;
 using Quorate.Doors;
+using Quorate.Hosting;
 using Quorate.Http;
-using Quorate.Kernel.Doors;
 using Quorate.Runtime.Registers;
 using Quorate.Shell;
-using Microsoft.AspNetCore.Http;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Serve;
 

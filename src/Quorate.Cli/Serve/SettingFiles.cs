@@ -1,7 +1,8 @@
-using Quorate.Kernel.Doors;
+using Quorate.Commands;
+using Quorate.Hosting;
 using Quorate.Runtime;
 using Quorate.Runtime.Membership;
-using Quorate.Shell;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Serve;
 

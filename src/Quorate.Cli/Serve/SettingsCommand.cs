@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
+using Quorate.Commands;
 using Spectre.Console;
 
 namespace Quorate.Cli.Serve;

@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 

@@ -1,4 +1,4 @@
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 

@@ -1,5 +1,3 @@
-using Quorate.Kernel.Typed;
-
 namespace Quorate.Kernel;
 
 /// <summary>What prepare is told beside the request.</summary>
@@ -127,18 +125,6 @@ internal interface INumberingMachine
 {
     /// <summary>Every count goes on so much higher.</summary>
     void SkipNumbers(int count);
-}
-
-/// <summary>A machine that takes part in transactions that span several partitions (transactions.md §3).</summary>
-internal interface IPreparingMachine
-{
-    /// <summary>Gets a value indicating whether any transaction waits here for its decision.</summary>
-    bool HasPrepared { get; }
-
-    /// <summary>Adds transactions that wait here for their decision, prepared at this zxid at the latest.</summary>
-    void CollectPrepared(long newest, List<TransactionId> into);
-
-    bool IsPrepared(in TransactionId id);
 }
 
 /// <summary>A machine with things of its own that grow old (container and TTL nodes). Only the leader asks, and proposes what comes as ordinary requests of session 0.</summary>

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
 using Quorate.Primitives.Tree;
+using Quorate.Wire;
 
 namespace Quorate.Primitives.Convergent;
 

@@ -1,5 +1,3 @@
-using Quorate.Primitives.Space;
-
 namespace Quorate.Primitives.Convergent;
 
 /// <summary>Enumerates the entries of one leaf in the order of their keys. No entry may be added or removed meanwhile.</summary>

@@ -1,5 +1,3 @@
-using Quorate.Kernel.Typed;
-
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary><see cref="ViewRules"/> as the catalogue of groups calls them.</summary>

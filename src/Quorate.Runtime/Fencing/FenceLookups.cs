@@ -1,8 +1,8 @@
 using System.Text;
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Sessions;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Fencing;
 
@@ -33,7 +33,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     private ulong Run => member.Store.Identity.Run;
 
     /// <summary>Determines whether this member's catalog places the lock in the partition that has these sessions.</summary>
-    public bool IsLocal(ReadOnlySpan<byte> fenceName, Faces.ISessions sessions) =>
+    public bool IsLocal(ReadOnlySpan<byte> fenceName, Frontends.ISessions sessions) =>
         FindGroup(fenceName) is { } group && PartitionIn(group, fenceName) is { } home && groups.Find(home.Number)?.Sessions == sessions;
 
     /// <summary>Gets the names of the groups that can have granted a lock.</summary>
@@ -44,11 +44,11 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     /// Gets the group of the partition that has these sessions: empty for the root, and <see langword="null"/> if it is the root of a
     /// cluster in which no other group has locks.
     /// </summary>
-    public string? GroupOf(Faces.ISessions sessions) => groups.All.FirstOrDefault(p => p.Sessions == sessions) is { } partition
+    public string? GroupOf(Frontends.ISessions sessions) => groups.All.FirstOrDefault(p => p.Sessions == sessions) is { } partition
         ? groups.FindSeat(partition.Number)?.Group : _hasGroups ? "" : null;
 
     /// <summary>Starts a lookup if its name has no group and may stand for a lock outside the default group.</summary>
-    public bool TryBeginBare(FenceLookup lookup, Faces.ISessions sessions)
+    public bool TryBeginBare(FenceLookup lookup, Frontends.ISessions sessions)
     {
         bool isBare = FenceName.IsBare(lookup.Fence.Name);
         Mutants.Swap(Mutant.BareFenceIsDefault, ref isBare, false);

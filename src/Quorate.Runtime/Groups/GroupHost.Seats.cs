@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Storage;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 

@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
 using Quorate.Storage;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 

@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 

@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Protocols.Quorums;
 using Quorate.Storage;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Quorate.Kernel.Typed;
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 

@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Health;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 

@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Runtime.Membership;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Health;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Groups;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Health;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Groups;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Health;
 

@@ -72,7 +72,7 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
         if (!sessions.Serving || sessions.ConfigurationIndex == 0 || sessions.Configuration.Find(peer) is not null) return;
         var w = mesh.Begin(peer, FrameKind.Formation);
         if (w is null) return;
-        w.Byte((byte)Formation.FormationFrame.Removed);
+        w.Byte((byte)Bootstrap.FormationFrame.Removed);
         w.Int64(sessions.ConfigurationIndex);
         mesh.End(peer);
     }

@@ -59,7 +59,7 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         var known = new List<ClusterConfiguration>();
         foreach (var (_, configuration) in lost.Configurations) known.Add(configuration);
         if (!lost.Configurations.Any(static c => c.Partition == 0) && lost.Identity.Formed
-            && Formation.FormedList.Decode(lost.Identity.Formation.Span) is { } formed) known.Add(formed.Configuration);
+            && Bootstrap.FormedList.Decode(lost.Identity.Formation.Span) is { } formed) known.Add(formed.Configuration);
         return known;
     }
 

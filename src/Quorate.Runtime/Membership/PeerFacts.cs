@@ -1,8 +1,8 @@
 using System.Text;
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Memory;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Membership;
 

@@ -1,7 +1,7 @@
 using System.Text;
-using Quorate.Kernel.Typed;
 using Quorate.Protocols.Gossip;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Membership;
 

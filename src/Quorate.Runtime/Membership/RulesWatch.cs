@@ -1,5 +1,3 @@
-using Quorate.Kernel.Typed;
-
 namespace Quorate.Runtime.Membership;
 
 /// <summary>Determines the level of replicated rules that this member may use (primitives.md §12).</summary>

@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Memory;
 

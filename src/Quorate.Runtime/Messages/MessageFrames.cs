@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Messages;
 

@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Protocols.Broadcast;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Messages;
 

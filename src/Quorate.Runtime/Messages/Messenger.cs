@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Memory;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Messages;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Quorate.Protocols.CasPaxos;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Replica;
 using Quorate.Storage;

@@ -1,5 +1,5 @@
 using Quorate.Protocols.Totem;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Replica;
 using Quorate.Transport;
 

@@ -6,7 +6,7 @@ internal struct RequestSlot
     public int Offset, Length;
 
     /// <summary>The connection that waits for it; null at the leader's queue of another member, or when the connection is gone.</summary>
-    public Faces.SessionConnection? Connection;
+    public Frontends.SessionConnection? Connection;
 
     /// <summary>The number of the frame on the link to the leader that carried it last; 0: none yet on this link.</summary>
     public long SentIn;
@@ -57,7 +57,7 @@ internal sealed class RequestRing
     }
 
     /// <summary>Adds a request with the next number, which it returns.</summary>
-    public long Add(CommandKind kind, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, Faces.SessionConnection? connection)
+    public long Add(CommandKind kind, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, Frontends.SessionConnection? connection)
     {
         if (Count == _slots.Length) GrowSlots();
         int length = first.Length + second.Length, offset = Room(length);

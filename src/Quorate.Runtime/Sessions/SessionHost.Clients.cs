@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Replica;
 
 namespace Quorate.Runtime.Sessions;

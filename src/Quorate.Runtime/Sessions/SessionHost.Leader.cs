@@ -458,7 +458,7 @@ internal sealed partial class SessionHost
         _stale.Clear();
     }
 
-    private readonly List<Faces.SessionConnection> _stale = [];
+    private readonly List<Frontends.SessionConnection> _stale = [];
 
     /// <summary>Beats to every member of the configuration, each interval: in the turn in which the core beats, so that both cost one wake and one packet, and not in one a little earlier that has another reason.</summary>
     private void Lead()

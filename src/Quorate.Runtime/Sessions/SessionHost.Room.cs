@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
 using Quorate.Protocols.Quorums;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Sessions;
 

@@ -16,7 +16,7 @@ internal sealed partial class SessionHost
 
     /// <inheritdoc/>
     public string NotServingReason =>
-        _mesh.Partition == 0 ? Faces.ClosingReasons.NotServing : $"partition {_mesh.Partition} does not serve at this member";
+        _mesh.Partition == 0 ? Frontends.ClosingReasons.NotServing : $"partition {_mesh.Partition} does not serve at this member";
 
     /// <summary>
     /// When this partition must be asked at the latest, before a client is read, whether it still may serve. The past: in each turn.

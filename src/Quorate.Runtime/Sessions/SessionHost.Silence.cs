@@ -1,4 +1,4 @@
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 
 namespace Quorate.Runtime.Sessions;
 

@@ -1,7 +1,7 @@
 using Quorate.Protocols.Gossip;
 using Quorate.Protocols.Pbft;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Fencing;
-using Quorate.Runtime.Formation;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Messages;

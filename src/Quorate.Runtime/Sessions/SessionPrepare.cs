@@ -219,15 +219,15 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         bool locked = session is { Locks.Length: > 0 };
         var password = session?.Password ?? p.Password;
         bool fits = locked ? SessionHost.Fits(session!, connection.Member, given) : password == given;
-        var verdict = ended ? Faces.HandshakeVerdict.UnknownSession
-            : !fits ? Faces.HandshakeVerdict.WrongPassword
-            : locked && session!.Attached.Member != connection.Member ? Faces.HandshakeVerdict.Claimed
-            : Faces.HandshakeVerdict.Attached;
+        var verdict = ended ? Frontends.HandshakeVerdict.UnknownSession
+            : !fits ? Frontends.HandshakeVerdict.WrongPassword
+            : locked && session!.Attached.Member != connection.Member ? Frontends.HandshakeVerdict.Claimed
+            : Frontends.HandshakeVerdict.Attached;
         if (timeout == 0) timeout = pending ? p.TimeoutMillis : session?.TimeoutMillis ?? 0; // it keeps what it has
         command.WriteHeader(into);
         into.Byte((byte)verdict);
         into.Int32(timeout);
-        if (verdict != Faces.HandshakeVerdict.Attached) return;
+        if (verdict != Frontends.HandshakeVerdict.Attached) return;
         Remember(request.Session, new PendingSession { Attached = connection, Password = password, TimeoutMillis = timeout });
     }
 

@@ -1,5 +1,5 @@
 using Quorate.Protocols.Pbft;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 
 namespace Quorate.Runtime.Signatures;
 

@@ -1,5 +1,5 @@
+using Quorate.Simulation.ZooKeeperClients;
 using Quorate.ZooKeeper;
-using Quorate.ZooKeeper.Client;
 
 namespace Quorate.Simulation.Checkers;
 

@@ -1,11 +1,11 @@
 using System.Text;
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Fencing;
 

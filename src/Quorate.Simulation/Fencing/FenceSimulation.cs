@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Network;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Fencing;
 

@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives;
 using Quorate.Runtime.Sessions;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 

@@ -1,9 +1,9 @@
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.Typed.Queues;
+using Quorate.Wire;
 using Told = Quorate.Simulation.Typed.Queues.Told;
 
 namespace Quorate.Simulation.Groups;

@@ -1,9 +1,9 @@
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 

@@ -1,9 +1,9 @@
-using Quorate.Kernel.Typed;
+using Quorate.Primitives;
 using Quorate.Primitives.Convergent;
-using Quorate.Primitives.Space;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Typed.Gossip;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 

@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Groups;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 

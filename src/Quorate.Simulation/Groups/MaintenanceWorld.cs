@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives;
 using Quorate.Runtime.Health;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 

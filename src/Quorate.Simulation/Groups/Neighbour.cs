@@ -1,8 +1,8 @@
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 

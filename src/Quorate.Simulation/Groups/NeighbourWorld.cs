@@ -1,10 +1,10 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime;
 using Quorate.Runtime.Membership;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 

@@ -1,7 +1,6 @@
 using Quorate.Primitives;
-using Quorate.Primitives.Space;
 using Quorate.Protocols.PrimaryBackup;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
 using Quorate.Storage;

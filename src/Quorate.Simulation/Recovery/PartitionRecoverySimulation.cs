@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Membership;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Recovery;
 

@@ -1,8 +1,7 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives;
-using Quorate.Primitives.Space;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Recovery;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Quorate.ZooKeeper.Client;
+using Quorate.Simulation.ZooKeeperClients;
 
 namespace Quorate.Simulation.Scenarios;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
+using Quorate.Simulation.ZooKeeperClients;
 using Quorate.ZooKeeper;
-using Quorate.ZooKeeper.Client;
 
 namespace Quorate.Simulation.Scenarios;
 

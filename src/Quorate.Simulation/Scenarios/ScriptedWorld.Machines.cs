@@ -119,7 +119,7 @@ internal sealed partial class ScriptedWorld
         var client = new ScriptedClient(this, name, begin, servers.ConvertAll(s => MemberOf(s).ClientAddress), timeout);
         _clients.Add(name, client);
         client.Begin(words.Setting("session") is { } other ? ClientOf(other) as ScriptedClient : null);
-        if (!later) Until(words, () => client.Client.State == ZooKeeper.Client.ClientState.Connected ? null : $"{name} is {client.Client.State}");
+        if (!later) Until(words, () => client.Client.State == ZooKeeperClients.ClientState.Connected ? null : $"{name} is {client.Client.State}");
     }
 
     /// <summary><c>typed X n1 n2 timeout=4s</c>: the same with the core of Quorate.Client.</summary>

@@ -1,6 +1,6 @@
 using Quorate.Primitives;
 using Quorate.Protocols.PrimaryBackup;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Simulation.Served;
 using Quorate.Storage;
 using Quorate.Typed;

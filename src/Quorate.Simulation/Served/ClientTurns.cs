@@ -1,6 +1,6 @@
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Time;
-using Quorate.ZooKeeper.Client;
+using Quorate.Simulation.ZooKeeperClients;
 
 namespace Quorate.Simulation.Served;
 

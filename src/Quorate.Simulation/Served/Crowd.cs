@@ -3,7 +3,7 @@ using System.Text;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Time;
-using Quorate.ZooKeeper.Client;
+using Quorate.Simulation.ZooKeeperClients;
 
 namespace Quorate.Simulation.Served;
 

@@ -1,6 +1,6 @@
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
 using Quorate.Protocols.Zab;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;

@@ -1,7 +1,7 @@
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Time;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Served;
 

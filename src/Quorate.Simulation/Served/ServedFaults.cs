@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Simulation.Faults;
 using Quorate.Simulation.Network;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Served;
 

@@ -1,5 +1,5 @@
 using Quorate.Protocols.Zab;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Served;

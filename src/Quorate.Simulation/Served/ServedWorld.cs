@@ -1,6 +1,6 @@
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
 using Quorate.Protocols.Zab;
-using Quorate.Runtime.Formation;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Memory;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Faults;
@@ -189,7 +189,7 @@ internal sealed class ServedWorld : IMemberWorld
     {
         if (_options.World == WorldKind.Queues) Work.Applied(change);
         if (!HasLocks || _groups is { Partition: 0 }) return;
-        if (change.Kind == Kernel.Typed.PrimitiveKind.ReaderWriterLock) Shared.Applied(change);
+        if (change.Kind == Wire.PrimitiveKind.ReaderWriterLock) Shared.Applied(change);
         int line = LineRows.FindBusy(change);
         if (line >= 0 && change.Version > _busyAt[line])
         {

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Quorate.Simulation.Checkers;
+using Quorate.Simulation.ZooKeeperClients;
 using Quorate.ZooKeeper;
-using Quorate.ZooKeeper.Client;
 
 namespace Quorate.Simulation.Served;
 

@@ -4,8 +4,8 @@ using System.Text;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Time;
+using Quorate.Simulation.ZooKeeperClients;
 using Quorate.ZooKeeper;
-using Quorate.ZooKeeper.Client;
 
 namespace Quorate.Simulation.Served;
 

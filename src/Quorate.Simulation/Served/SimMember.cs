@@ -1,10 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives;
-using Quorate.Primitives.Space;
 using Quorate.Primitives.Tree;
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Runtime;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Memory;
@@ -17,6 +15,7 @@ using Quorate.Simulation.Time;
 using Quorate.Storage;
 using Quorate.Typed;
 using Quorate.Typed.Gossip;
+using Quorate.Wire;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.Served;

@@ -1,4 +1,4 @@
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
 using Quorate.Runtime.Memory;
 using Quorate.Runtime.Sessions;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.SmallLimits;
 

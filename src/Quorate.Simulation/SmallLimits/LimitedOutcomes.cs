@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.SmallLimits;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed;
 

@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Primitives.Space.Lines;
+using Quorate.Primitives;
+using Quorate.Primitives.Locks;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed;
 

@@ -1,7 +1,7 @@
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed;
 

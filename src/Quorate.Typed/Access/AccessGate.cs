@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

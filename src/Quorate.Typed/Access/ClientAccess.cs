@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Runtime.Faces;
+using Quorate.Primitives;
+using Quorate.Runtime.Frontends;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

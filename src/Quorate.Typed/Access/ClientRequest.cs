@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 

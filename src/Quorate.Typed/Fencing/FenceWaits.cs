@@ -1,7 +1,7 @@
 using System.Text;
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Faces;
 using Quorate.Runtime.Fencing;
+using Quorate.Runtime.Frontends;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Fencing;
 

@@ -1,9 +1,9 @@
-using Quorate.Kernel.Typed;
+using Quorate.Primitives;
 using Quorate.Primitives.Convergent;
-using Quorate.Primitives.Space;
 using Quorate.Runtime;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Gossip;
 

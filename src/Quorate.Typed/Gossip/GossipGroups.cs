@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 using Quorate.Runtime;
 using Quorate.Runtime.Groups;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Gossip;
 

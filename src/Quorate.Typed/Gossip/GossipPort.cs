@@ -1,5 +1,5 @@
 using Quorate.Runtime;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 
 namespace Quorate.Typed.Gossip;
 

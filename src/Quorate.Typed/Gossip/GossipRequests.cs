@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Gossip;
 

@@ -1,10 +1,10 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 using Quorate.Runtime;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Storage;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Gossip;
 

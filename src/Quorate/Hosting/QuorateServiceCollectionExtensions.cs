@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 using Quorate;
-using Quorate.Own;
+using Quorate.Custom;
 using Quorate.Shell;
 
 namespace Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Http;
 

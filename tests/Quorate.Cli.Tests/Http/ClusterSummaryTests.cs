@@ -1,5 +1,3 @@
-using Quorate.Http;
-
 namespace Quorate.Cli.Tests.Http;
 
 /// <summary>The sentence that an operator reads first, case by case.</summary>

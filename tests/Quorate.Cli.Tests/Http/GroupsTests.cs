@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
-using Quorate.Cli.Ask;
-using Quorate.Http;
+using Quorate.Cli.Operate;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Http;

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Http;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Cli.Dev;
 using Quorate.Cli.Http;
+using Quorate.Commands;
 using Quorate.Http;
 using Quorate.Shell;
 

@@ -1,5 +1,5 @@
 using System.Net.Http;
-using Quorate.Cli.Ask;
+using Quorate.Cli.Operate;
 
 namespace Quorate.Cli.Tests.Http;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Tests.Typed;
 

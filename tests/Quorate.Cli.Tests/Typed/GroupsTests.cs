@@ -1,5 +1,5 @@
 using System.Globalization;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Tests.Typed;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Tests.Typed;
 

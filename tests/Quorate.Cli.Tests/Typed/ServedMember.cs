@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Tests.Typed;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Core;
 

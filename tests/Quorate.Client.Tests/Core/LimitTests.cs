@@ -1,5 +1,5 @@
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Core;
 

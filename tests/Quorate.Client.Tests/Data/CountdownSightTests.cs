@@ -1,5 +1,4 @@
-using Quorate.Client.Shell;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Data;
 

@@ -1,5 +1,4 @@
-using Quorate.Client.Shell;
-using Quorate.Client.Tests.Shell;
+using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 
@@ -55,9 +54,9 @@ public class CountdownTests(OneMember member) : IClassFixture<OneMember>
         Assert.True(sight.HasEnded(News(new(9, 77))));
     }
 
-    private static ByteWriter News(Kernel.Typed.CountdownRow row)
+    private static ByteWriter News(Wire.CountdownRow row)
     {
-        byte[] value = new byte[Kernel.Typed.CountdownRow.Bytes];
+        byte[] value = new byte[Wire.CountdownRow.Bytes];
         row.Write(value);
         var news = new ByteWriter();
         new RowNews { Kind = RowNewsKind.There, Value = value }.Write(news);

@@ -1,4 +1,4 @@
-using Quorate.Client.Tests.Shell;
+using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 

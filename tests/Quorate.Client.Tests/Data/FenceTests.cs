@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using Quorate.Client.Shell;
-using Quorate.Client.Tests.Shell;
+using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Client.Shell;
 
 namespace Quorate.Client.Tests.Data;
 

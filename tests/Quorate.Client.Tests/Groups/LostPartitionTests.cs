@@ -1,5 +1,5 @@
-using Quorate.Client.Tests.Shell;
-using Quorate.Kernel.Typed;
+using Quorate.Client.Tests.Connected;
+using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Groups;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Hosting;

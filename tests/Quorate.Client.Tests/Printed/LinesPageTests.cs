@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Quorate.Client.Tests.Shell;
+using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Printed;
 

@@ -1,7 +1,7 @@
 using Quorate.Client.Core;
+using Quorate.Client.Tests.Connected;
 using Quorate.Client.Tests.Core;
-using Quorate.Client.Tests.Shell;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Queues;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Quorate.Client.Tests.Shell;
+using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Queues;
 

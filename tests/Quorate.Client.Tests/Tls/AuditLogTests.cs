@@ -1,5 +1,5 @@
-using Quorate.Runtime.Faces;
-using Quorate.Shell;
+using Quorate.Hosting;
+using Quorate.Runtime.Frontends;
 
 namespace Quorate.Client.Tests.Tls;
 

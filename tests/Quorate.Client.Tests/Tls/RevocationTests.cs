@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Hosting;
 using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Tls;
@@ -66,7 +67,7 @@ public sealed class RevocationTests
         using var authority = new Authority();
         string others = "anyone - read=*\n", file = authority.Write("users", $"{others}ann {UserLine.SecretOf("right")} write=*\n");
         await using var member = await StartAsync(authority, file);
-        await using var wire = new Shell.CutWire(member.ZooKeeper);
+        await using var wire = new Connected.CutWire(member.ZooKeeper);
         await using var ann = QuorateClient.Create(wire.Address + ";user=ann;password=right;sessionTimeout=00:00:40");
         await using var anyone = QuorateClient.Create(member.ZooKeeper);
         using var limit = new CancellationTokenSource(s_limit);

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Quorate.Shell;
+using Quorate.Hosting;
 using Quorate.Typed;
 
 namespace Quorate.Client.Tests.Tls;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Hosting;
 using Quorate.Shell;
 using Quorate.Typed;
 

@@ -1,6 +1,6 @@
+using Quorate.Client.Tests.Connected;
 using Quorate.Client.Tests.Groups;
-using Quorate.Client.Tests.Shell;
-using Quorate.Kernel.Typed;
+using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Transactions;
 

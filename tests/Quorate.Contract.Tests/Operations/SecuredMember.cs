@@ -1,5 +1,3 @@
-using Quorate.Tests;
-
 namespace Quorate.Contract.Tests.Operations;
 
 /// <summary>A member with TLS, users and an audit log, set up as docs/security.md describes.</summary>

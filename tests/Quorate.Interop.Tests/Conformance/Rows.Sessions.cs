@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Quorate.Interop.Tests.Wire;
 
 namespace Quorate.Interop.Tests.Conformance;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Quorate.Interop.Tests.Wire;
 
 namespace Quorate.Interop.Tests.Conformance;
 

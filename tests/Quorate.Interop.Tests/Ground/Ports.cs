@@ -1,4 +1,4 @@
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 
 namespace Quorate.Interop.Tests.Ground;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Quorate.Interop.Tests.Ground;
-using Quorate.Tests;
 using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Kills;

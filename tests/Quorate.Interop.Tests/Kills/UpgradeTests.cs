@@ -3,7 +3,6 @@ using System.Text.Json;
 using Quorate.Interop.Tests.Ground;
 using Quorate.Interop.Tests.Typed;
 using Quorate.Interop.Tests.Wire;
-using Quorate.Tests;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Kills;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Quorate.Interop.Tests.Ground;
-using Quorate.Tests;
 
 namespace Quorate.Interop.Tests.Typed;
 

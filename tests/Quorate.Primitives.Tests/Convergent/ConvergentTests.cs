@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
+using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.Convergent;
 

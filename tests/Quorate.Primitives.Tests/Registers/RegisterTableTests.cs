@@ -1,5 +1,4 @@
 using System.Text;
-using Quorate.Kernel;
 using Quorate.Primitives.Registers;
 
 namespace Quorate.Primitives.Tests.Registers;

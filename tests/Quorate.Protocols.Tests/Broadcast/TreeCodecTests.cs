@@ -1,4 +1,3 @@
-using Quorate.Kernel;
 using Quorate.Protocols.Broadcast;
 
 namespace Quorate.Protocols.Tests.Broadcast;

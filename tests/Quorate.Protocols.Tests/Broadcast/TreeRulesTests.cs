@@ -1,4 +1,3 @@
-using Quorate.Kernel;
 using Quorate.Protocols.Broadcast;
 using static Quorate.Protocols.Tests.Broadcast.TreeStage;
 

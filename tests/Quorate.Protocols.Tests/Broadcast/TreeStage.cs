@@ -1,5 +1,4 @@
 using System.Text;
-using Quorate.Kernel;
 using Quorate.Protocols.Broadcast;
 
 namespace Quorate.Protocols.Tests.Broadcast;

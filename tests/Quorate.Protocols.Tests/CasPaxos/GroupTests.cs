@@ -1,6 +1,4 @@
 using Quorate.Protocols.CasPaxos;
-using Quorate.Protocols.Paxos;
-using Quorate.Protocols.Tests.Paxos;
 
 namespace Quorate.Protocols.Tests.CasPaxos;
 

@@ -1,4 +1,3 @@
-using Quorate.Kernel;
 using Quorate.Protocols.Gossip;
 
 namespace Quorate.Protocols.Tests.Gossip;

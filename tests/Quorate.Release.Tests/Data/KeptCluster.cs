@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 using Quorate.Shell;
 
 namespace Quorate.Release.Tests.Data;

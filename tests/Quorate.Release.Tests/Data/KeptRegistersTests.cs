@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Kernel;
 using Quorate.Protocols.CasPaxos;
 using Quorate.Shell;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using Quorate.Cli.Dev;
+using Quorate.Commands;
 
 namespace Quorate.Release.Tests.Offered;
 

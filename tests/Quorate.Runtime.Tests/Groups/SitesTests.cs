@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Groups;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests.Groups;
 

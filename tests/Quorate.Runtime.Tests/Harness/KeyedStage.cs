@@ -2,7 +2,7 @@ using System.Text;
 using Quorate.Primitives.Tree;
 using Quorate.Protocols.Pbft;
 using Quorate.Runtime.Certified;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Signatures;
 using Quorate.Simulation;
 using Quorate.Simulation.Signatures;

@@ -1,4 +1,4 @@
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Sessions;
 using Quorate.Storage;
 

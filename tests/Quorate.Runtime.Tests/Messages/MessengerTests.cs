@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Messages;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests.Messages;
 

@@ -1,7 +1,6 @@
 using System.Text;
-using Quorate.Kernel;
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Messages;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests.Messages;
 

@@ -1,4 +1,4 @@
-using Quorate.Runtime.Recorder.Doors;
+using Quorate.Runtime.Recorder.Capture;
 using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Tests.Recorder;

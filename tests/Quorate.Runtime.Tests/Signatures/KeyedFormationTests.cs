@@ -48,7 +48,7 @@ public class KeyedFormationTests
         public void Pump(Instant now) { }
         public void Note(NoteKind kind, int level, string text) { }
         public IStateMachine CreateMachine() => new ListMachine();
-        public Faces.IFace CreateFace(IStateMachine machine, Faces.ISessions sessions, Member member) => new Resident.Faceless();
+        public Frontends.IFace CreateFace(IStateMachine machine, Frontends.ISessions sessions, Member member) => new Resident.Faceless();
     }
 
     [Fact]

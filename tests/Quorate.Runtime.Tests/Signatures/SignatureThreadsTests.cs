@@ -1,6 +1,6 @@
 using Quorate.Protocols.Pbft;
 using Quorate.Runtime.Signatures;
-using Quorate.Runtime.Signatures.Doors;
+using Quorate.Runtime.Signatures.Cryptography;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Tests.Signatures;

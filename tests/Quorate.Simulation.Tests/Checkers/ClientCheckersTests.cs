@@ -1,6 +1,6 @@
 using Quorate.Simulation.Checkers;
+using Quorate.Simulation.ZooKeeperClients;
 using Quorate.ZooKeeper;
-using Quorate.ZooKeeper.Client;
 
 namespace Quorate.Simulation.Tests.Checkers;
 

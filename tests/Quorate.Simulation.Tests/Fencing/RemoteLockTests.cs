@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Fencing;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Fencing;
 

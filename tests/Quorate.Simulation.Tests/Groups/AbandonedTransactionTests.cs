@@ -1,9 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives;
-using Quorate.Primitives.Space;
-using Quorate.Primitives.Space.Transactions;
+using Quorate.Primitives.Transactions;
 using Quorate.Simulation.Fencing;
 using Quorate.Simulation.Network;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 

@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Groups;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 

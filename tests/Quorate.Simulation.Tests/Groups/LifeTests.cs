@@ -1,7 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
-using Quorate.Storage;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 

@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Memory;
 using Quorate.Simulation.Groups;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 

@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 

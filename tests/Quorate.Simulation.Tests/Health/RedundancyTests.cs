@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Health;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 using static Quorate.Simulation.Tests.Health.ReadinessTests;
 
 namespace Quorate.Simulation.Tests.Health;

@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Health;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Health;
 

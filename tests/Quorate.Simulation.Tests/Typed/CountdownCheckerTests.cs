@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
 using Quorate.Simulation.Typed.Queues;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Typed;
 

@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Primitives.Space.Lines;
+using Quorate.Primitives;
+using Quorate.Primitives.Locks;
 using Quorate.Simulation.Typed;
 using Quorate.Simulation.Typed.ReadWrite;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Typed;
 

@@ -1,5 +1,3 @@
-using Quorate.Transport;
-
 namespace Quorate.Transport.Tests.World;
 
 /// <summary>A small network in memory: seeded delays and chunking, streams that stay in order, cuts, partitions, dead and stopped members.</summary>

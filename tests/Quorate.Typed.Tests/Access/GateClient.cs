@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Typed.Tests.Ground;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Access;
 

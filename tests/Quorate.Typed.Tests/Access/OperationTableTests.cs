@@ -1,6 +1,6 @@
 using System.Globalization;
-using Quorate.Kernel.Typed;
-using static Quorate.Kernel.Typed.PrimitiveKind;
+using Quorate.Wire;
+using static Quorate.Wire.PrimitiveKind;
 
 namespace Quorate.Typed.Tests.Access;
 

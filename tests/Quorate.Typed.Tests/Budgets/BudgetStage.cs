@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
 using Quorate.Typed.Tests.Ground;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Budgets;
 

@@ -1,8 +1,8 @@
-using Quorate.Kernel.Typed;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
 using Quorate.Typed.Tests.Access;
 using Quorate.Typed.Tests.Ground;
+using Quorate.Wire;
 using static Quorate.Typed.Tests.Budgets.BudgetStage;
 
 namespace Quorate.Typed.Tests.Budgets;

@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Memory;
+using Quorate.Wire;
 using static Quorate.Typed.Tests.Budgets.BudgetStage;
 
 namespace Quorate.Typed.Tests.Budgets;

@@ -1,4 +1,3 @@
-using Quorate.Kernel.Typed;
 using Quorate.Simulation;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Fencing;
@@ -6,6 +5,7 @@ using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Fuzz;
 

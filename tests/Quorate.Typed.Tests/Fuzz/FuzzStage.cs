@@ -1,7 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives;
 using Quorate.Runtime;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Memory;
@@ -10,8 +9,9 @@ using Quorate.Runtime.Tests.Harness;
 using Quorate.Simulation;
 using Quorate.Storage;
 using Quorate.Transport;
-using Quorate.Transport.Doors;
+using Quorate.Transport.Sockets;
 using Quorate.Typed.Gossip;
+using Quorate.Wire;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Typed.Tests.Fuzz;

@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Runtime;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Fuzz;
 

@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 using Quorate.Simulation;
 using Quorate.Typed.Gossip;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Gossip;
 

@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives.Convergent;
 using Quorate.Typed.Gossip;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Gossip;
 

@@ -1,6 +1,6 @@
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Tests.Harness;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Ground;
 

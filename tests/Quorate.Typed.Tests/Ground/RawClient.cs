@@ -1,6 +1,6 @@
 using System.Text;
-using Quorate.Kernel.Typed;
 using Quorate.Runtime.Tests.Harness;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Ground;
 
@@ -288,5 +288,5 @@ internal sealed class RawClient : IConnectionOwner
     }
 
     /// <summary>The network breaks it, and the member is told.</summary>
-    public void Break() => ((Wire)_connection).Break();
+    public void Break() => ((Runtime.Tests.Harness.Wire)_connection).Break();
 }

@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 
 namespace Quorate.Typed.Tests.Ground;
 

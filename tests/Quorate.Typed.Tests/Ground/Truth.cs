@@ -1,7 +1,7 @@
 using System.Text;
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
+using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Ground;
 

@@ -1,10 +1,8 @@
-using Quorate.Kernel.Typed;
 using Quorate.Primitives;
-using Quorate.Primitives.Space;
 using Quorate.Primitives.Tree;
 using Quorate.Protocols.Raft;
 using Quorate.Runtime;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
@@ -12,6 +10,7 @@ using Quorate.Runtime.Tests.Harness;
 using Quorate.Simulation;
 using Quorate.Storage;
 using Quorate.Typed.Gossip;
+using Quorate.Wire;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Typed.Tests.Ground;

@@ -9,7 +9,7 @@ internal sealed class FaceWorld : INotes
     private long _numbers;
 
     public FaceWorld(FaceOptions? options = null, TreeOptions? tree = null, bool atOnce = true, IEnsemble? ensemble = null,
-        Runtime.Faces.IAudit? audit = null)
+        Runtime.Frontends.IAudit? audit = null)
     {
         Tree = new DataTree(tree ?? new TreeOptions());
         Sessions = new FakeSessions(Tree) { AtOnce = atOnce };

@@ -1,5 +1,5 @@
 using Quorate.Primitives.Tree;
-using Quorate.Runtime.Faces;
+using Quorate.Runtime.Frontends;
 
 namespace Quorate.ZooKeeper.Tests.Ground;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using Quorate.ZooKeeper.Client;
+using Quorate.Simulation.ZooKeeperClients;
 
 namespace Quorate.ZooKeeper.Tests.Ground;
 

@@ -1,5 +1,5 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 

@@ -1,7 +1,7 @@
+using Quorate.Client;
 using Quorate.Client.Core;
-using Quorate.Client.Shell;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 

@@ -1,7 +1,7 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Primitives.Space.Queues;
+using Quorate.Primitives;
+using Quorate.Primitives.Queues;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 

@@ -1,6 +1,6 @@
-using Quorate.Kernel.Typed;
-using Quorate.Primitives.Space;
-using Quorate.Primitives.Space.Lines;
+using Quorate.Primitives;
+using Quorate.Primitives.Locks;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.ReadWrite;
 

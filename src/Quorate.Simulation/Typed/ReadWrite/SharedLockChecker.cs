@@ -1,4 +1,4 @@
-using Quorate.Primitives.Space;
+using Quorate.Primitives;
 
 namespace Quorate.Simulation.Typed.ReadWrite;
 

@@ -1,7 +1,7 @@
 using Quorate.Client.Core;
-using Quorate.Kernel.Typed;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Typed.Queues;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.ReadWrite;
 

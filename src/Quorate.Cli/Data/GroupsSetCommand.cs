@@ -1,0 +1,48 @@
+using System.CommandLine;
+using System.Globalization;
+using Quorate.Commands;
+
+namespace Quorate.Cli.Data;
+
+/// <summary>`quorate groups set`: changes the number of replicas of a group.</summary>
+internal static class GroupsSetCommand
+{
+    private const string Default = "default";
+
+    public static Command Make(Talking talking, TimeoutOption timeout, Argument<string> name)
+    {
+        var replicas = new Option<string>("--replicas")
+        {
+            Description = $"members that hold each partition; {Default}: 3, or all members until there are 3", HelpName = "N",
+            Required = true,
+        };
+        var command = new Command("set", "Changes the number of replicas of a group, and waits until every partition has them.")
+        {
+            name, replicas,
+        };
+        command.SetAction(parsed => timeout.Run(parsed, cancelled => talking.RunAsync(parsed, async client =>
+        {
+            string group = parsed.GetValue(name)!;
+            int count = CountOf(parsed.GetValue(replicas)!.Trim());
+            // A call with a token waits through any outage, so an unreachable cluster must be reported first.
+            await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
+            var change = client.Groups.SetReplicasAsync(group, count, cancelled);
+            await GroupsCommand.ReportWhileAsync(change, () => WaitsForAsync(client, group, cancelled), cancelled).ConfigureAwait(false);
+            if (talking.IsJson(parsed)) Shown.Line(json => json.WriteNumber("replicas", count));
+            else if (count == 0) Console.WriteLine($"the group {group} follows the size of the cluster, up to 3 replicas");
+            else Console.WriteLine($"the group {group} has {count} {(count == 1 ? "replica" : "replicas")}");
+            return 0;
+        }), static () => "the cluster continues with a change that it has accepted; quorate groups shows how far it is"));
+        return command;
+    }
+
+    private static int CountOf(string given) => given.Equals(Default, StringComparison.OrdinalIgnoreCase) ? 0
+        : int.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0 ? count
+        : throw new CommandException($"--replicas: '{given}' is neither a number above 0 nor {Default}");
+
+    private static async Task<string> WaitsForAsync(QuorateClient client, string name, CancellationToken cancelled)
+    {
+        var group = (await client.Groups.ListAsync(cancelled).ConfigureAwait(false)).FirstOrDefault(g => g.Name == name);
+        return $"waiting for the partitions of {name}" + (group is { Trouble.Length: > 0 } ? ": " + Shown.Tame(group.Trouble) : "");
+    }
+}

@@ -1,0 +1,44 @@
+using System.Globalization;
+using Quorate.Commands;
+
+namespace Quorate.Cli.Data;
+
+/// <summary>A process with all that it has started, directly or not.</summary>
+internal static class ProcessTree
+{
+    /// <summary>
+    /// A shell that is told to end leaves what it runs at work, so everybody is told. Only Linux says who they are; elsewhere the
+    /// first alone is told.
+    /// </summary>
+    public static void Tell(int process, int signal)
+    {
+        foreach (int one in Of(process)) Signals.Send(one, signal);
+    }
+
+    /// <summary>The process itself first.</summary>
+    public static IReadOnlyList<int> Of(int process)
+    {
+        var tree = new List<int> { process };
+        if (!Directory.Exists("/proc/self")) return tree;
+        var parents = Directory.EnumerateDirectories("/proc").Select(path => Path.GetFileName(path))
+            .Where(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out _))
+            .Select(name => int.Parse(name, CultureInfo.InvariantCulture)).ToLookup(ParentOf);
+        for (int i = 0; i < tree.Count; i++) tree.AddRange(parents[tree[i]]);
+        return tree;
+    }
+
+    /// <summary>0: it has ended meanwhile.</summary>
+    private static int ParentOf(int process)
+    {
+        try
+        {
+            // PID (NAME) STATE PARENT ..., and a name may have brackets and spaces of its own.
+            string stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/stat"));
+            return int.Parse(stat[(stat.LastIndexOf(')') + 2)..].Split(' ')[1], CultureInfo.InvariantCulture);
+        }
+        catch (IOException)
+        {
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,27 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.Cli.Data;
+
+/// <summary>Prints the client's errors, and the entries that a watch leaves out, to standard error.</summary>
+internal sealed class StandardErrorLog : ILoggerFactory, ILogger
+{
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+    public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        if (logLevel >= LogLevel.Error || eventId.Id == (int)NoteKind.ClientUnreadable)
+            Console.Error.WriteLine("quorate: " + formatter(state, exception));
+    }
+
+    public void Dispose()
+    {
+        // It holds nothing.
+    }
+}

@@ -1,0 +1,93 @@
+using System.CommandLine;
+using System.Globalization;
+using Quorate.Commands;
+
+namespace Quorate.Cli.Data;
+
+/// <summary>
+/// The options of every command that uses Quorate's own client, and its exit codes: 0 done, 1 no member did it, 2 a wrong command line,
+/// 3 there is none.
+/// </summary>
+internal sealed class Talking
+{
+    public const int None = 3;
+    private readonly Option<string> _servers = ServersOption.Create();
+    private readonly Option<bool> _json = new("--json") { Description = "an object of JSON a line" };
+
+    private readonly TlsFlags _tls;
+    private readonly Option<string?> _user = new("--user") { Description = "who asks, where members have users", HelpName = "NAME" };
+    private readonly Option<string?> _password =
+        new("--password") { Description = "the user's password; default: QUORATE_PASSWORD", HelpName = "PASSWORD" };
+
+    private readonly Option<string> _group = new("--group")
+    {
+        Description = "the partition group (see: quorate groups)", HelpName = "NAME", DefaultValueFactory = _ => "default",
+    };
+
+    /// <param name="command">Gets the options.</param>
+    /// <param name="hasJson">It prints something that programs read.</param>
+    /// <param name="hasGroup">It is about primitives, which live in groups.</param>
+    /// <param name="isRecursive">Its subcommands have them, too, before their name as well as behind it.</param>
+    public Talking(Command command, bool hasJson = true, bool hasGroup = false, bool isRecursive = false)
+    {
+        _servers.Recursive = _user.Recursive = _password.Recursive = _json.Recursive = isRecursive;
+        if (hasGroup) command.Options.Add(_group);
+        command.Options.Add(_servers);
+        _tls = new TlsFlags(command, isRecursive);
+        command.Options.Add(_user);
+        command.Options.Add(_password);
+        if (hasJson) command.Options.Add(_json);
+    }
+
+    /// <summary>The client of a shell, for all its commands that do not name other servers.</summary>
+    public static QuorateClient? Kept { get; set; }
+
+    /// <summary>Where the command's primitive lives.</summary>
+    public QuorateGroup GroupOf(ParseResult parsed, QuorateClient client) => client.GetGroup(parsed.GetValue(_group)!);
+
+    public QuorateGossip GossipOf(ParseResult parsed, QuorateClient client) => client.GetGossip(parsed.GetValue(_group)!);
+
+    public string ServersOf(ParseResult parsed) => parsed.GetValue(_servers)!;
+
+    public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
+
+    /// <summary>Sets the action of a command that makes a few calls, which take the token of <c>--timeout</c>.</summary>
+    public void SetCalls(Command command, TimeoutOption timeout, Func<ParseResult, QuorateClient, CancellationToken, Task<int>> calls) =>
+        command.SetAction(parsed => timeout.RunCalls(parsed, cancelled => RunAsync(parsed, client => calls(parsed, client, cancelled))));
+
+    /// <summary>Throws a <see cref="CommandException"/> with one line for whatever the client or the members refuse.</summary>
+    /// <param name="parsed">The command line.</param>
+    /// <param name="work">What the command does. With no token of its own a call ends when no member answers.</param>
+    /// <param name="failed">The exit code when it went wrong.</param>
+    public async Task<int> RunAsync(ParseResult parsed, Func<QuorateClient, Task<int>> work, int failed = 1)
+    {
+        try
+        {
+            if (Kept is { } kept && parsed.GetResult(_servers) is null or { Implicit: true }) return await work(kept).ConfigureAwait(false);
+            // What others see as the holder of a lock: which process on which machine.
+            string name = string.Create(CultureInfo.InvariantCulture, $"{Environment.MachineName}, process {Environment.ProcessId}");
+            var options =
+                new QuorateClientOptions { ConnectionString = parsed.GetValue(_servers)!, ClientName = name, Tls = _tls.Of(parsed) };
+            options.LoggerFactory = new StandardErrorLog();
+            options.User = parsed.GetValue(_user) ?? "";
+            options.Password = parsed.GetValue(_password) ?? Environment.GetEnvironmentVariable(EnvironmentSettings.Password) ?? "";
+            var client = QuorateClient.Create(options);
+            await using var closing = client.ConfigureAwait(false);
+            return await work(client).ConfigureAwait(false);
+        }
+        catch (QuorateConfigurationException wrong)
+        {
+            throw new CommandException("--servers: " + wrong.Message);
+        }
+        catch (ArgumentException wrong)
+        {
+            string said = wrong.Message.ReplaceLineEndings(" "), named = $" (Parameter '{wrong.ParamName}')";
+            if (said.EndsWith(named, StringComparison.Ordinal)) said = $"{wrong.ParamName}: {said[..^named.Length]}";
+            throw new CommandException(said);
+        }
+        catch (Exception refused) when (refused is QuorateException or InvalidOperationException or FormatException)
+        {
+            throw new CommandException(refused.Message.ReplaceLineEndings(" "), failed);
+        }
+    }
+}

@@ -1,0 +1,197 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Builder;
+using Quorate.Commands;
+using Quorate.Http;
+using Quorate.Wire.Tls;
+
+namespace Quorate.Cli.Operate;
+
+/// <summary>
+/// Asks members over HTTP. One address is enough, for each member names the others; several may be given in case one is down.
+/// What only the leader can do goes on to the leader.
+/// </summary>
+internal static class Member
+{
+    /// <summary>Parses what --http was given.</summary>
+    public static IReadOnlyList<HttpPlace> Parse(string text) =>
+        [.. text.Split(',').Select(part =>
+            HttpPlace.Parse(part.Trim(), out string reason) ?? throw new CommandException($"--http: '{part}': {reason}"))];
+
+    /// <summary>The status of one member as it came; throws <see cref="CommandException"/> when nobody answers.</summary>
+    public static async Task<(MemberStatus Status, string Json)> StatusAsync(Asking asking, HttpPlace place)
+    {
+        var found = await FindAsync(asking, place).ConfigureAwait(false);
+        return found.Status is { } status ? (status, found.Body) : throw new CommandException($"{found.Place}: {ErrorOf(found.Body)}", 1);
+    }
+
+    /// <summary>Asks one after another, and whom they name as leader next, until one does it; throws with what the last one said.</summary>
+    public static async Task DoAsync(Asking asking, string path)
+    {
+        var asked = new HashSet<HttpPlace>();
+        var toAsk = new LinkedList<HttpPlace>(asking.Places);
+        string last = "";
+        while (toAsk.First is { Value: var given })
+        {
+            toAsk.RemoveFirst();
+            if (!asked.Add(given)) continue;
+            try
+            {
+                // What is posted may change things: it goes to a member only, never to another service at a mistyped address.
+                var place = (await FindAsync(asking, given).ConfigureAwait(false)).Place;
+                asked.Add(place);
+                var (code, body) = await PostAsync(asking, place, path).ConfigureAwait(false);
+                if (code == HttpStatusCode.OK) return;
+                last = $"{place}: {ErrorOf(body)}";
+                if (LeaderOf(body) is { } leader) toAsk.AddFirst(leader);
+            }
+            catch (CommandException unreachable) when (toAsk.Count > 0)
+            {
+                last = unreachable.Message; // another one may do it
+            }
+        }
+        throw new CommandException(last, 1);
+    }
+
+    /// <summary>What the first of them says that answers.</summary>
+    public static async Task<string> ReadAsync(Asking asking, string path)
+    {
+        string last = "";
+        foreach (var given in asking.Places)
+        {
+            try
+            {
+                var place = (await FindAsync(asking, given).ConfigureAwait(false)).Place;
+                var (code, body) = await SendAsync(asking, HttpMethod.Get, place, path, null).ConfigureAwait(false);
+                if (code == HttpStatusCode.OK) return body;
+                last = code == HttpStatusCode.NotFound ? $"{place}: it has no {path}: is it of an older release, or a ring, or registers?"
+                    : $"{place}: {ErrorOf(body)}";
+            }
+            catch (CommandException unreachable)
+            {
+                last = unreachable.Message; // another one may answer
+            }
+        }
+        throw new CommandException(last, 1);
+    }
+
+    /// <summary>What each of these members answers for itself, and whether it did what was asked.</summary>
+    public static async Task<IReadOnlyList<(HttpPlace Member, bool Done, string Said)>> AskEachAsync(Asking asking, string path)
+    {
+        var said = new List<(HttpPlace, bool, string)>();
+        foreach (var given in asking.Places)
+        {
+            try
+            {
+                var place = (await FindAsync(asking, given).ConfigureAwait(false)).Place;
+                var (code, body) = await PostAsync(asking, place, path).ConfigureAwait(false);
+                said.Add((given, code == HttpStatusCode.OK, code == HttpStatusCode.OK ? body.Trim() : ErrorOf(body)));
+            }
+            catch (CommandException unreachable)
+            {
+                said.Add((given, false, unreachable.Message));
+            }
+        }
+        return said;
+    }
+
+    /// <summary>The member at this place, or, when no prefix was given and none is at the root, where applications map theirs.</summary>
+    private static async Task<(HttpPlace Place, MemberStatus? Status, string Body)> FindAsync(Asking asking, HttpPlace given)
+    {
+        string said = "";
+        HttpPlace[] places = given.Prefix.Length > 0 ? [given] : [given, given with { Prefix = QuorateEndpoints.DefaultPrefix }];
+        foreach (var place in places)
+        {
+            var (code, body) = await SendAsync(asking, HttpMethod.Get, place, "/api/status", null).ConfigureAwait(false);
+            if (code == HttpStatusCode.OK && Read(body, ApiJson.Default.MemberStatus) is { } status) return (place, status, body);
+            if (code == HttpStatusCode.ServiceUnavailable && Read(body, ApiJson.Default.ApiError) is { Error.Length: > 0 })
+                return (place, null, body);
+            if (code is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
+                throw new CommandException($"{place}: {(int)code}: the application asks for authorization (see --header)", 1);
+            if (said.Length == 0) said = $"{(int)code}{(code == HttpStatusCode.OK ? " and no status" : "")}";
+        }
+        string elsewhere = given.Prefix.Length > 0 ? ""
+            : "; a member that is embedded in an application may have a prefix: --http HOST:PORT/PREFIX";
+        throw new CommandException($"{given}: that is no member's HTTP side: {said}{elsewhere}", 1);
+    }
+
+    /// <summary>A member that asks for the operator's key names the file that holds it: what this command may read, it shows.</summary>
+    private static async Task<(HttpStatusCode Code, string Body)> PostAsync(Asking asking, HttpPlace place, string path)
+    {
+        var answer = await SendAsync(asking, HttpMethod.Post, place, path, null).ConfigureAwait(false);
+        if (KeyAskedBy(answer.Code, answer.Body) is not { } key) return answer;
+        return await SendAsync(asking, HttpMethod.Post, place, path, key).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the operator's key if the response asks for it and this process can read it; otherwise null.</summary>
+    public static string? KeyAskedBy(HttpStatusCode code, string body) =>
+        code == HttpStatusCode.Forbidden && Read(body, ApiJson.Default.ApiError)?.KeyFile is { } file ? KeyIn(file) : null;
+
+    /// <summary>The server names the file, so it could name any: only one that is called so and looks so is taken for a key.</summary>
+    private static string? KeyIn(string file)
+    {
+        try
+        {
+            if (Path.GetFileName(file) != OperatorKey.FileName || !File.Exists(file)) return null;
+            string text = File.ReadAllText(file).Trim();
+            return OperatorKey.IsKey(text) ? text : null;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return null; // the member's answer says what is needed
+        }
+    }
+
+    private static async Task<(HttpStatusCode Code, string Body)> SendAsync(
+        Asking asking, HttpMethod method, HttpPlace place, string path, string? key)
+    {
+        var patience = TimeSpan.FromSeconds(3);
+        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = patience, SslOptions = asking.Tls };
+        using var client = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(15) };
+        using var request = new HttpRequestMessage(method, place.UriOf(path));
+        asking.Put(request);
+        if (key is not null) request.Headers.Add(OperatorKey.Header, key);
+        try
+        {
+            using var response = await client.SendAsync(request).ConfigureAwait(false);
+            if (response.Headers.Location is { } elsewhere && (int)response.StatusCode is >= 300 and < 400)
+                throw new CommandException($"{place}: it sends the question on to {elsewhere}: ask there, or see --header", 1);
+            return (response.StatusCode, await response.Content.ReadAsStringAsync().ConfigureAwait(false));
+        }
+        catch (HttpRequestException error)
+        {
+            if (error.InnerException is AuthenticationException no)
+            {
+                string refusal = (asking.Tls as TlsFileOptions)?.LastRefusal ?? TlsWords.Of(no);
+                throw new CommandException($"{place}: {refusal} (see --tls-authority)", 1);
+            }
+            string why = (error.InnerException as SocketException)?.Message ?? error.Message;
+            throw new CommandException($"{place}: {why} (is a member running there? see --http)", 1);
+        }
+        catch (TaskCanceledException)
+        {
+            throw new CommandException($"{place}: no answer", 1);
+        }
+    }
+
+    private static string ErrorOf(string body) =>
+        Read(body, ApiJson.Default.ApiError) is { Error: { Length: > 0 } text } ? text : body.Trim();
+
+    private static HttpPlace? LeaderOf(string body) =>
+        Read(body, ApiJson.Default.ApiError) is { LeaderHttp: { Length: > 0 } where } ? HttpPlace.Parse(where, out _) : null;
+
+    private static T? Read<T>(string body, JsonTypeInfo<T> type) where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(body, type);
+        }
+        catch (JsonException)
+        {
+            return null; // another server answers there
+        }
+    }
+}

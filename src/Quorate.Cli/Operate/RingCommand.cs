@@ -1,0 +1,91 @@
+using System.CommandLine;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Quorate.Commands;
+using Quorate.Http;
+
+namespace Quorate.Cli.Operate;
+
+/// <summary>`quorate ring`: hears what a ring alone delivers at one member, and sends lines.</summary>
+internal static class RingCommand
+{
+    public static Command Make()
+    {
+        var http = new Option<string>("--http")
+        {
+            Description = "the HTTP side of the member", DefaultValueFactory = _ => "127.0.0.1:8080", HelpName = "HOST:PORT",
+        };
+        var json = new Option<bool>("--json") { Description = "the deliveries as the member tells them, a line of JSON each" };
+        var command = new Command("ring",
+            "Shows the messages and configurations of a ring alone (serve --protocol totem --totem agreed) as they are delivered, "
+                + "and sends each line of its input. Ctrl-C ends it.") { http, json };
+        command.SetAction(parsed => Interrupt.Run(async cancelled =>
+        {
+            if (Member.Parse(parsed.GetValue(http)!) is not [var member]) throw new CommandException("--http: one member is asked");
+            var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(3) };
+            using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+            var where = member.UriOf("/ring");
+            var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            try
+            {
+                using var heard = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled).ConfigureAwait(false);
+                if (!heard.IsSuccessStatusCode)
+                    throw new CommandException(
+                        $"{member}: no ring alone runs there (serve --protocol totem --storage memory --totem agreed)", 1);
+                // Its own thread: nothing can take a read of the standard input back.
+                new Thread(() => Send(client, where, failed)) { IsBackground = true, Name = "input" }.Start();
+                await await Task.WhenAny(ShowAsync(heard, parsed.GetValue(json), cancelled), failed.Task).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is HttpRequestException or IOException)
+            {
+                throw new CommandException($"{member}: {error.Message}", 1);
+            }
+            throw new CommandException($"{member}: it ended", 1);
+        }));
+        return command;
+    }
+
+    private static async Task ShowAsync(HttpResponseMessage heard, bool json, CancellationToken cancelled)
+    {
+        using var lines = new StreamReader(await heard.Content.ReadAsStreamAsync(cancelled).ConfigureAwait(false));
+        while (await lines.ReadLineAsync(cancelled).ConfigureAwait(false) is { } line)
+            Console.WriteLine(json ? line : Words(JsonSerializer.Deserialize(line, RingJson.Default.RingLine)!));
+    }
+
+    /// <summary>A delivery is one line, and no message commands the terminal.</summary>
+    internal static string Words(RingLine line) => line.Kind switch
+    {
+        "message" => $"{line.From}: {string.Concat(line.Text!.Select(c => char.IsControl(c) ? '·' : c))}",
+        "ring" => $"-- ring {line.Ring}: members {string.Join(", ", line.Members!)}",
+        _ => $"-- going on together: {string.Join(", ", line.Members!)}",
+    };
+
+    private static (HttpStatusCode Code, string Body) Post(HttpClient client, Uri where, string line, string? key)
+    {
+        using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(line));
+        using var request = new HttpRequestMessage(HttpMethod.Post, where) { Content = content };
+        if (key is not null) request.Headers.Add(OperatorKey.Header, key);
+        using var answer = client.Send(request);
+        using var said = new StreamReader(answer.Content.ReadAsStream());
+        return (answer.StatusCode, said.ReadToEnd());
+    }
+
+    private static void Send(HttpClient client, Uri where, TaskCompletionSource failed)
+    {
+        try
+        {
+            string? key = null;
+            while (Console.In.ReadLine() is { } line)
+            {
+                var (code, body) = Post(client, where, line, key);
+                if (key is null && (key = Member.KeyAskedBy(code, body)) is not null) (code, body) = Post(client, where, line, key);
+                if (code != HttpStatusCode.OK) Program.Fail($"not sent: {body.Trim()}");
+            }
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or ObjectDisposedException)
+        {
+            failed.TrySetException(error is ObjectDisposedException ? new IOException("it ended") : error);
+        }
+    }
+}

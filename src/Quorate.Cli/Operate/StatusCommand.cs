@@ -1,0 +1,65 @@
+using System.CommandLine;
+using Quorate.Commands;
+using Spectre.Console;
+
+namespace Quorate.Cli.Operate;
+
+/// <summary>`quorate status`: how the cluster is in one sentence, then a member's own view as tables, or as JSON.</summary>
+internal static class StatusCommand
+{
+    public static Command Make()
+    {
+        var json = new Option<bool>("--json") { Description = "JSON instead of the tables" };
+        var verbose = new Option<bool>("--verbose") { Description = "what the protocol says of itself, too" };
+        var safeToStop = new Option<bool>("--safe-to-stop")
+        {
+            Description = "only whether the member can be stopped now without harm to any group: exit code 0 if so, otherwise 1",
+        };
+        var command = new Command("status", "Shows what a member says of itself and of its cluster.") { json, verbose, safeToStop };
+        var http = new AskingOptions(command);
+        command.SetAction(parsed => Interrupt.Run(async _ =>
+        {
+            bool whole = true;
+            var asking = http.Of(parsed);
+            bool asksStop = parsed.GetValue(safeToStop);
+            if (asksStop && asking.Places.Count > 1)
+                throw new CommandException("--safe-to-stop answers for one member at a time: give --http a single address");
+            foreach (var place in asking.Places)
+            {
+                try
+                {
+                    var (status, text) = await Member.StatusAsync(asking, place).ConfigureAwait(false);
+                    if (parsed.GetValue(json)) Console.Write(text);
+                    else if (asksStop) Console.WriteLine(StatusText.SafeToStop(status));
+                    else Show(status, parsed.GetValue(verbose));
+                    whole &= asksStop ? status.SafeToStop == true : status.Serving;
+                }
+                catch (CommandException silent) when (asking.Places.Count > 1)
+                {
+                    whole = false;
+                    Program.Fail(silent.Message); // the others are asked all the same
+                }
+            }
+            return whole ? 0 : 1;
+        }));
+        return command;
+    }
+
+    internal static void Show(MemberStatus status, bool verbose)
+    {
+        Console.WriteLine(status.Summary);
+        var about = new Table().Border(TableBorder.Rounded).HideHeaders().AddColumns("", "");
+        foreach (var (name, value) in StatusText.About(status, verbose)) about.AddRow(new Text(name), new Text(value));
+        AnsiConsole.Write(about);
+        var members = new Table().Border(TableBorder.Rounded).AddColumns(StatusText.Columns(status));
+        foreach (var m in status.Members) members.AddRow(StatusText.Row(status, m).Select(text => new Text(text)));
+        AnsiConsole.Write(members);
+        if (status.Groups.Count > 0)
+        {
+            var groups = new Table().Border(TableBorder.Rounded).AddColumns(StatusText.GroupColumns);
+            foreach (var g in status.Groups) groups.AddRow(StatusText.Row(g).Select(text => new Text(text)));
+            AnsiConsole.Write(groups);
+        }
+        if (StatusText.Hint(status) is { } hint) Console.WriteLine(hint);
+    }
+}

@@ -1,0 +1,154 @@
+using System.Globalization;
+using Quorate.Http;
+
+namespace Quorate.Cli.Operate;
+
+/// <summary>The words of `quorate status`.</summary>
+internal static class StatusText
+{
+    private const string Unknown = "?";
+
+    /// <summary>The member that was asked, and its cluster.</summary>
+    public static IEnumerable<(string Name, string Value)> About(MemberStatus s, bool verbose)
+    {
+        yield return ("member", $"{Text(s.Id)}, {RoleOf(s)}, up {TimeSpan.FromSeconds(Math.Round(s.UptimeSeconds)):c}");
+        if (IsRingAlone(s))
+        {
+            yield return ("ring", Words(s));
+            yield return ("version", VersionOf(s, verbose));
+            yield break;
+        }
+        if (s.Protocol == "caspaxos")
+        {
+            yield return ("registers", $"{Text(s.Nodes)} with a record here, {Text(s.DataBytes)} bytes; "
+                + $"{Text(s.Applied)} records written, storage {s.Storage}");
+            yield return ("group", $"changed {Text(s.Epoch)} times{(s.Change.Length > 0 ? "; " + s.Change : "")}");
+            yield return ("cluster", VersionOf(s, verbose));
+            yield break;
+        }
+        if (HasLeader(s)) yield return (s.Protocol == "pbft" ? "primary" : "leader", LeaderOf(s));
+        if (s.ClusterMayFail is { } mayFail) yield return ("redundancy", $"{MayFail(mayFail)}; {SafeToStop(s)}");
+        yield return ("log", $"committed {Text(s.Commit)}, applied {Text(s.Applied)}, zxid {s.Zxid}, storage {s.Storage}"
+            + RoomOf(s) + DamageOf(s));
+        yield return ("clients", $"{Text(s.Connections)} connections here at {s.ZooKeeper}, {Text(s.Watches)} watches; "
+            + $"{Text(s.Sessions)} sessions in the cluster");
+        yield return ("tree", $"{Text(s.Nodes)} znodes, {Text(s.DataBytes)} bytes");
+        yield return ("cluster", VersionOf(s, verbose));
+        if (verbose) yield return (s.Protocol, Words(s));
+    }
+
+    /// <summary>Says whether the member that was asked can be stopped now, and why not.</summary>
+    public static string SafeToStop(MemberStatus s) => s.SafeToStop switch
+    {
+        true => $"member {Text(s.Id)} is safe to stop",
+        false => $"member {Text(s.Id)} is not safe to stop: {s.WhyNotSafeToStop}",
+        null => $"member {Text(s.Id)} cannot tell whether it is safe to stop: it runs an older release, a register group or a ring",
+    };
+
+    private static string MayFail(int members) => members switch
+    {
+        < 0 => "not everything serves",
+        0 => "no member may fail",
+        1 => "1 member may fail",
+        _ => $"{Text(members)} members may fail",
+    };
+
+    public static string[] Columns(MemberStatus s) =>
+    [
+        "member", "peer address", .. HasLabels(s) ? s_labels : [], IsRingAlone(s) ? "on the ring" : "votes", "state", "applied",
+        .. TellsRoom(s) ? s_room : [], "http",
+    ];
+
+    private static readonly string[] s_room = ["room on disk"], s_labels = ["labels"];
+
+    private static bool HasLabels(MemberStatus s) => s.Members.Any(m => m.Labels.Length > 0);
+
+    /// <summary>Registers and rings alone do not tell each other of their disks.</summary>
+    private static bool TellsRoom(MemberStatus s) => s.Members.Any(m => m.FreeBytes is not null);
+
+    public static string[] Row(MemberStatus s, MemberView m) =>
+    [
+        Text(m.Id) + (m.Id != s.Leader || !HasLeader(s) ? "" : s.Protocol == "pbft" ? " primary" : " leads"),
+        m.Address.Length == 0 ? "none" : m.Address,
+        .. HasLabels(s) ? new[] { m.Labels } : [],
+        m.Voter ? "yes" : IsRingAlone(s) ? "no" : "learner",
+        StateOf(s, m),
+        m.Applied is { } applied ? Text(applied) + (m.Lags == true ? $", {Text(m.Behind ?? 0)} behind" : "") : Unknown,
+        .. TellsRoom(s) ? new[] { (m.FreeBytes is { } free ? Bytes(free) : Unknown) + (m.LowSpace ? ", FULL" : "") } : [],
+        m.Http.Length == 0 ? "none" : m.Http,
+    ];
+
+    public static string[] GroupColumns { get; } = ["group", "state", "partitions", "held here", "led here", "what is wrong"];
+
+    public static string[] Row(GroupStatus g) =>
+    [
+        g.Name, g.State + (g.Moving > 0 ? $", {Text(g.Moving)} moving" : ""), Text(g.Partitions), Text(g.Held), Text(g.Led),
+        string.Join("; ", new[] { SilentOf(g), g.Trouble }.Where(t => t.Length > 0)),
+    ];
+
+    private static string SilentOf(GroupStatus g) =>
+        g.Silent == 0 ? "" : $"{Text(g.Silent)} {(g.Silent == 1 ? "does" : "do")} not serve here";
+
+    /// <summary>What to do about a question mark; null when there is none.</summary>
+    public static string? Hint(MemberStatus s)
+    {
+        bool IsWhole(MemberView m) => !m.Linked || (m.Applied is not null && (m.FreeBytes is not null || !TellsRoom(s)));
+        if (IsRingAlone(s) || s.Members.All(IsWhole)) return null;
+        return s.Members.FirstOrDefault(m => m.Id == s.Leader && m.Id != s.Id && m.Http.Length > 0) is { } leader
+            ? $"?: not known to this member; ask the leader: quorate status --http {leader.Http}"
+            : "?: not known to this member; ask the member itself: quorate status --http HOST:PORT";
+    }
+
+    private static string RoleOf(MemberStatus s) => s.Role == "removed"
+        ? "removed from the cluster: stop it, or add it again"
+        : (IsRingAlone(s) ? $"of a ring alone ({s.Protocol})" : s.Role) + (s.Serving ? ", serves" : ", does not serve");
+
+    private static string LeaderOf(MemberStatus s)
+    {
+        string who = s.Leader == 0 ? "none known" : s.Leader == s.Id ? "this member" : "member " + Text(s.Leader);
+        return s.Protocol == "pbft" ? who : string.Create(CultureInfo.InvariantCulture, $"{who}, term {s.Term}");
+    }
+
+    private static string StateOf(MemberStatus s, MemberView m)
+    {
+        if (m.Linked) return "linked";
+        string since = m.Since.Length > 0 ? " since " + ClusterSummary.Clock(m.Since, s.Time) : "";
+        return "missing" + since + (m.Why.Length > 0 ? ": " + m.Why : "");
+    }
+
+    private static string RoomOf(MemberStatus s)
+    {
+        string[] full = [.. s.Members.Where(m => m.LowSpace || (m.Id == s.Id && s.LowSpace)).Select(m => Text(m.Id))];
+        string at = full.Length > 0 ? $" at member {string.Join(", ", full)}" : "";
+        return s.WritesRefused ? $", NO ROOM for new writes{at}" : full.Length > 0 ? $", NO ROOM{at}" : "";
+    }
+
+    private static string DamageOf(MemberStatus s) =>
+        s.Damaged > 0 ? $", DAMAGED: {Text(s.Damaged)} entries, the highest {s.DamagedHighest.ToString(CultureInfo.InvariantCulture)}" : "";
+
+    private static string VersionOf(MemberStatus s, bool verbose)
+    {
+        string cluster = IsRingAlone(s) ? "" : $"{s.Cluster}, protocol {s.Protocol}, ";
+        string directory = verbose ? string.Create(CultureInfo.InvariantCulture, $", directory {s.Directory}, run {s.Run}") : "";
+        return $"{cluster}version {s.Version}{directory}";
+    }
+
+    private static string Words(MemberStatus s) => string.Join(", ", s.Words.Select(w => w.Name + " " + w.Value));
+
+    private static bool IsRingAlone(MemberStatus s) => s.Protocol.StartsWith("totem ", StringComparison.Ordinal);
+
+    /// <summary>Who totem names as its leader does what one member must do for all, and leads nobody.</summary>
+    private static bool HasLeader(MemberStatus s) => s.Protocol is not ("totem" or "caspaxos") && !IsRingAlone(s);
+
+    private static string Text(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
+
+    private static string Bytes(long count)
+    {
+        string[] units = ["bytes", "kB", "MB", "GB", "TB", "PB"];
+        double size = count;
+        int unit = 0;
+        for (; size >= 1000 && unit < units.Length - 1; unit++) size /= 1000;
+        size = Math.Round(size, unit > 0 && size < 10 ? 1 : 0);
+        return string.Create(CultureInfo.InvariantCulture, $"{size} {units[unit]}");
+    }
+}

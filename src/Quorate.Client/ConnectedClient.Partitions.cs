@@ -1,0 +1,143 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using System.Text;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// A connection and a session for each partition that is used, made by the first call and closed with the client. No partition needs
+/// another one to serve (partitions.md §3).
+/// </summary>
+internal sealed partial class ConnectedClient
+{
+    /// <summary>Group names are case-insensitive, and transactions and grants identify a group by this object.</summary>
+    private readonly ConcurrentDictionary<string, ConnectedGroup> _groups = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The connections to gossip groups, by their names. Guarded by itself.</summary>
+    private readonly Dictionary<string, GossipLine> _lines = [];
+
+    /// <summary>By their numbers. Guarded by itself.</summary>
+    private readonly Dictionary<int, ClientThread> _partitions = [];
+
+    private volatile bool _isClosed;
+
+    /// <summary>It was disposed, or stopped by a fault.</summary>
+    public bool IsOver => _isClosed || Thread.IsOver;
+
+    public long TimeoutMicros => (long)_options.SessionTimeout.TotalMicroseconds;
+
+    [Experimental("QUORATE001")]
+    public override QuorateGroups Groups => new ConnectedGroups(this);
+
+    [Experimental("QUORATE001")]
+    public override QuorateMembers Members => new ConnectedMembers(this);
+
+    [Experimental("QUORATE001")]
+    public override QuorateMessages Messages => new ConnectedMessages(this);
+
+    public Messaging Messaging { get; } = new();
+
+    public override QuorateGroup GetGroup(string name)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        name = name.Trim(); // no group has blanks in its name, and people paste them
+        if (name.Equals(Name, StringComparison.OrdinalIgnoreCase)) return this;
+        int bytes = Encoding.UTF8.GetByteCount(name);
+        if (bytes > GroupRow.MostNameBytes)
+            throw new ArgumentException($"a group's name has at most {GroupRow.MostNameBytes} bytes as UTF-8, and not {bytes}",
+                nameof(name));
+        return _groups.GetOrAdd(name, static (said, client) => new ConnectedGroup(client, said), this);
+    }
+
+    [Experimental("QUORATE001")]
+    public override QuorateGossip GetGossip(string name)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        name = name.Trim();
+        return new ConnectedGossip(this, name);
+    }
+
+    /// <summary>Gets the connection to a gossip group, which is created by its first call.</summary>
+    public GossipLine LineOf(string group)
+    {
+        lock (_lines)
+        {
+            if (_isClosed) throw Closed();
+            if (_lines.TryGetValue(group, out var known)) return known;
+            var settings = SettingsOf(_options.ConnectionString.Split(','), partition: 0, root: Thread.Core.Servers);
+            return _lines[group] = new GossipLine(this, _options, settings, group);
+        }
+    }
+
+    /// <summary>Gives up all sessions of this client as if they had timed out, and completes when the members have ended them.</summary>
+    public async Task ExpireSessionsAsync(CancellationToken cancellationToken)
+    {
+        ClientThread[] all;
+        lock (_partitions) all = [Thread, .. _partitions.Values];
+        await Task.WhenAll(all.Select(thread => SessionExpiry.RunAsync(thread, cancellationToken))).ConfigureAwait(false);
+    }
+
+    /// <summary>Null: it was never used.</summary>
+    public ClientThread? Find(int partition)
+    {
+        lock (_partitions) return _partitions.GetValueOrDefault(partition);
+    }
+
+    /// <summary>For the root's thread only, which knows the members. Null: the client is closed.</summary>
+    public ClientThread? Open(int partition)
+    {
+        lock (_partitions)
+        {
+            if (_isClosed) return null;
+            if (_partitions.TryGetValue(partition, out var known)) return known;
+            int[] over = [.. _partitions.Where(static p => p.Value.IsOver).Select(static p => p.Key)]; // of deleted groups
+            foreach (int number in over) _partitions.Remove(number);
+            return _partitions[partition] = Begin(Thread.Core.Servers.All, partition);
+        }
+    }
+
+    private async Task ClosePartitionsAsync()
+    {
+        Task[] lines;
+        lock (_lines) lines = [.. _lines.Values.Select(static line => line.CloseAsync())];
+        await Task.WhenAll(lines).ConfigureAwait(false);
+        ClientThread[] open;
+        lock (_partitions) open = [.. _partitions.Values];
+        foreach (var one in open) one.TryPost(static at => at.Core.Close());
+        foreach (var one in open) await one.Ended.ConfigureAwait(false);
+    }
+
+    /// <summary>Forgets where groups are, and wakes the cores of their partitions, which end. Called on the root's thread.</summary>
+    private void OnReplaced()
+    {
+        foreach (var group in _groups.Values) group.Route!.Group = null;
+        lock (_partitions)
+        {
+            foreach (var partition in _partitions.Values) partition.TryPost(static _ => { });
+            _partitions.Clear();
+        }
+    }
+
+    private ClientThread Begin(IReadOnlyList<string> servers, int partition) =>
+        new(SettingsOf(servers, partition, partition == 0 ? null : Thread.Core.Servers), Log, _options.Tls, _options.Through);
+
+    /// <param name="root">The addresses of the root's core, or <see langword="null"/> for the settings of that core itself.</param>
+    private ClientSettings SettingsOf(IReadOnlyList<string> servers, int partition, ServerList? root) => new()
+    {
+        Servers = servers,
+        WatchesAddresses = root is null,
+        Root = root,
+        Partition = partition,
+        Identity = Identity,
+        OnReplaced = OnReplaced,
+        Name = _options.ClientName,
+        User = _options.User,
+        Password = _options.Password,
+        SessionTimeoutMillis = (int)_options.SessionTimeout.TotalMilliseconds,
+        Seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
+        Presence = root is null && !_options.IsHidden ? NewPresence() : null,
+    };
+}

@@ -1,0 +1,89 @@
+using System.Globalization;
+using Quorate.Client.Core;
+
+namespace Quorate.Client;
+
+/// <summary>The client over real sockets.</summary>
+internal sealed partial class ConnectedClient : QuorateClient
+{
+    private readonly QuorateClientOptions _options;
+
+    public ConnectedClient(QuorateClientOptions options)
+    {
+        _options = options;
+        Values = new ValueFormat(options);
+        Log = new ClientLog(options.LoggerFactory);
+        Losses = new LossNotifier(Log);
+        Thread = Begin(options.ConnectionString.Split(','), partition: 0);
+        Own = new ConnectedGroup(this);
+        Transactions = new SpreadTransactions(this);
+    }
+
+    /// <summary>The root's.</summary>
+    public ClientThread Thread { get; }
+
+    public SpreadTransactions Transactions { get; }
+
+    public ReservationGate Reservations { get; } = new();
+
+    public ValueFormat Values { get; }
+
+    public ClientLog Log { get; }
+
+    public LossNotifier Losses { get; }
+
+    public ClusterIdentity Identity { get; } = new();
+
+    public TimeSpan SessionTimeout => _options.SessionTimeout;
+
+    public TimeSpan? OperationTimeout => _options.OperationTimeout;
+
+    public ReadConsistency Reads => _options.Reads;
+
+    public override Task ConnectAsync(CancellationToken cancellationToken = default) =>
+        ServedCall.WaitAsync(Own.Of(Name), cancellationToken);
+
+    public override async ValueTask DisposeAsync()
+    {
+        await Transactions.DrainAsync().ConfigureAwait(false);
+        _isClosed = true;
+        Thread.TryPost(static root => root.Core.Close());
+        await ClosePartitionsAsync().ConfigureAwait(false);
+        await Thread.Ended.ConfigureAwait(false);
+        if (Member is not null) await Member.DisposeAsync().ConfigureAwait(false);
+        await Log.FlushAsync().ConfigureAwait(false);
+        await base.DisposeAsync().ConfigureAwait(false);
+    }
+
+    public static Exception Broken(Exception failure) =>
+        new QuorateException("this client stopped by a fault of its own: please report it, and make a new one", failure);
+
+    public Exception Closed() => Thread.Failure is { } failure ? Broken(failure)
+        : new ObjectDisposedException(nameof(QuorateClient), "this client was disposed: an application keeps one until its end");
+
+    /// <summary>Why a call ends without an answer.</summary>
+    public Exception Unavailable(string reason)
+    {
+        if (Thread.Core.IsClosed) return Closed();
+        if (Thread.Core.Denied is { Length: > 0 } denied) return NotAllowed(denied);
+        return NoAnswer("", SessionTimeout, reason);
+    }
+
+    /// <summary>Creates the error for a refused login.</summary>
+    public QuorateNotAllowedException NotAllowed(string reason) => new(_options.Password is not ['"', .., '"'] ? reason
+        : reason + ". The quotes around the password count as part of it: remove them from the connection string");
+
+    /// <summary>Creates the error for a call that had no effect because no member answered in time.</summary>
+    /// <param name="subject">What the call was about, or an empty string.</param>
+    /// <param name="waited">For how long no member answered.</param>
+    /// <param name="reason">Why the last attempt failed, if that is known.</param>
+    public QuorateUnavailableException NoAnswer(string subject, TimeSpan waited, string reason)
+    {
+        string seconds = waited.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
+        string tried = _options.ConnectionString.Replace(",", ", ", StringComparison.Ordinal);
+        string advice = Identity.Mismatch is { Length: > 0 } mismatch ? mismatch
+            : "Check the addresses, and that a majority of the members runs";
+        return new($"no member answered for {seconds} s{(subject.Length > 0 ? " about " : "")}{subject}; tried {tried}. "
+            + $"Last: {(reason.Length > 0 ? reason : "no answer")}. {advice}") { IsOutage = true };
+    }
+}

@@ -1,0 +1,158 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Net.Sockets;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// A thread that turns clients. As a rule a process has one client, and so one thread. Where there are many, one turn does for all what
+/// would cost a wake-up for each.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes the bell when it ends.")]
+internal sealed class ClientLoop
+{
+    private const int MostClients = 32;
+    private const long LongestWaitMicros = 60_000_000;
+
+    private static readonly Lock s_gate = new();
+    private static readonly List<ClientLoop> s_loops = [];
+
+    private readonly ConcurrentQueue<ILoopClient> _joining = new();
+    private readonly List<ILoopClient> _clients = [];
+    private readonly ClientBell _bell = new();
+    private readonly PolledSockets _sockets = new();
+    private readonly AnsweredCalls _answered;
+    private int _places;
+
+    private ClientLoop() => _answered = new AnsweredCalls(this);
+
+    /// <summary>A loop that runs until the client that it is asked for has joined it and is over.</summary>
+    public static ClientLoop Find()
+    {
+        lock (s_gate)
+        {
+            var loop = s_loops.Find(one => one._places < MostClients);
+            if (loop is null)
+            {
+                loop = new ClientLoop();
+                new Thread(loop.Run) { IsBackground = true, Name = "quorate-client" }.Start();
+                s_loops.Add(loop);
+            }
+            loop._places++;
+            return loop;
+        }
+    }
+
+    public void Join(ILoopClient client)
+    {
+        _joining.Enqueue(client);
+        _bell.Ring();
+    }
+
+    /// <summary>From any thread, after work was left for a client of this loop.</summary>
+    public void Call()
+    {
+        if (!AnsweredTurn.RingsFor(this)) Ring();
+    }
+
+    public void Ring() => _bell.Ring();
+
+    /// <summary>For this loop's thread only: its caller goes on in the thread pool, as soon as what arrived is read.</summary>
+    public void Answered(IThreadPoolWorkItem call) => _answered.Add(call);
+
+    private void Run()
+    {
+        while (!IsLeft()) Turn();
+        _answered.End();
+        _bell.Dispose();
+    }
+
+    private bool IsLeft()
+    {
+        if (_clients.Count > 0) return false;
+        lock (s_gate) return _places == 0 && s_loops.Remove(this);
+    }
+
+    private void Turn()
+    {
+        Wait();
+        while (_joining.TryDequeue(out var client)) _clients.Add(client);
+        var now = ClientClock.Now();
+        foreach (var client in _clients) client.Hear(now, _sockets);
+        _answered.Tell(now.Micros);
+        foreach (var client in _clients) client.Act(now);
+        int over = _clients.RemoveAll(static client => client.IsOver);
+        if (over == 0) return;
+        lock (s_gate) _places -= over;
+    }
+
+    /// <summary>Sleeps until something arrives, the bell rings, or a client has something to do.</summary>
+    private void Wait()
+    {
+        _sockets.Begin(_bell.Socket);
+        long wake = _answered.NextWake;
+        foreach (var client in _clients) wake = Math.Min(wake, client.WaitWith(_sockets));
+        long wait = Math.Clamp(wake - ClientClock.Micros(), 0, LongestWaitMicros);
+        if (wait > 0) wait += 999; // systems count whole milliseconds, and the last part of one would be spent turning round and round
+        _bell.Awake(_sockets.Wait(_bell.MaySleep() ? (int)wait : 0));
+    }
+}
+
+/// <summary>A connection that a <see cref="ClientLoop"/> drives. All members are called on the loop's thread.</summary>
+internal interface ILoopClient
+{
+    /// <summary>Gets whether it has ended, so that the loop forgets it.</summary>
+    bool IsOver { get; }
+
+    /// <summary>Adds its socket before the loop waits, and returns the monotonic microseconds at which the wait must end.</summary>
+    long WaitWith(PolledSockets sockets);
+
+    /// <summary>Runs the first half of a turn, in which it finds out what has arrived.</summary>
+    void Hear(Instant now, PolledSockets sockets);
+
+    /// <summary>Runs the second half: what callers have posted, and what is due.</summary>
+    void Act(Instant now);
+}
+
+/// <summary>Sockets that one thread waits for. Whoever added some asks for them in the same order.</summary>
+internal sealed class PolledSockets
+{
+    private readonly List<Socket> _reads = [], _writes = [], _errors = [];
+    private int _read, _write, _error;
+
+    public void Begin(Socket bell)
+    {
+        _reads.Clear();
+        _writes.Clear();
+        _errors.Clear();
+        _reads.Add(bell);
+    }
+
+    public void Add(Socket socket, bool isConnecting, bool hasOutput)
+    {
+        if (!isConnecting) _reads.Add(socket);
+        if (isConnecting || hasOutput) _writes.Add(socket);
+        if (isConnecting) _errors.Add(socket);
+    }
+
+    /// <summary>True: the bell was struck.</summary>
+    public bool Wait(int micros)
+    {
+        var bell = _reads[0];
+        Socket.Select(_reads, _writes, _errors, micros);
+        _read = _write = _error = 0;
+        return IsNext(_reads, ref _read, bell);
+    }
+
+    public bool CanRead(Socket socket) => IsNext(_reads, ref _read, socket);
+
+    /// <summary>Or its connecting came to an end.</summary>
+    public bool CanWrite(Socket socket) => IsNext(_writes, ref _write, socket) | IsNext(_errors, ref _error, socket);
+
+    private static bool IsNext(List<Socket> ready, ref int at, Socket socket)
+    {
+        if (at == ready.Count || ready[at] != socket) return false;
+        at++;
+        return true;
+    }
+}

@@ -1,0 +1,269 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// The one connection of a client, over the framework's sockets, none of whose calls blocks. Used on the client's thread only; a host's
+/// name is looked up on a thread of its own, for that can take seconds.
+/// </summary>
+internal sealed class ClientNetwork(Action<Action> post, SslClientAuthenticationOptions? tls = null) : INetwork, IDisposable
+{
+    private readonly byte[] _buffer = new byte[64 * 1024];
+    private ClientConnection? _connection;
+    private uint _dials;
+    private bool _canRead, _canWrite;
+
+    public Connection Connect(string address, IConnectionOwner owner)
+    {
+        _connection?.Abort();
+        var connection = _connection =
+            new ClientConnection(address, owner, _dials++) { Line = tls is null ? null : new SecureLine(tls, post) };
+        int colon = address.LastIndexOf(':');
+        string host = address[..Math.Max(0, colon)].Trim('[', ']');
+        if (!ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
+            connection.Dial([], port, "it is no HOST:PORT"); // what a member told
+        else if (IPAddress.TryParse(host, out var ip)) connection.Dial([ip], port);
+        else new Thread(() => Resolve(connection, host, port)) { IsBackground = true, Name = "quorate-client-dns" }.Start();
+        return connection;
+    }
+
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
+        throw new NotSupportedException("a client does not listen");
+
+    /// <summary>Its thread is about to wait. False: it must not, since a connection ended.</summary>
+    public bool WaitWith(PolledSockets sockets)
+    {
+        if (_connection is not { } connection) return true;
+        if (connection.Socket is { } socket) sockets.Add(socket, connection.IsConnecting, connection.HasUnsent);
+        return !connection.HasEnded;
+    }
+
+    /// <summary>After the wait: whether <see cref="Read"/> has something to tell.</summary>
+    public bool IsReady(PolledSockets sockets)
+    {
+        _canRead = _canWrite = false;
+        if (_connection is not { } connection) return false;
+        if (connection.Socket is { } socket) (_canRead, _canWrite) = (sockets.CanRead(socket), sockets.CanWrite(socket));
+        return _canRead || _canWrite || connection.HasEnded;
+    }
+
+    /// <summary>Tells the owner what happened and what arrived.</summary>
+    public void Read()
+    {
+        if (_connection is not { } connection) return;
+        if (connection.IsConnecting && _canWrite) connection.Conclude();
+        if (_connection == connection && _canRead) connection.Receive(_buffer);
+        connection.TellClosed();
+    }
+
+    /// <summary>Sends what the core has written.</summary>
+    public void Flush() => _connection?.SendOutput();
+
+    public void Dispose() => _connection?.Abort();
+
+    private void Resolve(ClientConnection connection, string host, int port)
+    {
+        IPAddress[] found = [];
+        string failure = "";
+        try
+        {
+            found = Dns.GetHostAddresses(host);
+        }
+        catch (Exception unknown) when (unknown is SocketException or ArgumentException)
+        {
+            failure = $"the name cannot be looked up: {unknown.Message}";
+        }
+        post(() => connection.Dial(found, port, failure));
+    }
+}
+
+/// <summary>A connection to a member, or the attempt to make one.</summary>
+internal sealed class ClientConnection : Connection
+{
+    private readonly ByteWriter _unread = new();
+    private readonly uint _turn;
+    private IPEndPoint[] _candidates = [];
+    private int _candidate;
+    private string? _closed;
+
+    /// <summary>A name that stands for several members, as a headless service has it, begins with another one at each attempt.</summary>
+    public ClientConnection(string address, IConnectionOwner owner, uint turn) => (RemoteAddress, Owner, _turn) = (address, owner, turn);
+
+    public Socket? Socket { get; private set; }
+
+    /// <summary>Gets the TLS of the connection, if any. It has the socket during its handshake.</summary>
+    public SecureLine? Line { get; init; }
+    public bool IsConnecting { get; private set; }
+    public bool IsOver { get; private set; }
+    public bool HasUnsent => Output.Length > 0 || Line is { HasUnsent: true };
+
+    /// <summary>It broke, and its owner does not know yet.</summary>
+    public bool HasEnded => !IsOver && Socket is null && !IsConnecting && _closed is not null;
+
+    public override bool Reading { get; set; } = true;
+
+    public override void Flush() { }
+
+    public override void Again() => throw new NotSupportedException("a client reads everything at once");
+
+    public override void Close()
+    {
+        SendOutput();
+        Abort();
+    }
+
+    public override void Abort()
+    {
+        IsOver = true;
+        Owner = null;
+        Drop();
+    }
+
+    public void Dial(IPAddress[] found, int port, string failure = "")
+    {
+        if (IsOver) return;
+        _closed = failure.Length > 0 ? failure : found.Length == 0 ? "the name has no address" : null;
+        _candidates = new IPEndPoint[found.Length];
+        for (int i = 0; i < found.Length; i++) _candidates[i] = new IPEndPoint(found[(i + _turn) % found.Length], port);
+        _candidate = -1;
+        if (_closed is null) Next();
+    }
+
+    public void Conclude()
+    {
+        var error = (SocketError)(int)Socket!.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+        if (error == SocketError.Success && Socket.Poll(0, SelectMode.SelectWrite))
+        {
+            if (Line is not null)
+            {
+                Line.Greet(Socket, RemoteAddress, Greeted);
+                Socket = null; // its own now; this stays connecting
+                return;
+            }
+            IsConnecting = false;
+            Owner!.OnConnected(this);
+            return;
+        }
+        _closed = new SocketException((int)error).Message;
+        Drop();
+        Next();
+    }
+
+    public void Receive(byte[] buffer)
+    {
+        if (Line is not null) ReceiveSecure(Line, buffer);
+        while (Line is null && Socket is { } socket)
+        {
+            int count = socket.Receive(buffer, SocketFlags.None, out var error);
+            if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return;
+            if (error != SocketError.Success || count == 0)
+            {
+                Break(error == SocketError.Success ? "the member closed the connection" : new SocketException((int)error).Message);
+                return;
+            }
+            Deliver(buffer.AsSpan(0, count));
+            if (count < buffer.Length) return;
+        }
+    }
+
+    private void ReceiveSecure(SecureLine line, byte[] buffer)
+    {
+        while (Socket is not null && !IsConnecting && line.Read(buffer) is not SecureLine.WouldBlock and var count)
+            if (count > 0) Deliver(buffer.AsSpan(0, count));
+            else Break(line.FailureText);
+    }
+
+    /// <summary>Takes the socket back after the TLS handshake.</summary>
+    private void Greeted(Socket socket, string? failure)
+    {
+        (Socket, IsConnecting, _closed) = (socket, false, failure);
+        if (failure is null)
+        {
+            Owner!.OnConnected(this);
+            return;
+        }
+        Drop();
+        Next();
+    }
+
+    public void SendOutput()
+    {
+        if (Line is not null && !IsConnecting && Socket is not null && !Line.TrySend(Output)) Break(Line.FailureText);
+        while (Line is null && !IsConnecting && Output.Length > 0 && Socket is { } socket)
+        {
+            int count = socket.Send(Output.Written, SocketFlags.None, out var error);
+            if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return;
+            if (error != SocketError.Success)
+            {
+                Break(new SocketException((int)error).Message);
+                return;
+            }
+            Output.Consume(count);
+        }
+    }
+
+    /// <summary>In the read half of a turn, never out of an own send.</summary>
+    public void TellClosed()
+    {
+        if (!HasEnded) return;
+        IsOver = true;
+        var owner = Owner!;
+        Owner = null;
+        owner.OnClosed(this, _closed!);
+    }
+
+    private void Deliver(ReadOnlySpan<byte> arrived)
+    {
+        if (_unread.Length > 0)
+        {
+            _unread.Bytes(arrived);
+            arrived = _unread.Written;
+        }
+        int used = Owner!.OnBytes(this, arrived);
+        if (_unread.Length > 0) _unread.Consume(used);
+        else if (used < arrived.Length) _unread.Bytes(arrived[used..]);
+        if (_unread.Length == 0 && _unread.Capacity > 64 * 1024) _unread.Release();
+    }
+
+    private void Break(string reason)
+    {
+        _closed = reason;
+        Drop();
+    }
+
+    private void Drop()
+    {
+        Line?.Close();
+        Socket?.Dispose();
+        Socket = null;
+        IsConnecting = false;
+    }
+
+    private void Next()
+    {
+        while (++_candidate < _candidates.Length)
+        {
+            var endPoint = _candidates[_candidate];
+            Socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false, NoDelay = true };
+            try
+            {
+                IsConnecting = true;
+                Socket.Connect(endPoint);
+                return;
+            }
+            catch (SocketException pending)
+                when (pending.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress or SocketError.IOPending)
+            {
+                return;
+            }
+            catch (SocketException failed)
+            {
+                _closed = failed.Message;
+                Drop();
+            }
+        }
+    }
+}

@@ -1,0 +1,228 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Net.Security;
+using Quorate.Client.Core;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// What a client does on its thread, the loop's: only there the core is turned and the socket used. Callers leave work for it and never
+/// wait for it. Nothing that counts needs the thread pool: pings, grants and losses go on while every thread of it is blocked.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes what it uses when it ends.")]
+internal sealed class ClientThread : ILoopClient
+{
+    /// <summary>How long giving back waits to hear that others can have it.</summary>
+    private const long LeaveMicros = 1_000_000;
+
+    private readonly ConcurrentQueue<Action<ClientThread>> _posted = new();
+    private readonly Queue<(long Until, TaskCompletionSource Left)> _leaving = new();
+    private readonly ClientNetwork _network;
+    private readonly INotes _log;
+    private readonly ClientLoop _loop;
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Held while it ends, and by any thread that runs late work afterwards.</summary>
+    private readonly Lock _ending = new();
+
+    private readonly Queue<Action> _whenOver = new();
+    private Lease _lease = new(0);
+    private long _session, _unservedSince = ClientClock.Micros();
+    private volatile Exception? _failure;
+    private volatile bool _isOver;
+    private bool _isTurning;
+
+    /// <summary><paramref name="through"/>: what stands between the core and the sockets, if anything does.</summary>
+    public ClientThread(ClientSettings settings, INotes log, SslClientAuthenticationOptions? tls = null,
+        Func<INetwork, Action<Action>, INetwork>? through = null)
+    {
+        _log = log;
+        Partition = settings.Partition;
+        _network = new ClientNetwork(Post, tls);
+        Core = new ClientCore(through?.Invoke(_network, Post) ?? _network, settings, log);
+        _loop = ClientLoop.Find();
+        _loop.Join(this);
+    }
+
+    /// <summary>For the client's thread only.</summary>
+    public ClientCore Core { get; }
+
+    /// <summary>Its number; 0: the root.</summary>
+    public int Partition { get; }
+
+    /// <summary>The lease of what is granted in this turn. For the client's thread only.</summary>
+    public Lease Lease
+    {
+        get
+        {
+            Renew();
+            return _lease;
+        }
+    }
+
+    /// <summary>Gets the microseconds for which no member has served this connection, or 0 while one does. Any thread may ask.</summary>
+    public long UnservedMicros => Volatile.Read(ref _unservedSince) is not Instant.Never and var since ? ClientClock.Micros() - since : 0;
+
+    /// <summary>It ended: the client was disposed, or failed.</summary>
+    public Task Ended => _ended.Task;
+
+    /// <summary>What ended the thread though nobody asked for it: a fault of ours.</summary>
+    public Exception? Failure => _failure;
+
+    /// <summary>From any thread: runs in the next turn. False: there is none any more.</summary>
+    public bool TryPost(Action<ClientThread> work)
+    {
+        if (_isOver) return false;
+        _posted.Enqueue(work);
+        _loop.Call();
+        return !_isOver;
+    }
+
+    /// <summary>Posts work that runs exactly once. If this thread has ended, the calling thread runs it against the closed core.</summary>
+    public void Deliver(Action<ClientThread> work)
+    {
+        _posted.Enqueue(work);
+        _loop.Call();
+        if (_isOver) Drain();
+    }
+
+    /// <summary>Queues an action that runs when this thread has ended. Only posted work and the core may call it.</summary>
+    public void WhenOver(Action action) => _whenOver.Enqueue(action);
+
+    /// <summary>Returns when all posted work and all actions of <see cref="WhenOver"/> have run. Requires <see cref="IsOver"/>.</summary>
+    public void Drain()
+    {
+        lock (_ending)
+        {
+            RunPosted();
+            while (_whenOver.TryDequeue(out var action)) action();
+        }
+    }
+
+    /// <summary>For the client's thread only: its caller goes on in the thread pool, as soon as what arrived is read.</summary>
+    public void Answered(IThreadPoolWorkItem call) => _loop.Answered(call);
+
+    /// <summary>Completes when the place is others', or no member can be asked.</summary>
+    public void LeaveAndTell(Place place, TaskCompletionSource left)
+    {
+        Core.Leave(place);
+        if (place.State == PlaceState.Out) left.TrySetResult();
+        else _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, left));
+    }
+
+    /// <summary>Completes when the row is gone, or no member can be asked.</summary>
+    public void UnregisterAndTell(Registration registration, TaskCompletionSource gone)
+    {
+        Core.Unregister(registration);
+        _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, gone));
+    }
+
+    private void Post(Action work) => TryPost(_ => work());
+
+    public bool IsOver => _isOver;
+
+    public long WaitWith(PolledSockets sockets)
+    {
+        if (!_network.WaitWith(sockets)) return 0;
+        return Math.Min(Core.NextWake, _leaving.TryPeek(out var first) ? first.Until : Instant.Never);
+    }
+
+    public void Hear(Instant now, PolledSockets sockets)
+    {
+        bool isReady = _network.IsReady(sockets);
+        _isTurning = isReady || Core.NextWake <= now.Micros || (_leaving.TryPeek(out var first) && first.Until <= now.Micros);
+        if (_isTurning) Try(now, static (client, at) => client.BeginTurn(at));
+    }
+
+    public void Act(Instant now)
+    {
+        if (_isOver || (!_isTurning && _posted.IsEmpty)) return;
+        Try(now, static (client, at) => client.EndTurn(at));
+        if (Core.IsOver || _failure is not null) End();
+    }
+
+    private void BeginTurn(Instant now)
+    {
+        Core.BeginTurn(now);
+        _network.Read();
+    }
+
+    private void EndTurn(Instant now)
+    {
+        if (!_isTurning) BeginTurn(now);
+        RunPosted();
+        Core.Pump(now);
+        if (!Renew()) Core.Lose("its time-out passed");
+        _network.Flush();
+        Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
+        TellLeft(now.Micros);
+    }
+
+    private void Try(Instant now, Action<ClientThread, Instant> half)
+    {
+        if (_failure is not null) return;
+        try
+        {
+            half(this, now);
+        }
+        catch (Exception broken)
+        {
+            // The only place where an exception of this client ends. Everything held counts as lost, and callers are told why.
+            _failure = broken;
+            _log.Note(NoteKind.ClientLost, 3, "the client stopped, which is a fault: please report it. " + broken);
+            TellAll();
+        }
+    }
+
+    private void End()
+    {
+        lock (_ending)
+        {
+            _isOver = true;
+            Interlocked.MemoryBarrier(); // either Deliver sees the end, or its work is seen here
+            _lease.End();
+            Drain();
+            TellLeft(Instant.Never);
+        }
+        _network.Dispose();
+        _ended.TrySetResult();
+    }
+
+    /// <summary>After a fault: whoever holds or waits is told, as far as the core still can.</summary>
+    private void TellAll()
+    {
+        try
+        {
+            Core.Close();
+        }
+        catch (Exception again)
+        {
+            _log.Note(NoteKind.ClientLost, 3, "not every caller could be told: " + again.Message);
+        }
+    }
+
+    /// <summary>Tells other threads until when the session is held. False: one of them found it over already.</summary>
+    private bool Renew()
+    {
+        long until = Core.LostAt;
+        if (until != Instant.Never && _session == Core.Session) return _lease.Extend(until);
+        _lease.End();
+        _session = 0; // a cluster that replaces this one may issue the same id again
+        if (until != Instant.Never) (_session, _lease) = (Core.Session, new Lease(until));
+        return true;
+    }
+
+    private void RunPosted()
+    {
+        while (_posted.TryDequeue(out var work)) work(this);
+    }
+
+    private void TellLeft(long now)
+    {
+        while (_leaving.TryPeek(out var first) && (first.Until <= now || first.Left.Task.IsCompleted || !Core.IsServed))
+        {
+            first.Left.TrySetResult();
+            _leaving.Dequeue();
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Cancels a token after a time. It uses a thread of its own, because the framework's timers need the thread pool, which blocked callers
+/// may have used up. Callbacks of the token must not block.
+/// </summary>
+[SuppressMessage("Design", "CA2213", Justification = "The source has no timer and no wait handle, and may be canceled concurrently.")]
+internal sealed class Deadline : IDisposable
+{
+    private const long IdleMicros = 10_000_000;
+    private static readonly object s_gate = new();
+    private static readonly SortedSet<Deadline> s_pending =
+        new(Comparer<Deadline>.Create(static (a, b) => (a._at, a._order).CompareTo((b._at, b._order))));
+
+    private static long s_order, s_wakeAt;
+    private static bool s_isRunning;
+    private readonly CancellationTokenSource _source = new();
+    private readonly long _at, _order;
+
+    private Deadline(TimeSpan timeout)
+    {
+        _at = ClientClock.Micros() + (long)timeout.TotalMicroseconds;
+        lock (s_gate)
+        {
+            _order = ++s_order;
+            s_pending.Add(this);
+            if (!s_isRunning) new Thread(Run) { IsBackground = true, Name = "quorate-client-deadlines" }.UnsafeStart();
+            else if (_at < s_wakeAt) Monitor.Pulse(s_gate);
+            s_isRunning = true;
+        }
+    }
+
+    public CancellationToken Token => _source.Token;
+
+    /// <summary>Starts a deadline, unless there is no timeout.</summary>
+    [return: NotNullIfNotNull(nameof(timeout))]
+    public static Deadline? After(TimeSpan? timeout) => timeout is { } time ? new Deadline(time) : null;
+
+    /// <summary>Runs a call that can be canceled, and ends it after the timeout.</summary>
+    /// <param name="timeout">The timeout, or <see langword="null"/> to run the call as it is.</param>
+    /// <param name="call">The call. Its token is also canceled by the caller's.</param>
+    /// <param name="onTimeout">Returns the result after the timeout, or throws.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    public static async Task<T> RunAsync<T>(
+        TimeSpan? timeout, Func<CancellationToken, Task<T>> call, Func<T> onTimeout, CancellationToken cancellationToken)
+    {
+        using var deadline = After(timeout);
+        if (deadline is null) return await call(cancellationToken).ConfigureAwait(false);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        try
+        {
+            return await call(either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (either.IsCancellationRequested)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return onTimeout();
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (s_gate) s_pending.Remove(this);
+    }
+
+    private static void Run()
+    {
+        SynchronizationContext.SetSynchronizationContext(new NoInlining());
+        while (TakeDue() is { } due) due._source.Cancel();
+    }
+
+    /// <summary>Waits for the next deadline that has passed. Returns null, and so ends the thread, after a time without any.</summary>
+    private static Deadline? TakeDue()
+    {
+        lock (s_gate)
+        {
+            for (bool wasIdle = false; ;)
+            {
+                long now = ClientClock.Micros();
+                var first = s_pending.Min;
+                if (first is not null && first._at <= now && s_pending.Remove(first)) return first;
+                if (first is null && wasIdle) break;
+                wasIdle = first is null;
+                s_wakeAt = Math.Min(first?._at ?? Instant.Never, now + IdleMicros);
+                Monitor.Wait(s_gate, (int)((s_wakeAt - now) / 1000) + 1);
+            }
+            s_isRunning = false;
+            return null;
+        }
+    }
+
+    /// <summary>Tasks do not run their continuations, which lead to the application's code, on a thread with such a context.</summary>
+    private sealed class NoInlining : SynchronizationContext;
+}

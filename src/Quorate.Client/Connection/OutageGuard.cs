@@ -1,0 +1,42 @@
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Lets the adapters fail at once during an outage of one partition. An outage is known when no member has served the connection for an
+/// adapter's timeout, or when a call has timed out and a probe that was sent then has not been answered yet.
+/// </summary>
+internal sealed class OutageGuard(PartitionClient client)
+{
+    private int _isProbing;
+
+    public void ThrowIfDown(DataRows rows, TimeSpan timeout)
+    {
+        if (Volatile.Read(ref _isProbing) != 0 || client.Serving.UnservedMicros >= timeout.TotalMicroseconds)
+            throw client.TimedOut(rows.ToString(), timeout);
+    }
+
+    public void OnTimeout(DataRows rows)
+    {
+        if (Interlocked.Exchange(ref _isProbing, 1) != 0) return;
+        var probe = new Probe(this, rows) { IsPatient = true };
+        if (!client.TryPost(probe, at => at.Core.Ask(probe))) OnProbeEnded();
+    }
+
+    private void OnProbeEnded() => Volatile.Write(ref _isProbing, 0);
+
+    /// <summary>A linearizable read of the empty key, which is answered only when the partition has a quorum.</summary>
+    private sealed class Probe(OutageGuard guard, DataRows rows) : Question(rows.Kind, rows.NameBytes, (byte)DataOperation.Get)
+    {
+        protected internal override void Write(ByteWriter into)
+        {
+            default(FenceMark).Write(into);
+            into.Sized([]);
+        }
+
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => guard.OnProbeEnded();
+
+        protected internal override void OnUnavailable(string reason) => guard.OnProbeEnded();
+    }
+}

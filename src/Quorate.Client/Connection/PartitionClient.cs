@@ -1,0 +1,247 @@
+using System.Collections.Concurrent;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// What primitives speak through: the client of the partition where their names live. For the client's own group that is the root's, known
+/// from the beginning. For other groups the root says which one it is when the first call needs it, and again after the group was deleted.
+/// </summary>
+internal sealed class PartitionClient
+{
+    private readonly ConnectedClient _client;
+    private readonly int _slot;
+
+    /// <summary>Calls that a lost partition has returned, in their order, until the root's thread routes them again.</summary>
+    private readonly ConcurrentQueue<OnTheWay> _returned = new();
+
+    private volatile ClientThread? _thread;
+    private volatile string? _listedName;
+    private OutageGuard? _guard;
+
+    /// <summary>Whether the group's storage is memory or mapped, so that a partition can be lost and begin again.</summary>
+    private volatile bool _mayBeLost;
+
+    /// <summary>Calls that go by way of the root. Later ones follow them, or they would overtake.</summary>
+    private int _onTheWay;
+
+    /// <summary>Of the root.</summary>
+    public PartitionClient(ConnectedClient client, ConnectedGroup group)
+        : this(client, group, slot: 0) => _thread = client.Thread;
+
+    public PartitionClient(ConnectedClient client, ConnectedGroup group, int slot)
+    {
+        (_client, _slot, Group) = (client, slot, group);
+        Calls = new DataCalls(this);
+    }
+
+    public ConnectedGroup Group { get; }
+
+    /// <summary>Gets the group's name as the cluster spells it, or as the caller spelled it before the first call.</summary>
+    public string GroupName => _listedName ?? Group.Name;
+
+    /// <summary>Null before a call was there.</summary>
+    public ClientThread? At => _thread;
+
+    public bool IsRoot => Group.Route is null;
+
+    public bool IsOf(ConnectedClient client) => _client == client;
+
+    public DataCalls Calls { get; }
+
+    public FenceLines Fences { get; } = new();
+
+    public OutageGuard Guard => LazyInitializer.EnsureInitialized(ref _guard, () => new OutageGuard(this));
+
+    public TimeSpan? OperationTimeout => _client.OperationTimeout;
+
+    /// <summary>Gets the <see cref="ClusterIdentity.Generation"/>.</summary>
+    public int Generation => _client.Identity.Generation;
+
+    public LossNotifier Losses => _client.Losses;
+
+    /// <summary>Gets the connection that the next call depends on: that of its partition, or the root's while there is none.</summary>
+    public ClientThread Serving => _thread is { IsOver: false } thread ? thread : _client.Thread;
+
+    public ValueFormat Values => _client.Values;
+
+    public ReadConsistency Reads => _client.Reads;
+
+    /// <summary>
+    /// From any thread: the work runs in the next turn of the partition's own thread, as soon as that is known. When it never is, the call
+    /// hears it by <see cref="Call.OnUnavailable"/>. False: the client is over.
+    /// </summary>
+    public bool TryPost(Call call, Action<ClientThread> work)
+    {
+        if (_thread is { IsOver: false } thread && Volatile.Read(ref _onTheWay) == 0) return TryPost(thread, work);
+        if (Group.Route is not { } route) return false;
+        Interlocked.Increment(ref _onTheWay);
+        return _client.Thread.TryPost(root =>
+        {
+            RouteReturned(root);
+            Find(root, route, new OnTheWay(this, call, work));
+        });
+    }
+
+    /// <summary>
+    /// Posts a call again if it ended because its partition was lost or its cluster was replaced, so that it waits for the successor
+    /// (partitions.md §4.6). The call must have had no effect and must hold nothing. Called on the thread that ends the call.
+    /// </summary>
+    /// <param name="at">Where the call waited. The caller must forget it if this returns true, before the call can end again.</param>
+    /// <param name="call">The call.</param>
+    /// <param name="work">As for <see cref="TryPost(Call, Action{ClientThread})"/>.</param>
+    /// <returns><see langword="false"/> if the call ended for another reason.</returns>
+    public bool TryRepost(ClientThread? at, Call call, Action<ClientThread> work)
+    {
+        if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.IsOver) return false;
+        at.WhenOver(() =>
+        {
+            _returned.Enqueue(new OnTheWay(this, call, work));
+            if (_client.Thread.TryPost(RouteReturned)) return;
+            while (_returned.TryDequeue(out var returned)) returned.Call.OnUnavailable("");
+        });
+        return true;
+    }
+
+    /// <summary>
+    /// From any thread, after a call was posted: its caller waits no more. Work that never began needs no end.
+    /// </summary>
+    public void End(Call call, Action<ClientThread> work)
+    {
+        if (Volatile.Read(ref _onTheWay) == 0) _thread?.TryPost(work);
+        else _client.Thread.TryPost(_ =>
+        {
+            if (!Group.Route!.Forget(call)) _thread?.TryPost(work);
+        });
+    }
+
+    /// <summary>Runs a call that has no effect if it is canceled, and ends it after the operation timeout.</summary>
+    /// <param name="subject">What the call is about, for the error message.</param>
+    /// <param name="call">The call.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    public Task<T> WithTimeoutAsync<T>(string subject, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
+        OperationTimeout is not { } timeout ? call(cancellationToken)
+            : Deadline.RunAsync(timeout, call, () => throw TimedOut(subject, timeout), cancellationToken);
+
+    /// <summary>Creates the error for a call that had no effect within its timeout. Any thread may call it.</summary>
+    public Exception TimedOut(string subject, TimeSpan timeout)
+    {
+        var core = Serving.Core;
+        return _client.IsOver ? _client.Closed() : core.Denied is { Length: > 0 } denied ? _client.NotAllowed(denied)
+            : _client.NoAnswer(subject, timeout, core.Trouble);
+    }
+
+    public void WorkFailed(string election, Exception failure) =>
+        Note(3, $"the work of the leader of \"{election}\" failed; there is a new term: {failure}");
+
+    /// <summary>Whoever works until it is cancelled goes on when the members' disks have room again.</summary>
+    public void WorkWaits(string what, QuorateUnavailableException reason) => Note(2, $"{what}, and tries again: {reason.Message}");
+
+    public void EntryLost(string text) => _client.Log.Note(NoteKind.ClientLost, 2, text);
+
+    public void Forgot(string text) => _client.Log.Note(NoteKind.ClientForgot, 2, text);
+
+    public void LeftOut(Exception unreadable, int level = 2) =>
+        _client.Log.Note(NoteKind.ClientUnreadable, level, unreadable.Message + " It is left out.");
+
+    public void Note(int level, string text) => _client.Log.Note(NoteKind.ClientWork, level, text);
+
+    /// <summary>Why nothing can be asked any more: of the client, or of the group that was.</summary>
+    public Exception Closed()
+    {
+        if (Group.Route is null || _client.IsOver) return _client.Closed();
+        return _thread?.Failure is { } failure ? ConnectedClient.Broken(failure)
+            : _thread is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
+            : new QuorateException($"the group \"{Group.Name}\" was deleted while this call waited, or it was not on disks and all " +
+                "its members restarted: all that it held is gone");
+    }
+
+    /// <summary>Why a call ends without an answer.</summary>
+    /// <param name="at">Where it waited; null: it was not known yet where its name lives.</param>
+    /// <param name="reason">What the core says.</param>
+    public Exception Unavailable(ClientThread? at, string reason)
+    {
+        if (Group.Route is not { } route) return _client.Unavailable(reason);
+        if (_client.IsOver || at?.Core.IsClosed == true) return Closed();
+        if (at is null) return Unrouted(route, reason);
+        if (at.Core.Denied is { Length: > 0 } denied) return _client.NotAllowed(denied);
+        return new QuorateUnavailableException(FormattableString.Invariant(
+            $"no member served the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
+            $"Last: {(reason.Length > 0 ? reason : "no answer")}. A majority of the members that hold it must run: " +
+            "\"quorate groups\" names them");
+    }
+
+    private Exception Unrouted(GroupRoute route, string reason) => route.End switch
+    {
+        RouteEnd.Missing => new NoGroupException(
+            $"there is no group \"{Group.Name}\": \"quorate groups create {Group.Name}\" makes it, and \"quorate groups\" lists all"),
+        RouteEnd.Leaving => new NoGroupException(
+            $"the group \"{Group.Name}\" was deleted. Its name is free when \"quorate groups\" does not show it any more"),
+        RouteEnd.Making => new QuorateUnavailableException($"the group \"{Group.Name}\" is still being made" +
+            $"{(reason.Length > 0 ? ": " + reason : "")}. \"quorate groups\" shows how far it is"),
+        RouteEnd.Gossip => new GossipGroupException(
+            $"the group \"{Group.Name}\" is of protocol gossip, which has no partitions: use GetGossip, or \"quorate gossip\""),
+        RouteEnd.NotAllowed => new QuorateNotAllowedException(reason),
+        RouteEnd.Refused => new QuorateException($"the members do not say where the group \"{Group.Name}\" is: {reason}"),
+        _ => _client.Unavailable(reason),
+    };
+
+    /// <summary>A call that may be posted again must never also be reported as not posted.</summary>
+    private bool TryPost(ClientThread thread, Action<ClientThread> work)
+    {
+        if (IsRoot) return thread.TryPost(work);
+        thread.Deliver(work);
+        return true;
+    }
+
+    /// <summary>Routes the calls that a lost partition has returned, so that no later call overtakes them. On the root's thread.</summary>
+    private void RouteReturned(ClientThread root)
+    {
+        if (_thread is { IsOver: true } over) over.Drain();
+        while (_returned.TryDequeue(out var call))
+        {
+            Interlocked.Increment(ref _onTheWay);
+            Find(root, Group.Route!, call);
+        }
+    }
+
+    /// <summary>Checks whether the partition is being created again. The root may still list a lost one.</summary>
+    private bool IsBeginningAgain(GroupRow group) => In(group).State != GroupState.Listed ||
+        (group.Storage != GroupRow.Disk && _client.Find(NumberIn(group)) is { IsOver: true, Core.IsDeleted: true });
+
+    /// <summary>On the root's thread.</summary>
+    private void Find(ClientThread root, GroupRoute route, OnTheWay call)
+    {
+        if (route.Group is { } known && _client.Find(NumberIn(known)) is { IsOver: true }) route.Group = null; // it was deleted
+        root.Core.Find(route, call);
+    }
+
+    private int NumberIn(GroupRow group) => In(group).Number;
+
+    private GroupPartition In(GroupRow group) => group.Partitions[GroupRow.PartitionOf(_slot, group.Partitions.Count)];
+
+    private sealed class OnTheWay(PartitionClient to, Call call, Action<ClientThread> work) : RoutedCall(call)
+    {
+        protected internal override bool IsHeldUp(GroupRow group) => to.IsBeginningAgain(group);
+
+        protected internal override void OnFound(GroupRow group)
+        {
+            to._listedName = group.Name;
+            to._mayBeLost = group.Storage != GroupRow.Disk;
+            var thread = to._client.Open(to.NumberIn(group));
+            if (thread is not null) to._thread = thread;
+            bool isThere = thread is not null && to.TryPost(thread, work);
+            OnEnded();
+            if (!isThere) Call.OnUnavailable("");
+        }
+
+        protected internal override void OnEnded() => Interlocked.Decrement(ref to._onTheWay);
+    }
+}
+
+/// <summary>For our own HTTP side, which has a code for it.</summary>
+internal sealed class NoGroupException(string message) : QuorateException(message);
+
+/// <summary>Reports that a gossip group was used like a group with partitions. The HTTP API has a status code for it.</summary>
+internal sealed class GossipGroupException(string message) : QuorateException(message);

@@ -1,0 +1,43 @@
+using Quorate.Client.Core;
+
+namespace Quorate.Client;
+
+/// <summary>Waits until a member serves the client.</summary>
+internal sealed class ServedCall(PartitionClient client) : Greeting
+{
+    private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ClientThread? _at;
+
+    /// <summary>Waits as every call does: for the operation timeout, until the token is canceled, or for the session timeout.</summary>
+    public static Task WaitAsync(PartitionClient client, CancellationToken cancellationToken) =>
+        client.WithTimeoutAsync("", token => new ServedCall(client).RunAsync(token), cancellationToken);
+
+    private async Task<bool> RunAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        IsPatient = cancellationToken.CanBeCanceled;
+        if (!client.TryPost(this, Begin)) _served.TrySetException(client.Closed());
+        using var cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((ServedCall)call!).Cancel(cancelled), this);
+        await _served.Task.ConfigureAwait(false);
+        return true;
+    }
+
+    protected internal override void OnServed() => _served.TrySetResult();
+
+    protected internal override void OnUnavailable(string reason)
+    {
+        if (client.TryRepost(_at, this, Begin)) _at = null;
+        else _served.TrySetException(client.Unavailable(null, reason));
+    }
+
+    private void Cancel(CancellationToken cancellationToken)
+    {
+        if (_served.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Forget(this));
+    }
+
+    private void Begin(ClientThread at)
+    {
+        _at = at;
+        at.Core.Await(this);
+    }
+}

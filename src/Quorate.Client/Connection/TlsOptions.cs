@@ -1,0 +1,58 @@
+using System.Net.Security;
+using Quorate.Wire.Tls;
+
+namespace Quorate.Client;
+
+/// <summary>What a connection string says of TLS. Naming any file asks for it, too.</summary>
+internal sealed class TlsOptions
+{
+    public const string Names = "tls, tlsAuthority, tlsCertificate, tlsKey and tlsPassword";
+    private bool? _wanted;
+    private string _authority = "", _certificate = "", _key = "", _password = "";
+
+    /// <summary>False: it is another option.</summary>
+    public bool Take(string name, string value)
+    {
+        switch (name.ToUpperInvariant())
+        {
+            case "TLS":
+                _wanted = bool.TryParse(value, out bool wanted) ? wanted
+                    : throw new QuorateConfigurationException($"tls is \"{value}\" in the connection string: it must be true or false");
+                return true;
+            case "TLSAUTHORITY": _authority = value; return true;
+            case "TLSCERTIFICATE": _certificate = value; return true;
+            case "TLSKEY": _key = value; return true;
+            case "TLSPASSWORD": _password = value; return true;
+            default: return false;
+        }
+    }
+
+    /// <summary>Throws <see cref="QuorateConfigurationException"/> when a file cannot be used.</summary>
+    public void Apply(QuorateClientOptions options)
+    {
+        bool hasFiles = _authority.Length + _certificate.Length > 0;
+        if (_wanted == false) options.Tls = null;
+        if (_wanted is null && !hasFiles && options.Tls is null && _key.Length + _password.Length > 0)
+        {
+            throw new QuorateConfigurationException(
+                $"{(_key.Length > 0 ? "tlsKey" : "tlsPassword")} is given without tlsCertificate, so the connection would not be "
+                + "encrypted: name the certificate, or set tls to true or false");
+        }
+        if (!(_wanted ?? hasFiles)) return;
+        if (!hasFiles)
+        {
+            options.Tls ??= new SslClientAuthenticationOptions();
+            return;
+        }
+        try
+        {
+            var log = new ClientLog(options.LoggerFactory);
+            options.Tls = new TlsFileOptions(new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password),
+                (level, text) => log.Note(NoteKind.Certificate, Math.Clamp(level, 1, 2), text)));
+        }
+        catch (TlsException no)
+        {
+            throw new QuorateConfigurationException("TLS: " + no.Message, no);
+        }
+    }
+}

@@ -1,0 +1,142 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Quorate.Client;
+
+/// <summary>"HOST:PORT,HOST:PORT;name=value;name=value".</summary>
+internal static partial class ConnectionString
+{
+    private const int DefaultPort = 2181, MostNameBytes = 512;
+    private const string Example = "\"10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s\"";
+
+    /// <summary>A copy of these options, with what their connection string says in its place.</summary>
+    public static QuorateClientOptions Apply(QuorateClientOptions options)
+    {
+        var copy = options.Copy();
+        var tls = new TlsOptions();
+        var parts = Split(options.ConnectionString ?? "");
+        bool followsSecret = false;
+        for (int i = 1; i < parts.Count; i++)
+        {
+            if (parts[i].Length > 0 && !TrySet(copy, tls, parts[i])) throw Unknown(parts[i], i, followsSecret);
+            followsSecret |= Secret().IsMatch(parts[i]);
+        }
+        tls.Apply(copy);
+        copy.ConnectionString = string.Join(',', Addresses(parts[0]));
+        if (copy.SessionTimeout < TimeSpan.FromMilliseconds(1) || copy.SessionTimeout > TimeSpan.FromDays(1))
+            throw new QuorateConfigurationException($"the session time-out is {copy.SessionTimeout}: give one between a second and a day");
+        if (copy.OperationTimeout == Timeout.InfiniteTimeSpan) copy.OperationTimeout = null;
+        if (copy.OperationTimeout < TimeSpan.FromMilliseconds(1) || copy.OperationTimeout > TimeSpan.FromDays(1))
+            throw new QuorateConfigurationException($"the operation timeout is {copy.OperationTimeout}: give one between 1 ms and a day");
+        copy.ClientName ??= "";
+        if (Encoding.UTF8.GetByteCount(copy.ClientName) > MostNameBytes)
+            throw new QuorateConfigurationException($"the client's name is longer than {MostNameBytes} bytes");
+        return copy;
+    }
+
+    /// <summary>HOST:PORT each.</summary>
+    public static IReadOnlyList<string> Addresses(string text)
+    {
+        var addresses = new List<string>();
+        foreach (string address in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+            addresses.Add(Address(address));
+        if (addresses.Count == 0) throw new QuorateConfigurationException($"the connection string names no member: {Example} names two");
+        return addresses;
+    }
+
+    private static string Address(string text)
+    {
+        // A colon outside of brackets begins the port; several are an IPv6 address without one.
+        int colon = text.LastIndexOf(':'), bracket = text.LastIndexOf(']');
+        bool hasPort = colon > bracket && (bracket >= 0 || text.IndexOf(':', StringComparison.Ordinal) == colon);
+        string host = hasPort ? text[..colon] : text;
+        int port = DefaultPort;
+        bool isPort = !hasPort || int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port);
+        if (!isPort || port is < 1 or > 65535 || Uri.CheckHostName(host.Trim('[', ']')) == UriHostNameType.Unknown)
+        {
+            string shown = Secret().IsMatch(text) || text.AsSpan().ContainsAny('=', '@') ? "an address" : $"\"{text}\"";
+            throw new QuorateConfigurationException($"{shown} in the connection string is no HOST:PORT: {Example} is a whole one");
+        }
+        return host.Contains(':', StringComparison.Ordinal) && bracket < 0 ? $"[{host}]:{port}" : $"{host}:{port}";
+    }
+
+    /// <summary>
+    /// Splits at semicolons, except inside a value that is written in double quotes, with its own quotes doubled.
+    /// </summary>
+    private static List<string> Split(string text)
+    {
+        var parts = new List<string>();
+        for (int at = 0; at <= text.Length; at++)
+        {
+            var quoted = Quoted().Match(text, at);
+            if (quoted.Success)
+            {
+                parts.Add(quoted.Value.Trim());
+                at += quoted.Length;
+                continue;
+            }
+            int end = text.IndexOf(';', at) is >= 0 and var next ? next : text.Length;
+            parts.Add(text[at..end].Trim());
+            at = end;
+        }
+        return parts;
+    }
+
+    /// <summary>Names the option only if it cannot be a password, or the rest of one that contains a semicolon.</summary>
+    private static QuorateConfigurationException Unknown(string part, int position, bool followsSecret)
+    {
+        string name = part.Split('=')[0].Trim();
+        bool isName = !followsSecret && part.Contains('=', StringComparison.Ordinal) && name.All(char.IsAsciiLetter);
+        return new QuorateConfigurationException(
+            (isName ? $"the connection string has no option \"{name}\"" : $"option {position} of the connection string is not known")
+            + $": there are clientName, sessionTimeout, operationTimeout, user and password, and for TLS "
+            + $"{TlsOptions.Names}. Write each as ;NAME=VALUE, and a value that contains a semicolon in double quotes");
+    }
+
+    /// <summary>Returns false if there is no such option.</summary>
+    private static bool TrySet(QuorateClientOptions options, TlsOptions tls, string part)
+    {
+        int equals = part.IndexOf('=', StringComparison.Ordinal);
+        string name = equals < 0 ? part : part[..equals].Trim(), value = equals < 0 ? "" : part[(equals + 1)..].Trim();
+        value = Unquoted(name, value, part);
+        // Messages and the log show other values, so a password must not end up in one.
+        if (!Secret().IsMatch(name) && MisplacedPassword().IsMatch(value))
+            throw new QuorateConfigurationException("the connection string needs a semicolon before its password option");
+        if (tls.Take(name, value)) return true;
+        if (name.Equals(nameof(options.ClientName), StringComparison.OrdinalIgnoreCase)) options.ClientName = value;
+        else if (name.Equals(nameof(options.User), StringComparison.OrdinalIgnoreCase)) options.User = value;
+        else if (name.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase)) options.Password = value;
+        else if (name.Equals(nameof(options.SessionTimeout), StringComparison.OrdinalIgnoreCase))
+            options.SessionTimeout = TimeOf(name, value);
+        else if (!name.Equals(nameof(options.OperationTimeout), StringComparison.OrdinalIgnoreCase)) return false;
+        else options.OperationTimeout = TimeOf(name, value);
+        return true;
+    }
+
+    /// <summary>
+    /// Removes the quotes around a value. Earlier releases took them as part of a password, so there they are removed only if the
+    /// password needs them: it contains a semicolon or a quote, or begins or ends with a blank.
+    /// </summary>
+    private static string Unquoted(string name, string value, string part)
+    {
+        if (Quoted().Match(part) is not { Success: true } quoted) return value;
+        string inner = quoted.Groups["value"].Value;
+        bool needsQuotes = inner.AsSpan().ContainsAny(';', '"') || inner != inner.Trim();
+        return Secret().IsMatch(name) && !needsQuotes ? value : inner.Replace("\"\"", "\"", StringComparison.Ordinal);
+    }
+
+    /// <summary>A number alone is refused unless it is a day, which is how earlier releases read "1".</summary>
+    private static TimeSpan TimeOf(string name, string value) => Durations.Parse(value)
+        ?? (TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time) && time <= TimeSpan.FromDays(1) ? time
+            : throw new QuorateConfigurationException($"{name} in the connection string is not a duration such as {Durations.Examples}"));
+
+    [GeneratedRegex("""\G[^;=]+=\s*"(?<value>(?:[^"]|"")*)"\s*(?=;|\z)""")]
+    private static partial Regex Quoted();
+
+    [GeneratedRegex("password|pwd", RegexOptions.IgnoreCase)]
+    private static partial Regex Secret();
+
+    [GeneratedRegex(@"[,&\s](tls)?password\s*=", RegexOptions.IgnoreCase)]
+    private static partial Regex MisplacedPassword();
+}

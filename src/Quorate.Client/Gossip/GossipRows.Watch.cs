@@ -1,0 +1,99 @@
+using System.Runtime.CompilerServices;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>Hearing of changes. A member tells them by positions of its own: at another one everything is looked at again.</summary>
+internal sealed partial class GossipRows
+{
+    private static readonly IComparer<byte[]> s_order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
+
+    /// <summary>Each entry that is there, then each that differs from what was told of it; without siblings: it was removed.</summary>
+    public async IAsyncEnumerable<(byte[] Key, byte[] Siblings)> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var told = new SortedDictionary<byte[], byte[]>(s_order);
+        long position = 0;
+        while (true)
+        {
+            byte[] answer = await WaitAsync(position, cancellationToken).ConfigureAwait(false);
+            var changes = ReadChanges(answer, out position, out bool isLost);
+            if (isLost)
+            {
+                var gone = new SortedSet<byte[]>(told.Keys, s_order);
+                await foreach (var entry in ListAsync(cancellationToken, isWatching: true).ConfigureAwait(false))
+                {
+                    gone.Remove(entry.Key);
+                    if (IsNews(told, entry)) yield return entry;
+                }
+                changes.AddRange(gone.Select(static key => (key, Array.Empty<byte>())));
+            }
+            foreach (var change in changes)
+                if (IsNews(told, change)) yield return change;
+        }
+    }
+
+    /// <summary>The siblings of one entry now, and whenever they differ.</summary>
+    public async IAsyncEnumerable<byte[]> FollowAsync(byte[] key, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        byte[]? told = null;
+        for (long position = 0; ;)
+        {
+            ReadChanges(await WaitAsync(position, cancellationToken).ConfigureAwait(false), out position, out _);
+            byte[] siblings = await ReadAsync(key, cancellationToken, isWatching: true).ConfigureAwait(false);
+            byte[] dots = DotsOf(siblings);
+            if (told is not null && dots.AsSpan().SequenceEqual(told)) continue;
+            told = dots;
+            yield return siblings;
+        }
+    }
+
+    /// <summary>What the only entry of this name comes to, now and whenever that differs.</summary>
+    public async IAsyncEnumerable<T> FollowAsync<T>(Func<byte[], T> read, [EnumeratorCancellation] CancellationToken cancellationToken)
+        where T : struct, IEquatable<T>
+    {
+        T? told = null;
+        await foreach (byte[] siblings in FollowAsync([], cancellationToken).ConfigureAwait(false))
+        {
+            var value = read(siblings);
+            if (told is { } before && before.Equals(value)) continue;
+            told = value;
+            yield return value;
+        }
+    }
+
+    private Task<byte[]> WaitAsync(long position, CancellationToken cancellationToken) => AskAsync(GossipFrame.Watch, [], w =>
+    {
+        w.Int64(position);
+        w.Int32(_group.Line.WatchMillis);
+    }, cancellationToken, isWatching: true);
+
+    private static List<(byte[] Key, byte[] Siblings)> ReadChanges(byte[] answer, out long position, out bool isLost)
+    {
+        var r = new ByteReader(answer);
+        (position, isLost) = (r.Int64(), r.Bool());
+        var changes = new List<(byte[], byte[])>();
+        for (int left = r.Count(2 * sizeof(int)); left > 0; left--) changes.Add((r.Sized().ToArray(), r.Sized().ToArray()));
+        return changes;
+    }
+
+    private static bool IsNews(SortedDictionary<byte[], byte[]> told, (byte[] Key, byte[] Siblings) entry)
+    {
+        if (entry.Siblings.Length == 0) return told.Remove(entry.Key);
+        byte[] dots = DotsOf(entry.Siblings);
+        if (told.TryGetValue(entry.Key, out byte[]? before) && before.AsSpan().SequenceEqual(dots)) return false;
+        told[entry.Key] = dots;
+        return true;
+    }
+
+    /// <summary>They name the changes that made these siblings: other siblings have others.</summary>
+    private static byte[] DotsOf(byte[] siblings)
+    {
+        var dots = new ByteWriter(16);
+        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok; r.Sized())
+        {
+            dots.Bytes(r.Bytes(16));
+            r.Int64();
+        }
+        return dots.Written.ToArray();
+    }
+}

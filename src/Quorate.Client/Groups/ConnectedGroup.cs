@@ -1,0 +1,148 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>A group as one client has it. Its primitives ask nobody before their first operation does.</summary>
+internal sealed partial class ConnectedGroup : QuorateGroup
+{
+    private readonly ConnectedClient _client;
+    private readonly ConcurrentDictionary<string, ConnectedIdGenerator> _generators = [];
+
+    /// <summary>By slots (partitions.md §1): names of one slot are together for ever, whatever becomes of partitions.</summary>
+    private readonly PartitionClient?[] _bySlot;
+
+    /// <summary>The client's own: all names live in the root's space.</summary>
+    public ConnectedGroup(ConnectedClient client)
+    {
+        (_client, Name) = (client, GroupRow.DefaultName);
+        _bySlot = [new PartitionClient(client, this)];
+    }
+
+    public ConnectedGroup(ConnectedClient client, string name)
+    {
+        (_client, Name, Route) = (client, name, new GroupRoute(name));
+        _bySlot = new PartitionClient?[GroupRow.Slots];
+    }
+
+    /// <summary>Where its names live, for the root's thread only; null: in the root.</summary>
+    public GroupRoute? Route { get; }
+
+    public override string Name { get; }
+
+    public override QuorateLock GetLock(string name) =>
+        new ConnectedLock(new ClientLine(Of(name), PrimitiveKind.Lock, name, "lock"));
+
+    public override QuorateReaderWriterLock GetReaderWriterLock(string name) =>
+        new ConnectedReaderWriterLock(new ClientLine(Of(name), PrimitiveKind.ReaderWriterLock, name, "reader_writer_lock"));
+
+    public override QuorateSemaphore GetSemaphore(string name, int permits)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(permits);
+        return new ConnectedSemaphore(new ClientLine(Of(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits });
+    }
+
+    public override QuorateElection GetElection(string name, string? candidate = null) =>
+        new ConnectedElection(Of(name), new ClientLine(Of(name), PrimitiveKind.Election, name, "election") { Who = candidate });
+
+    public override QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) =>
+        new ConnectedMap<TKey, TValue>(Of(name), RowsOf(PrimitiveKind.Map, name), KeyFormats.Of<TKey>(), KeyRange.All);
+
+    public override QuorateVariable<T> GetVariable<T>(string name) =>
+        new ConnectedVariable<T>(
+            new ConnectedMap<string, T>(Of(name), RowsOf(PrimitiveKind.Variable, name), KeyFormats.Of<string>(), KeyRange.All));
+
+    public override QuorateCounter GetCounter(string name) => new ConnectedCounter(RowsOf(PrimitiveKind.Counter, name));
+
+    /// <summary>One for each name: two that take blocks of their own would not rise together.</summary>
+    public override QuorateIdGenerator GetIdGenerator(string name) =>
+        _generators.GetOrAdd(Checked(name), static (said, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, said)), this);
+
+    public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
+        new ConnectedWorkQueue<T>(Of(name), RowsOf(PrimitiveKind.WorkQueue, name), QueuePart.Items, Queues.Checked(options));
+
+    [Experimental("QUORATE001")]
+    public override QuorateQueue<T> GetQueue<T>(string name, int capacity)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(capacity);
+        return new ConnectedQueue<T>(Of(name), RowsOf(PrimitiveKind.Queue, name), capacity);
+    }
+
+    [Experimental("QUORATE001")]
+    public override QuorateBarrier GetBarrier(string name, int participants)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(participants);
+        return new ConnectedBarrier(Of(name), name, participants);
+    }
+
+    [Experimental("QUORATE001")]
+    public override QuorateCountdown GetCountdown(string name, long initialCount)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(initialCount);
+        return new ConnectedCountdown(Of(name), RowsOf(PrimitiveKind.Countdown, name), initialCount);
+    }
+
+    [Experimental("QUORATE001")]
+    public override QuorateSet<T> GetSet<T>(string name) => new ConnectedSet<T>(RowsOf(PrimitiveKind.Set, name));
+
+    [Experimental("QUORATE001")]
+    public override QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) =>
+        new ConnectedMultimap<TKey, TValue>(RowsOf(PrimitiveKind.Multimap, name));
+
+    [Experimental("QUORATE001")]
+    public override QuorateTopic<T> GetTopic<T>(string name) => new ConnectedTopic<T>(Of(name), RowsOf(PrimitiveKind.Topic, name));
+
+    [Experimental("QUORATE001")]
+    public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => kind switch
+    {
+        TopicKind.Ordered => GetTopic<T>(name),
+        TopicKind.Quick => new QuickTopic<T>(new ConnectedMessages(_client), Checked(Route is null ? name : $"{Name}/{Checked(name)}")),
+        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there are Ordered and Quick"),
+    };
+
+    [Experimental("QUORATE001")]
+    public override QuorateLog<T> GetLog<T>(string name) => new ConnectedLog<T>(Of(name), RowsOf(PrimitiveKind.Log, name));
+
+    [Experimental("QUORATE001")]
+    public override QuorateTree<T> GetTree<T>(string name) => new ConnectedTree<T>(Of(name), RowsOf(PrimitiveKind.Tree, name));
+
+    [Experimental("QUORATE001")]
+    public override QuorateCustom GetCustom(string kind, string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(kind);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("a kind has no slash", nameof(kind));
+        return new ConnectedCustom(RowsOf(PrimitiveKind.Own, $"{kind}/{name}"), name);
+    }
+
+    public ValueFormat Values => _client.Values;
+
+    /// <summary>Where this name lives.</summary>
+    public PartitionClient Of(string name)
+    {
+        Checked(name);
+        if (_bySlot is [{ } root]) return root;
+        return At(GroupRow.SlotOf(Encoding.UTF8.GetBytes(name)));
+    }
+
+    /// <summary>Of a group that does not live in the root.</summary>
+    public PartitionClient At(int slot)
+    {
+        var known = Volatile.Read(ref _bySlot[slot]);
+        return known ?? Interlocked.CompareExchange(ref _bySlot[slot], known = new(_client, this, slot), null) ?? known;
+    }
+
+    public DataRows RowsOf(PrimitiveKind kind, string name) => new(Of(name), kind, name);
+
+    private static string Checked(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        int bytes = Encoding.UTF8.GetByteCount(name);
+        if (bytes > SpaceRequest.MaxNameBytes)
+            throw new ArgumentException($"the name has {bytes} bytes as UTF-8, and {SpaceRequest.MaxNameBytes} are the most", nameof(name));
+        return name;
+    }
+}

@@ -1,0 +1,207 @@
+using System.Diagnostics.CodeAnalysis;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>The catalogue of groups, which is a primitive in the root's space (partitions.md §2).</summary>
+[Experimental("QUORATE001")]
+internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
+{
+    /// <summary>Between two looks at a group that is being made or deleted.</summary>
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(ClientLimits.RoutePauseMicros / 1000.0);
+
+    private readonly DataRows _rows = new(client.Own.Of(GroupRow.CatalogueName), PrimitiveKind.Groups, GroupRow.CatalogueName);
+
+    public override async Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentException.ThrowIfNullOrEmpty(options.Protocol, nameof(options));
+        ArgumentException.ThrowIfNullOrEmpty(options.Storage, nameof(options));
+        ArgumentNullException.ThrowIfNull(options.Labels, nameof(options));
+        var labels = Labels.Parse(options.Labels, isChoice: true, out string why) ?? throw new ArgumentException(why, nameof(options));
+        long until = Deadline(cancellationToken);
+        await WaitWhileAsync(name, static g => g.State == GroupState.Leaving, until, cancellationToken).ConfigureAwait(false);
+        var call = _rows.Client.Calls.Begin(_rows);
+        call.Arguments.Text(name);
+        call.Arguments.Text(options.Protocol);
+        call.Arguments.Int32(options.Partitions);
+        call.Arguments.Int32(options.Replicas);
+        call.Arguments.Text(options.Storage);
+        call.Arguments.Bool(options.Replication == QuorateReplication.Asynchronous);
+        if (labels.Length > 0) Labels.Write(call.Arguments, labels);
+        await RunAsync(call, GroupOperation.Create, "create", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        var made = await WaitWhileAsync(
+            name, static g => g.State is GroupState.Wanted or GroupState.Offered, until, cancellationToken).ConfigureAwait(false);
+        if (made is not { State: GroupState.Listed })
+            throw new QuorateException($"the group \"{name}\" was deleted by somebody else while it was being made");
+        await ServeAsync(made, cancellationToken).ConfigureAwait(false);
+    }
+
+    public override async Task<IReadOnlyList<QuorateGroupView>> ListAsync(CancellationToken cancellationToken = default) =>
+        [.. (await ReadAsync("", cancellationToken).ConfigureAwait(false)).Select(View)];
+
+    /// <summary>Lists the groups with everything that the connected member knows to be wrong, not only what the catalog records.</summary>
+    public async Task<IReadOnlyList<QuorateGroupView>> ListWithHealthAsync(CancellationToken cancellationToken)
+    {
+        var groups = await ReadAsync(GroupRow.AllWithHealth, cancellationToken).ConfigureAwait(false);
+        return groups.Count > 0 ? [.. groups.Select(View)] : await ListAsync(cancellationToken).ConfigureAwait(false); // an older member
+    }
+
+    public override Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
+        DeleteAsync(name, force: false, cancellationToken);
+
+    public override async Task<bool> DeleteAsync(string name, bool force, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var call = _rows.Client.Calls.Begin(_rows);
+        call.Arguments.Text(name);
+        if (force) call.Arguments.Bool(true);
+        bool isDone = await RunAsync(call, GroupOperation.Delete, "delete", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return isDone;
+    }
+
+    public override async Task SetReplicasAsync(string name, int replicas, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentOutOfRangeException.ThrowIfNegative(replicas);
+        long until = Deadline(cancellationToken);
+        var call = _rows.Client.Calls.Begin(_rows);
+        call.Arguments.Text(name);
+        call.Arguments.Int32(replicas);
+        await RunAsync(call, GroupOperation.SetReplicas, "set replicas", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        if (replicas == 0) return; // only the members know what the default amounts to
+        var group = await WaitWhileAsync(
+            name, g => IsWanted(g) && !g.Partitions.All(IsDone), until, cancellationToken).ConfigureAwait(false);
+        if (group is null || !IsWanted(group))
+            throw new QuorateException($"the group \"{name}\" was changed or deleted by another client before it had {replicas} replicas");
+        bool IsWanted(GroupRow g) => g.State == GroupState.Listed && g.Replicas == replicas;
+        bool IsDone(GroupPartition p) => p.Present.Members.Length == replicas && p.Wanted.Members.Length == replicas;
+    }
+
+    private long Deadline(CancellationToken cancellationToken) =>
+        cancellationToken.CanBeCanceled ? Instant.Never : ClientClock.Micros() + client.TimeoutMicros;
+
+    public override async Task BalanceAsync(CancellationToken cancellationToken = default)
+    {
+        var call = _rows.Client.Calls.Begin(_rows);
+        call.Arguments.Bool(true);
+        await RunAsync(call, GroupOperation.Balance, "balance", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+    }
+
+    public override async Task PromoteAsync(string name, int partition, int member, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(member);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(member, byte.MaxValue);
+        var call = _rows.Client.Calls.Begin(_rows);
+        call.Arguments.Text(name);
+        call.Arguments.Int32(partition);
+        call.Arguments.Byte((byte)member);
+        await RunAsync(call, GroupOperation.Promote, "promote", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+    }
+
+    private static QuorateGroupView View(GroupRow row)
+    {
+        var state = row.State switch
+        {
+            GroupState.Listed => QuorateGroupState.Serving,
+            GroupState.Leaving => QuorateGroupState.Deleting,
+            _ => QuorateGroupState.Making,
+        };
+        int replicas = row.Partitions.Count > 0 ? row.Partitions.Min(p => p.Present.Members.Length) : row.Replicas;
+        int[] members = [.. row.Partitions.SelectMany(p => p.Present.Members).Select(m => (int)m.Id.Value).Distinct().Order()];
+        return new(row.Name, state, row.Protocol, row.PartitionCount, replicas, members, row.Trouble)
+        {
+            Storage = row.Storage, Labels = Labels.Text(row.Labels),
+            Replication = row.IsAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
+        };
+    }
+
+    /// <summary>Each partition has elected, and lets this client in.</summary>
+    private Task ServeAsync(GroupRow made, CancellationToken cancellationToken) =>
+        Task.WhenAll(GreetAll(made.Name, made.Partitions.Count, cancellationToken));
+
+    /// <summary>How many partitions of a group let nobody in for so long: too few of their members are there.</summary>
+    public async Task<int> CountSilentAsync(QuorateGroupView group, TimeSpan patience)
+    {
+        using var end = new CancellationTokenSource(patience);
+        var greeted = GreetAll(group.Name, group.Partitions, end.Token);
+        await Task.WhenAll(greeted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return greeted.Count(static served => !served.IsCompletedSuccessfully);
+    }
+
+    private Task[] GreetAll(string name, int partitions, CancellationToken cancellationToken)
+    {
+        var group = (ConnectedGroup)client.GetGroup(name);
+        var greeted = new List<Task>();
+        if (partitions == 0) return []; // every member has all of it, and nobody leads
+        for (int slot = 0, next = 0; slot < GroupRow.Slots; slot++)
+        {
+            if (GroupRow.PartitionOf(slot, partitions) < next) continue;
+            next++;
+            greeted.Add(ServedCall.WaitAsync(group.At(slot), cancellationToken));
+        }
+        return [.. greeted];
+    }
+
+    /// <summary>The group when the condition no longer holds; null when there is none.</summary>
+    private async Task<GroupRow?> WaitWhileAsync(
+        string name, Func<GroupRow, bool> isSo, long until, CancellationToken cancellationToken)
+    {
+        while (await FindAsync(name, cancellationToken).ConfigureAwait(false) is { } group)
+        {
+            if (!isSo(group)) return group;
+            if (ClientClock.Micros() >= until) throw TakesLong(group);
+            await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
+        }
+        return null;
+    }
+
+    private static QuorateUnavailableException TakesLong(GroupRow group)
+    {
+        string what = group.State switch
+        {
+            GroupState.Leaving => "was deleted, and its name is not free yet",
+            GroupState.Listed => "is still changing its replicas",
+            _ => "is still being made",
+        };
+        string trouble = group.Trouble.Length > 0 ? ": " + group.Trouble : "";
+        return new($"the group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows how far it is; a call with a cancellation " +
+            "token waits longer");
+    }
+
+    private async Task<GroupRow?> FindAsync(string name, CancellationToken cancellationToken) =>
+        await ReadAsync(name, cancellationToken).ConfigureAwait(false) is [var found, ..] ? found : null;
+
+    private async Task<IReadOnlyList<GroupRow>> ReadAsync(string name, CancellationToken cancellationToken)
+    {
+        var call = _rows.Client.Calls.Begin(_rows);
+        call.Arguments.Text(name);
+        await RunAsync(call, GroupOperation.Read, "read", cancellationToken).ConfigureAwait(false);
+        var groups = Decode(call.Bytes.Written) ?? throw _rows.Unreadable();
+        call.Recycle();
+        return groups;
+    }
+
+    private static List<GroupRow>? Decode(ReadOnlySpan<byte> answer)
+    {
+        var r = new ByteReader(answer);
+        var groups = new List<GroupRow>();
+        for (int left = r.Count(4); left > 0 && r.Ok; left--)
+        {
+            if (GroupRow.Decode(r.Sized()) is not { } group) return null;
+            groups.Add(group);
+        }
+        return r.Ok ? groups : null;
+    }
+
+    private static ValueTask<bool> RunAsync(DataCall call, GroupOperation operation, string told, CancellationToken cancellationToken) =>
+        call.Start((DataOperation)operation, told, cancellationToken);
+}

@@ -1,0 +1,106 @@
+namespace Quorate.Client;
+
+internal sealed class ConnectedLock(ClientLine line) : QuorateLock
+{
+    public override string Name => line.Name;
+
+    public override Task<ExclusiveGrant> AcquireAsync(CancellationToken cancellationToken = default) =>
+        line.EnterAsync<ExclusiveGrant>(cancellationToken);
+
+    public override Task<ExclusiveGrant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        line.TryEnterAsync<ExclusiveGrant>(timeout, cancellationToken);
+
+    public override async Task<Holder?> GetHolderAsync(CancellationToken cancellationToken = default) =>
+        await line.GetHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
+}
+
+internal sealed class ConnectedReaderWriterLock(ClientLine line) : QuorateReaderWriterLock
+{
+    public override string Name => line.Name;
+
+    public override Task<Grant> AcquireReadLockAsync(CancellationToken cancellationToken = default) =>
+        line.EnterAsync<Grant>(cancellationToken, isShared: true);
+
+    public override Task<Grant?> TryAcquireReadLockAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        line.TryEnterAsync<Grant>(timeout, cancellationToken, isShared: true);
+
+    public override Task<ExclusiveGrant> AcquireWriteLockAsync(CancellationToken cancellationToken = default) =>
+        line.EnterAsync<ExclusiveGrant>(cancellationToken);
+
+    public override Task<ExclusiveGrant?> TryAcquireWriteLockAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        line.TryEnterAsync<ExclusiveGrant>(timeout, cancellationToken);
+
+    public override Task<Grant> DowngradeAsync(ExclusiveGrant writeLock, CancellationToken cancellationToken = default) =>
+        line.ShareAsync(writeLock, cancellationToken);
+}
+
+internal sealed class ConnectedSemaphore(ClientLine line) : QuorateSemaphore
+{
+    public override string Name => line.Name;
+
+    public override Task<Grant> AcquireAsync(CancellationToken cancellationToken = default) => line.EnterAsync<Grant>(cancellationToken);
+
+    public override Task<Grant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        line.TryEnterAsync<Grant>(timeout, cancellationToken);
+
+    public override async Task<int> GetAvailableAsync(CancellationToken cancellationToken = default)
+    {
+        var holders = await line.GetHoldersAsync(cancellationToken).ConfigureAwait(false);
+        return Math.Max(0, line.Capacity - holders.Count); // fewer permits than holders: the number was lowered
+    }
+}
+
+internal sealed partial class ConnectedElection(PartitionClient client, ClientLine line) : QuorateElection
+{
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(10);
+
+    public override string Name => line.Name;
+
+    public override Task<Leadership> CampaignAsync(CancellationToken cancellationToken = default) =>
+        line.EnterAsync<Leadership>(cancellationToken);
+
+    public override async Task<Holder?> GetLeaderAsync(CancellationToken cancellationToken = default) =>
+        await line.GetHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
+
+    public override async Task RunAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(lead);
+        for (int failures = 0; ; failures++)
+        {
+            // Work that always fails must not make the leadership go round as fast as members can write.
+            var pause = TimeSpan.FromMilliseconds(failures == 0 ? 0 : 100 << Math.Min(failures, 7));
+            await Task.Delay(pause < s_longestPause ? pause : s_longestPause, cancellationToken).ConfigureAwait(false);
+            if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term) continue;
+            await using var given = term.ConfigureAwait(false);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Lost);
+            try
+            {
+                await lead(term, either.Token).ConfigureAwait(false);
+                if (!term.Fence.Place!.IsLost || cancellationToken.IsCancellationRequested) return;
+                failures = -1; // it may have returned only because of the loss
+            }
+            catch (OperationCanceledException) when (term.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            {
+                failures = -1; // not the work's fault
+            }
+            catch (Exception failed) when (!cancellationToken.IsCancellationRequested)
+            {
+                client.WorkFailed(line.Name, failed);
+            }
+        }
+    }
+
+    /// <summary>Null: it could not be a candidate now, and tries again.</summary>
+    private async Task<Leadership?> EnterAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await line.EnterAsync<Leadership>(cancellationToken, isPatient: true).ConfigureAwait(false);
+        }
+        catch (QuorateUnavailableException full)
+        {
+            client.WorkWaits($"this client is no candidate of the election \"{line.Name}\" for a while", full);
+            return null;
+        }
+    }
+}

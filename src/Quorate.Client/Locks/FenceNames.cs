@@ -1,0 +1,50 @@
+using System.Text;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Names of fences: which line a token is of, in one text that can travel. "lock/orders" is of the group that every cluster has,
+/// "lock@shop/orders" of the group "shop": tokens of different groups cannot be compared.
+/// </summary>
+internal static class FenceNames
+{
+    private static readonly (PrimitiveKind Kind, string Word)[] s_words =
+        [(PrimitiveKind.Lock, "lock"), (PrimitiveKind.ReaderWriterLock, "writer"), (PrimitiveKind.Election, "election")];
+
+    public static Fence Of(HeldPlace place)
+    {
+        string word = Array.Find(s_words, w => w.Kind == place.Kind).Word;
+        string at = place.Group == GroupRow.DefaultName ? "" : "@" + place.Group;
+        return new($"{word}{at}/{place.Text}", place.Token) { Place = place };
+    }
+
+    /// <summary>Determines whether two fences are of the same lock, however their group is spelled.</summary>
+    public static bool AreOfOneLock(Fence first, Fence second) =>
+        first.Name == second.Name || CanonicalOf(first).SequenceEqual(CanonicalOf(second));
+
+    private static ReadOnlySpan<byte> CanonicalOf(Fence fence)
+    {
+        var (kind, _, name) = Read(fence);
+        var w = new ByteWriter();
+        w.Byte((byte)kind);
+        FenceName.WriteCanonical(w, name);
+        return w.Written;
+    }
+
+    /// <summary>The line, and by which name members mark its tokens.</summary>
+    public static (PrimitiveKind Kind, string Line, byte[] Mark) Read(Fence fence)
+    {
+        string name = fence.Name ?? "";
+        int slash = name.IndexOf('/', StringComparison.Ordinal);
+        string[] head = name[..Math.Max(slash, 0)].Split('@');
+        string line = name[(slash + 1)..];
+        var (kind, word) = Array.Find(s_words, w => w.Word == head[0]);
+        if (word is null || line.Length == 0 || head is not ([_] or [_, { Length: > 0 }]))
+            throw new ArgumentException($"\"{name}\" names no fence: take the Name of a grant's Fence, as \"lock/orders\"", nameof(fence));
+        byte[] mark = Encoding.UTF8.GetBytes(line);
+        if (head is [_, var group]) mark = [.. Encoding.UTF8.GetBytes(group), FenceName.Separator, .. mark];
+        if (mark.Length <= SpaceRequest.MaxNameBytes) return (kind, line, mark);
+        throw new ArgumentException($"the {kind} and its group have names of {mark.Length} bytes: too long for a fence", nameof(fence));
+    }
+}

@@ -1,0 +1,242 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// A place in a line with a caller who awaits it. What the caller gets refers to it and not the other way round, so that a forgotten grant
+/// is found by the garbage collector.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "Lost may be asked for ever, and its source has no timer and no wait handle.")]
+internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name) : Place(kind, Encoding.UTF8.GetBytes(name))
+{
+    private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _lost = new();
+
+    /// <summary>Null once it is granted: its task refers to the grant, which would never be found to be forgotten.</summary>
+    private volatile TaskCompletionSource<Grant?>? _granted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private volatile Lease? _lease;
+
+    /// <summary>Where it is a place. Null: it is not known yet where its name lives.</summary>
+    private volatile ClientThread? _at;
+
+    private CancellationTokenSource? _ended;
+    private int _end;
+    private volatile bool _wasReleased;
+
+    public string Text { get; } = name;
+
+    /// <summary>Gets the name of the lock's group as the cluster spells it, so that all holders have the same fence name.</summary>
+    public string Group { get; private set; } = client.GroupName;
+
+    /// <summary>Makes what the caller gets.</summary>
+    public required Func<HeldPlace, Grant> Hand { get; init; }
+
+    /// <summary>Gets the <see cref="ClusterIdentity.Generation"/> in which it was granted.</summary>
+    public int GrantedIn { get; private set; }
+
+    public CancellationToken Lost => _lost.Token;
+
+    /// <summary>Gets a token that is canceled when the grant is lost or released. Its callbacks may run on the client's thread.</summary>
+    public CancellationToken Ended
+    {
+        get
+        {
+            var ended = LazyInitializer.EnsureInitialized(ref _ended, static () => new CancellationTokenSource());
+            return Volatile.Read(ref _end) != 0 ? new CancellationToken(canceled: true) : ended.Token;
+        }
+    }
+
+    /// <summary>Gets the view of a queue through which the caller waits. Its fence limits the wait.</summary>
+    public DataRows? View { get; init; }
+
+    protected internal override bool IsFenceOver => View is { IsFenceOver: true };
+
+    public bool IsHeld => Volatile.Read(ref _end) == 0 && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
+
+    /// <summary>Gets whether it has ended without being released, even if <see cref="Lost"/> has not fired yet.</summary>
+    public bool IsLost => !IsHeld && !_wasReleased;
+
+    /// <summary>Waits until it is granted. Null: somebody else has it.</summary>
+    /// <param name="operation">As traces have it.</param>
+    /// <param name="cancellationToken">The caller's.</param>
+    public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        using var telling = Telemetry.Begin(operation, Text, client);
+        var granted = _granted!.Task; // before it is entered: then it may be gone
+        if (!client.TryPost(this, BeginAt)) _granted?.TrySetException(client.Closed());
+        try
+        {
+            using var cancelling = cancellationToken.UnsafeRegister(
+                static (entered, cancelled) => ((HeldPlace)entered!).Cancel(cancelled), this);
+            using var fenced = (View?.FenceEnded ?? default).UnsafeRegister(static entered => ((HeldPlace)entered!).OnFenceEnded(), this);
+            Blocking.Wait(granted);
+            var grant = await granted.ConfigureAwait(false);
+            if (grant is not null) telling.Granted(Token);
+            return grant;
+        }
+        catch (Exception failed)
+        {
+            telling.Failed(failed);
+            throw;
+        }
+    }
+
+    /// <summary>On the partition's thread. It may be cancelled already.</summary>
+    protected virtual void Begin(ClientThread at)
+    {
+        if (_granted is { Task.IsCompleted: false }) at.Core.Enter(this);
+    }
+
+    /// <summary>Whether it may wait for a lost partition to begin again. A place that takes over a grant may not.</summary>
+    protected virtual bool MayBeginAgain => true;
+
+    private bool TryBeginAgain()
+    {
+        if (!MayBeginAgain || !client.TryRepost(_at, this, BeginAt)) return false;
+        (_at, Watch) = (null, 0);
+        return true;
+    }
+
+    private void BeginAt(ClientThread at)
+    {
+        _at = at;
+        Begin(at);
+    }
+
+    /// <summary>Another place of this client takes over what is held. False: it is not held any more.</summary>
+    public bool TryHandOver(PartitionClient to)
+    {
+        if (to != client) throw new ArgumentException($"the {Kind} \"{Text}\" is held by another client");
+        if (!IsHeld || !TryEnd()) return false;
+        _left.TrySetResult();
+        return true;
+    }
+
+    private void Cancel(CancellationToken cancellationToken)
+    {
+        if (_granted?.TrySetCanceled(cancellationToken) == true) client.End(this, at => at.Core.Leave(this));
+    }
+
+    /// <summary>Ends the wait because the grant of its view's fence is over. Called on any thread.</summary>
+    protected virtual void OnFenceEnded()
+    {
+        if (_granted?.TrySetException(View!.FenceLost()) == true) client.End(this, at => at.Core.Leave(this));
+    }
+
+    /// <summary>As <see cref="ClientCore.Withdraw"/>. A place that has not begun yet is refused when it begins.</summary>
+    protected void Withdraw() => _at?.TryPost(at => at.Core.Withdraw(this));
+
+    /// <summary>Completes when others can have it, or no member can be asked. Only the first call gives it back.</summary>
+    public Task GiveBack()
+    {
+        _wasReleased |= IsHeld;
+        if (TryEnd() && !_at!.TryPost(at => at.LeaveAndTell(this, _left))) _left.TrySetResult();
+        return _left.Task;
+    }
+
+    /// <summary>As <see cref="ClientCore.Limit"/>.</summary>
+    public void Limit(long begun) => _at!.TryPost(at => at.Core.Limit(this, begun));
+
+    /// <summary>The members know already that it is not held any more.</summary>
+    public void Drop()
+    {
+        TryEnd();
+        _left.TrySetResult();
+        _at!.TryPost(at => at.Core.Drop(this));
+    }
+
+    /// <summary>
+    /// Releases a grant that was collected without being disposed. Code that kept only its Lost token may still work under it, so that
+    /// token fires first. The release waits for its callbacks, but not for one that blocks.
+    /// </summary>
+    public void GiveBackForgotten()
+    {
+        if (!TryEnd()) return;
+        client.Forgot($"the {Kind} \"{Text}\" was never given back by the code that got it. The garbage collector found it, " +
+            "and it is given back now: use \"await using\", or RunAsync");
+        var limit = Deadline.After(TimeSpan.FromSeconds(1));
+        limit.Token.UnsafeRegister(_ => Release(), null);
+        client.Losses.Fire(_lost, then: Release);
+
+        void Release()
+        {
+            limit.Dispose();
+            _at!.TryPost(at => at.Core.Leave(this));
+        }
+    }
+
+    [SuppressMessage("Usage", "CA1816", Justification = "Nobody got this grant, so nobody will dispose it.")]
+    protected internal override void OnGranted()
+    {
+        _lease = _at!.Lease;
+        (Group, GrantedIn) = (client.GroupName, client.Generation);
+        var grant = Hand(this);
+        Telemetry.Held(1);
+        bool isTaken = _granted!.TrySetResult(grant);
+        _granted = null;
+        if (isTaken) return;
+        // It crossed with the caller's giving up, whose own leaving is on its way.
+        GC.SuppressFinalize(grant);
+        TryEnd();
+        _at.Core.Leave(this);
+    }
+
+    protected internal override void OnEnded(PlaceEnd end, string reason)
+    {
+        if (end == PlaceEnd.Closed && TryBeginAgain()) return;
+        if (end == PlaceEnd.Taken) EndWait(null);
+        else if (end == PlaceEnd.Lost) EndWait(LostWaiting(reason));
+        else OnRefused(end switch
+        {
+            PlaceEnd.Closed => client.Closed(),
+            PlaceEnd.Fenced => View!.FenceLost(),
+            PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
+            PlaceEnd.Unavailable => new QuorateUnavailableException($"the {Kind} \"{Text}\": {reason}"),
+            PlaceEnd.NoRoom => RoomErrors.Of(reason),
+            _ => new InvalidOperationException($"the members refuse the {Kind} \"{Text}\": {reason}"),
+        });
+    }
+
+    protected internal override void OnLost()
+    {
+        _left.TrySetResult();
+        _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWaiting("")); // it was another place's until now
+        if (!TryEnd()) return;
+        Telemetry.Lost();
+        client.Losses.Fire(_lost);
+    }
+
+    protected internal override void OnLeft() => _left.TrySetResult();
+
+    /// <summary>Ends the caller's wait without a grant: with an exception, or otherwise with <see langword="null"/>.</summary>
+    protected void EndWait(Exception? failure)
+    {
+        if (failure is null) _granted?.TrySetResult(null);
+        else _granted?.TrySetException(failure);
+    }
+
+    /// <summary>Reports that the members have refused the place. It may still be leaving.</summary>
+    protected virtual void OnRefused(Exception refusal) => EndWait(refusal);
+
+    protected internal override void OnUnavailable(string reason) => _granted?.TrySetException(client.Unavailable(_at, reason));
+
+    /// <summary>The session was lost, and the place is not entered again.</summary>
+    protected virtual Exception LostWaiting(string reason) =>
+        new QuorateLostException($"{SessionLost(reason)} while this client waited for the {Kind} \"{Text}\"");
+
+    protected static string SessionLost(string reason) => reason.Length > 0 ? $"the session was lost ({reason})" : "the session was lost";
+
+    /// <summary>It is given back or lost, whichever comes first. False: it was already.</summary>
+    private bool TryEnd()
+    {
+        if (Interlocked.Exchange(ref _end, 1) != 0) return false;
+        if (_lease is not null) Telemetry.Held(-1);
+        Volatile.Read(ref _ended)?.Cancel();
+        return true;
+    }
+}

@@ -1,0 +1,60 @@
+using System.Text;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>Who holds something, oldest first.</summary>
+internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind, string name)
+    : Question(kind, Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
+{
+    private readonly TaskCompletionSource<IReadOnlyList<Holder>> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private ClientThread? _at;
+
+    public async Task<IReadOnlyList<Holder>> AskAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (!client.TryPost(this, Ask)) _answer.TrySetException(client.Closed());
+        using var cancelling = cancellationToken.UnsafeRegister(
+            static (asked, cancelled) => ((HoldersQuestion)asked!).Cancel(cancelled), this);
+        return await _answer.Task.ConfigureAwait(false);
+    }
+
+    protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
+    {
+        if (code != AnswerCode.Done)
+        {
+            string reason = rest.Text();
+            _answer.TrySetException(code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(reason)
+                : new QuorateException($"the members do not say who holds \"{name}\": {reason}"));
+            return;
+        }
+        var holders = new List<Holder>();
+        for (int left = rest.Count(1); left > 0 && rest.Ok; left--)
+        {
+            var entry = LineEntry.Read(ref rest);
+            var since = DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis);
+            holders.Add(new Holder(Encoding.UTF8.GetString(entry.Who), entry.Token, since));
+        }
+        if (rest.Ok) _answer.TrySetResult(holders);
+        else _answer.TrySetException(new QuorateException("the answer cannot be read: is the member of a later release?"));
+    }
+
+    protected internal override void OnUnavailable(string reason)
+    {
+        if (client.TryRepost(_at, this, Ask)) _at = null;
+        else _answer.TrySetException(client.Unavailable(_at, reason));
+    }
+
+    private void Ask(ClientThread at)
+    {
+        _at = at;
+        if (!_answer.Task.IsCompleted) at.Core.Ask(this);
+    }
+
+    private void Cancel(CancellationToken cancellationToken)
+    {
+        if (_answer.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Forget(this));
+    }
+}

@@ -1,0 +1,94 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Client;
+
+/// <summary>Watching a map, or a part of one.</summary>
+internal sealed partial class ConnectedMap<TKey, TValue>
+{
+    public override async IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
+        var changes = new List<MapChange<TKey, TValue>>();
+        while (true)
+        {
+            ReadChanges(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), changes);
+            foreach (var change in changes) yield return change;
+            changes.Clear();
+        }
+    }
+
+    public override async IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
+        var entries = new FollowedMap<TKey, TValue>.Builder(keys.Order);
+        while (true)
+        {
+            var news = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
+            if (ReadStates(news, entries) is { } state) yield return state;
+        }
+    }
+
+    public override async IAsyncEnumerable<Entry<TKey, TValue>?> FollowAsync(
+        TKey key, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        byte[] only = KeyOf(key);
+        var part = range.Has(only) ? new KeyRange(only, [.. only, 0], false) : KeyRange.All with { Last = [] };
+        using var follow = await rows.FollowAsync(part, cancellationToken).ConfigureAwait(false);
+        var changes = new List<MapChange<TKey, TValue>>();
+        while (true)
+        {
+            bool isWhole = ReadChanges(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), changes);
+            if (isWhole) yield return changes.Count > 0 ? changes[^1].Entry : null;
+            if (isWhole) changes.Clear();
+        }
+    }
+
+    /// <summary>True: the last of them ends a version.</summary>
+    private bool ReadChanges(ByteWriter news, List<MapChange<TKey, TValue>> changes)
+    {
+        bool isWhole = false;
+        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        {
+            var one = RowNews.Read(ref r);
+            isWhole = one.Kind == RowNewsKind.Whole;
+            if (isWhole) continue;
+            if (!TryReadKey(one.Key, out var key)) continue;
+            var entry = one.Kind == RowNewsKind.There
+                ? new Entry<TKey, TValue>(key, default!, one.Version) { Decoded = ValueOf(key, one.Value) } : null;
+            changes.Add(new MapChange<TKey, TValue>(key, entry, one.IsExisting));
+        }
+        return isWhole;
+    }
+
+    /// <summary>The last whole state that is told; null: none is.</summary>
+    private IReadOnlyDictionary<TKey, TValue>? ReadStates(ByteWriter news, FollowedMap<TKey, TValue>.Builder entries)
+    {
+        IReadOnlyDictionary<TKey, TValue>? state = null;
+        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        {
+            var one = RowNews.Read(ref r);
+            if (one.Kind == RowNewsKind.Whole) state = entries.ToImmutable();
+            if (one.Kind == RowNewsKind.Whole || !TryReadKey(one.Key, out var key)) continue;
+            if (one.Kind == RowNewsKind.Gone) entries.Remove(key);
+            else if (entries.Set(key, ValueOf(key, one.Value)) is { } unreadable) client.LeftOut(unreadable);
+        }
+        return state;
+    }
+
+    /// <summary>A stream that never ends has no place to throw for a key of another type, so it logs the key.</summary>
+    private bool TryReadKey(ReadOnlySpan<byte> bytes, [MaybeNullWhen(false)] out TKey key)
+    {
+        var read = rows.ReadKey(keys, bytes);
+        if (read.Error is { } unreadable) client.LeftOut(unreadable);
+        return read.TryGet(out key);
+    }
+}
+
+internal sealed partial class ConnectedVariable<T>
+{
+    public override IAsyncEnumerable<Versioned<T>?> FollowAsync(CancellationToken cancellationToken = default) =>
+        map.FollowAsync("", cancellationToken);
+}

@@ -1,0 +1,219 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>A map, or the view of a part of one: a row for each entry.</summary>
+internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client, DataRows rows, KeyFormat<TKey> keys, KeyRange range)
+    : QuorateMap<TKey, TValue> where TKey : notnull
+{
+    public override string Name => rows.Name;
+
+    /// <summary>Gets what writes report about their keys. Variables and trees use this class too, and report nothing.</summary>
+    public KeyFamily Family => rows.Kind == PrimitiveKind.Map ? keys.Family : default;
+
+    // ---- Views
+
+    /// <inheritdoc cref="DataRows.FailingFast"/>
+    public ConnectedMap<TKey, TValue> FailingFast(TimeSpan timeout) => new(client, rows.FailingFast(timeout), keys, range);
+
+    public override QuorateMap<TKey, TValue> FencedBy(Fence fence) =>
+        new ConnectedMap<TKey, TValue>(client, rows.FencedBy(fence), keys, range);
+
+    public override QuorateMap<TKey, TValue> WithReads(ReadConsistency consistency) =>
+        new ConnectedMap<TKey, TValue>(client, rows.WithReads(consistency), keys, range);
+
+    public override QuorateMap<TKey, TValue> From(TKey first) =>
+        new ConnectedMap<TKey, TValue>(client, rows, keys, range.From(KeyOf(first)));
+
+    public override QuorateMap<TKey, TValue> Until(TKey last) =>
+        new ConnectedMap<TKey, TValue>(client, rows, keys, range.Until(KeyOf(last)));
+
+    public override QuorateMap<TKey, TValue> Descending() =>
+        new ConnectedMap<TKey, TValue>(client, rows, keys, range with { IsBackwards = !range.IsBackwards });
+
+    // ---- One entry
+
+    public override async Task<Entry<TKey, TValue>?> GetAsync(TKey key, CancellationToken cancellationToken = default)
+    {
+        var call = rows.Begin();
+        if (!WriteKey(call, key)) return null;
+        call.Arguments.Sized(call.Bytes.Written);
+        bool isThere = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        var entry = isThere ? EntryOf(call, key) : null;
+        call.Recycle();
+        return entry;
+    }
+
+    public override Task<long> SetAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
+        SetAsync(key, value, DataChange.KeepLife, cancellationToken);
+
+    public override Task<long> SetAsync(TKey key, TValue value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        SetAsync(key, value, Lives.Millis(timeToLive), cancellationToken);
+
+    public override Task<long?> TryAddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
+        TrySetAsync(key, value, DataCondition.IsAbsent, 0, 0, "add", cancellationToken);
+
+    public override Task<long?> TryAddAsync(TKey key, TValue value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        TrySetAsync(key, value, DataCondition.IsAbsent, 0, Lives.Millis(timeToLive), "add", cancellationToken);
+
+    public override Task<long?> TryUpdateAsync(TKey key, TValue value, long version, CancellationToken cancellationToken = default) =>
+        TrySetAsync(key, value, DataCondition.HasVersion, version, DataChange.KeepLife, "update", cancellationToken);
+
+    public override async Task<Entry<TKey, TValue>> UpdateAsync(
+        TKey key, Func<Entry<TKey, TValue>?, TValue> change, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        int generation = client.Generation;
+        var entry = await GetAsync(key, cancellationToken).ConfigureAwait(false);
+        while (true)
+        {
+            var value = change(entry);
+            var condition = entry is null ? DataCondition.IsAbsent : DataCondition.HasVersion;
+            var call = Begin(key, value, condition, entry?.Version ?? 0, DataChange.KeepLife);
+            call.Generation = generation;
+            if (await rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false))
+                return new(key, value, DataRows.End(call));
+            entry = WhatIsThere(call, key); // the refusal shows it, so nobody asks again
+            call.Recycle();
+        }
+    }
+
+    public override Task<bool> ExpireAfterAsync(TKey key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        ChangeAsync(key, DataAction.Expire, DataCondition.IsThere, 0, Lives.Millis(timeToLive), "expire_after", cancellationToken);
+
+    public override Task<bool> RemoveAsync(TKey key, CancellationToken cancellationToken = default) =>
+        ChangeAsync(key, DataAction.Remove, DataCondition.IsThere, 0, 0, "remove", cancellationToken);
+
+    public override Task<bool> TryRemoveAsync(TKey key, long version, CancellationToken cancellationToken = default) =>
+        ChangeAsync(key, DataAction.Remove, DataCondition.HasVersion, version, 0, "remove", cancellationToken);
+
+    public override async Task<IAsyncDisposable> RegisterAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
+    {
+        var call = rows.Begin();
+        int length = WriteEntry(call, key, value);
+        var row = new RegisteredRow(
+            client, rows, Family, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
+        client.Calls.Return(call);
+        await rows.StandAsync(cancellationToken).ConfigureAwait(false);
+        return await row.RegisterAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    // ---- Many entries
+
+    public override IAsyncEnumerable<Entry<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
+        ReadDecodedAsync(cancellationToken).ReadableFirst();
+
+    /// <summary>Lists the entries, with an error in the place of each one whose key cannot be read.</summary>
+    public IAsyncEnumerable<Decoded<Entry<TKey, TValue>>> ReadDecodedAsync(CancellationToken cancellationToken) =>
+        RowPages.ReadAsync(rows, range, withValues: true, "read", ReadEntry, cancellationToken);
+
+    public override Task<long> CountAsync(CancellationToken cancellationToken = default) =>
+        RowPages.CountAsync(rows, range, "count", cancellationToken);
+
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
+        range.IsEmpty ? rows.RemoveAsync(KeyRange.None.First, KeyRange.None.End, "delete", cancellationToken)
+            : rows.RemoveAsync(range.First, range.End, "delete", cancellationToken);
+
+    private async Task<long> SetAsync(TKey key, TValue value, long life, CancellationToken cancellationToken)
+    {
+        var call = Begin(key, value, DataCondition.Always, 0, life);
+        await rows.ChangeAsync(call, "set", cancellationToken).ConfigureAwait(false);
+        return DataRows.End(call);
+    }
+
+    private async Task<long?> TrySetAsync(
+        TKey key, TValue value, DataCondition condition, long version, long life, string told, CancellationToken cancellationToken)
+    {
+        var call = Begin(key, value, condition, version, life);
+        if (await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false))
+            return DataRows.End(call);
+        call.Recycle();
+        return null;
+    }
+
+    private async Task<bool> ChangeAsync(
+        TKey key, DataAction action, DataCondition condition, long version, long life, string told, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        if (!WriteKey(call, key)) return false;
+        if (condition == DataCondition.HasVersion) call.Generation = client.Generation;
+        call.Change(new DataChange
+        {
+            Action = action, Condition = condition, Version = version, Key = call.Bytes.Written, LifeMillis = life,
+        });
+        bool done = await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return done;
+    }
+
+    /// <summary>A call that gives an entry a value.</summary>
+    private DataCall Begin(TKey key, TValue value, DataCondition condition, long version, long life)
+    {
+        var call = rows.Begin();
+        int length = WriteEntry(call, key, value);
+        var written = call.Bytes.Written;
+        if (condition == DataCondition.HasVersion) call.Generation = client.Generation;
+        else version = Family.Code;
+        call.Change(new DataChange
+        {
+            Action = DataAction.Set, Condition = condition, Version = version, Key = written[..length], Value = written[length..],
+            LifeMillis = life,
+        });
+        return call;
+    }
+
+    /// <summary>Returns where the value begins.</summary>
+    private int WriteEntry(DataCall call, TKey key, TValue value)
+    {
+        if (!WriteKey(call, key))
+            throw new ArgumentOutOfRangeException(nameof(key), key, $"this view of {rows} is of a part that the key does not belong to");
+        int length = call.Bytes.Length;
+        rows.Values.Write(value, call.Bytes);
+        return length;
+    }
+
+    /// <summary>False: this view has no such entry.</summary>
+    private bool WriteKey(DataCall call, TKey key)
+    {
+        keys.Write(key, call.Bytes);
+        return range.Has(call.Bytes.Written);
+    }
+
+    private byte[] KeyOf(TKey key) => keys.BytesOf(key);
+
+    private Entry<TKey, TValue> EntryOf(DataCall call, TKey key)
+    {
+        var r = new ByteReader(call.Bytes.Written);
+        long version = r.Int64();
+        var value = r.Sized();
+        return r.Ok ? new(key, ValueOf(key, value).Value, version) : throw rows.Unreadable();
+    }
+
+    /// <summary>The row that a refusal shows; null: there is none.</summary>
+    private Entry<TKey, TValue>? WhatIsThere(DataCall call, TKey key)
+    {
+        var r = new ByteReader(call.Bytes.Written);
+        r.Int32(); // the change, of which there was one
+        bool isThere = r.Bool();
+        long version = r.Int64();
+        var value = r.Sized();
+        if (r.Failed) throw rows.Unreadable();
+        return isThere ? new(key, ValueOf(key, value).Value, version) : null;
+    }
+
+    private Decoded<TValue> ValueOf(TKey key, ReadOnlySpan<byte> value) => rows.Values.Read<TValue, TKey>(value, rows, "key", key);
+
+    private Decoded<Entry<TKey, TValue>> ReadEntry(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
+    {
+        var read = rows.ReadKey(keys, key);
+        return read.TryGet(out var known) ? new(new Entry<TKey, TValue>(known, default!, version) { Decoded = ValueOf(known, value) })
+            : Decoded<Entry<TKey, TValue>>.Failed(read.Error!);
+    }
+}
+
+internal static class Lives
+{
+    /// <summary>A time to live as members count it.</summary>
+    public static long Millis(TimeSpan timeToLive) => timeToLive > TimeSpan.Zero ? (long)Math.Ceiling(timeToLive.TotalMilliseconds)
+        : throw new ArgumentOutOfRangeException(nameof(timeToLive), timeToLive, "a time to live is longer than nothing");
+}

@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Client;
+
+internal sealed partial class ConnectedSet<T>
+{
+    public override async IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var follow = await rows.FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
+        var items = new FollowedItems(new SameItem(this));
+        while (true)
+            if (ReadStates(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), items) is { } state) yield return state;
+    }
+
+    /// <summary>The last whole state that is told; null: none is.</summary>
+    private ImmutableHashSet<T>? ReadStates(ByteWriter news, FollowedItems items)
+    {
+        ImmutableHashSet<T>? state = null;
+        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        {
+            var one = RowNews.Read(ref r);
+            if (one.Kind == RowNewsKind.Whole) state = items.ToImmutable();
+            else if (one.Kind == RowNewsKind.Gone) items.Remove(one.Key);
+            else if (_items.Read(one.Key) is var read && read.Error is { } unreadable) rows.Client.LeftOut(unreadable);
+            else if (read.Value is { } item) items.Add(one.Key, item);
+        }
+        return state;
+    }
+
+    /// <summary>The items by their stored bytes. Several encodings can be read as one item, which stays as long as one of them.</summary>
+    private sealed class FollowedItems(IEqualityComparer<T> comparer)
+    {
+        private readonly Dictionary<string, T> _stored = [];
+        private readonly Dictionary<T, int> _encodings = new(comparer);
+        private readonly ImmutableHashSet<T>.Builder _items = ImmutableHashSet.CreateBuilder(comparer);
+
+        public void Add(ReadOnlySpan<byte> key, T item)
+        {
+            if (!_stored.TryAdd(Convert.ToBase64String(key), item)) return;
+            _encodings[item] = _encodings.GetValueOrDefault(item) + 1;
+            _items.Add(item);
+        }
+
+        public void Remove(ReadOnlySpan<byte> key)
+        {
+            if (!_stored.Remove(Convert.ToBase64String(key), out var item) || !_encodings.Remove(item, out int encodings)) return;
+            if (encodings > 1) _encodings[item] = encodings - 1;
+            else _items.Remove(item);
+        }
+
+        public ImmutableHashSet<T> ToImmutable() => _items.ToImmutable();
+    }
+
+    /// <summary>Items are the same when the members cannot tell them apart, whatever their type thinks of it.</summary>
+    private sealed class SameItem(ConnectedSet<T> set) : IEqualityComparer<T>
+    {
+        public bool Equals(T? x, T? y) =>
+            x is null || y is null ? x is null && y is null : set.KeyOf(x).AsSpan().SequenceEqual(set.KeyOf(y));
+
+        public int GetHashCode([DisallowNull] T obj)
+        {
+            var hash = default(HashCode);
+            hash.AddBytes(set.KeyOf(obj));
+            return hash.ToHashCode();
+        }
+    }
+}
+
+internal sealed partial class ConnectedTree<T>
+{
+    public override IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
+        new ConnectedMap<string, T>(client, rows, PathKeys.Instance, KeyRange.Under(PathKeys.Bytes(path))).WatchAsync(cancellationToken);
+}

@@ -1,0 +1,53 @@
+using System.Diagnostics.CodeAnalysis;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>A row for each item, which is its key.</summary>
+[Experimental("QUORATE001")]
+internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> where T : notnull
+{
+    private readonly ItemFormat<T> _items = new(rows);
+
+    public override string Name => rows.Name;
+
+    public override QuorateSet<T> FencedBy(Fence fence) => new ConnectedSet<T>(rows.FencedBy(fence));
+
+    public override QuorateSet<T> WithReads(ReadConsistency consistency) => new ConnectedSet<T>(rows.WithReads(consistency));
+
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
+        rows.RemoveAsync([], [], "delete", cancellationToken);
+
+    public override async Task<bool> AddAsync(T item, CancellationToken cancellationToken = default)
+    {
+        var call = Begin(item);
+        call.Change(new DataChange { Action = DataAction.Set, Condition = DataCondition.IsAbsent, Key = call.Bytes.Written });
+        bool done = await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return done;
+    }
+
+    public override async Task<bool> RemoveAsync(T item, CancellationToken cancellationToken = default) =>
+        await _items.RemoveAsync(KeyRange.All, KeyOf(item), cancellationToken).ConfigureAwait(false);
+
+    public override async Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default)
+    {
+        var call = Begin(item);
+        call.Arguments.Sized(call.Bytes.Written);
+        bool isThere = await rows.RunAsync(call, DataOperation.Get, "contains", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return isThere;
+    }
+
+    public override IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) =>
+        RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", (key, _, _) => _items.Read(key), cancellationToken)
+            .ReadableFirst();
+
+    private DataCall Begin(T item)
+    {
+        ArgumentNullException.ThrowIfNull(item);
+        var call = rows.Begin();
+        _items.Write(item, call.Bytes);
+        return call;
+    }
+}

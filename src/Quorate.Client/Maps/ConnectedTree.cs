@@ -1,0 +1,97 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Client;
+
+/// <summary>A map of paths, in whose order everything below a path follows it.</summary>
+[Experimental("QUORATE001")]
+internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows rows) : QuorateTree<T>
+{
+    private const int PageRows = 64;
+    private readonly ConnectedMap<string, T> _map = new(client, rows, PathKeys.Instance, KeyRange.All);
+
+    public override string Name => rows.Name;
+
+    public override QuorateTree<T> FencedBy(Fence fence) => new ConnectedTree<T>(client, rows.FencedBy(fence));
+
+    public override QuorateTree<T> WithReads(ReadConsistency consistency) => new ConnectedTree<T>(client, rows.WithReads(consistency));
+
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) => _map.DeleteAsync(cancellationToken);
+
+    public override async Task<Versioned<T>?> GetAsync(string path, CancellationToken cancellationToken = default) =>
+        await _map.GetAsync(path, cancellationToken).ConfigureAwait(false);
+
+    public override Task<long> SetAsync(string path, T value, CancellationToken cancellationToken = default) =>
+        _map.SetAsync(path, value, cancellationToken);
+
+    public override Task<long?> TryUpdateAsync(string path, T value, long version, CancellationToken cancellationToken = default) =>
+        _map.TryUpdateAsync(path, value, version, cancellationToken);
+
+    public override async Task<bool> RemoveAsync(string path, CancellationToken cancellationToken = default)
+    {
+        var all = KeyRange.Under(PathKeys.Bytes(path));
+        return await rows.RemoveAsync(all.First, all.End, "remove", cancellationToken).ConfigureAwait(false) > 0;
+    }
+
+    public override async IAsyncEnumerable<Entry<string, T?>> ReadChildrenAsync(
+        string path, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        byte[] parent = PathKeys.Bytes(path);
+        var page = new List<(byte[] Child, Entry<string, T?> Entry)>();
+        byte[] last = [];
+        var view = rows.InThisCluster();
+        var rest = KeyRange.Under(parent) with { First = [.. parent, 1] }; // a name has at least one byte, and none is 0
+        while (rest is not null)
+        {
+            page.Clear();
+            rest = await RowPages.ReadPageAsync(view, rest, withValues: true, PageRows, "read_children", Read, page, cancellationToken)
+                .ConfigureAwait(false);
+            foreach (var (child, entry) in page)
+            {
+                if (child.AsSpan().SequenceEqual(last)) continue; // something below it
+                last = child;
+                yield return entry;
+            }
+            if (rest is not null) rest = rest.From([.. last[..^1], 1]); // the next child: nobody reads all that is below this one
+        }
+
+        (byte[] Child, Entry<string, T?> Entry) Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
+        {
+            var child = key[..(parent.Length + key[parent.Length..].IndexOf((byte)0) + 1)];
+            string at = PathKeys.Instance.Read(child);
+            if (child.Length < key.Length) return (child.ToArray(), new(at, default, 0));
+            return (child.ToArray(), new(at, default, version) { Decoded = rows.Values.Read<T?, string>(value, rows, "path", at) });
+        }
+    }
+}
+
+/// <summary>
+/// Paths as keys: the UTF-8 of each name, and a zero behind each. So what is below a path follows it at once, which "/" between names would
+/// not do: "/a-b" stands before "/a/b".
+/// </summary>
+internal sealed class PathKeys() : KeyFormat<string>(default(Wire.KeyFamily))
+{
+    public static readonly PathKeys Instance = new();
+    private static readonly KeyFormat<string> s_text = KeyFormats.Of<string>();
+
+    public override IComparer<string> Order => s_text.Order;
+
+    public static byte[] Bytes(string path) => Instance.BytesOf(path);
+
+    public override void Write(string key, ByteWriter into)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        if (key == "/") return;
+        bool isPath = key.StartsWith('/') && !key.EndsWith('/') && !key.Contains('\0') && !key.Contains("//", StringComparison.Ordinal);
+        if (!isPath) throw new ArgumentException($"\"{key}\" is no path: \"/\" is one, and \"/eu/berlin\"", nameof(key));
+        int start = into.Length;
+        s_text.Write(key[1..], into);
+        into.WrittenMutable[start..].Replace((byte)'/', (byte)0);
+        into.Byte(0);
+    }
+
+    public override string Read(ReadOnlySpan<byte> key) =>
+        key.IsEmpty ? "/" : "/" + s_text.Read(key[..^1]).Replace('\0', '/');
+
+    public override string ReadFirst(ReadOnlySpan<byte> keys, out int length) => throw new NotSupportedException("a path ends its key");
+}

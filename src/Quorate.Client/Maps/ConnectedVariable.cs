@@ -1,0 +1,86 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>A map of one entry, whose key is empty.</summary>
+internal sealed partial class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateVariable<T>
+{
+    public override string Name => map.Name;
+
+    public override QuorateVariable<T> FencedBy(Fence fence) => new ConnectedVariable<T>(map.FencedBy(fence));
+
+    public override QuorateVariable<T> WithReads(ReadConsistency consistency) => new ConnectedVariable<T>(map.WithReads(consistency));
+
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) => map.DeleteAsync(cancellationToken);
+
+    public override async Task<Versioned<T>?> GetAsync(CancellationToken cancellationToken = default) =>
+        await map.GetAsync("", cancellationToken).ConfigureAwait(false);
+
+    public override Task<long> SetAsync(T value, CancellationToken cancellationToken = default) =>
+        map.SetAsync("", value, cancellationToken);
+
+    public override Task<long?> TryUpdateAsync(T value, long version, CancellationToken cancellationToken = default) =>
+        map.TryUpdateAsync("", value, version, cancellationToken);
+
+    public override async Task<Versioned<T>> UpdateAsync(Func<Versioned<T>?, T> change, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        return await map.UpdateAsync("", change, cancellationToken).ConfigureAwait(false);
+    }
+}
+
+/// <summary>One row with an empty key, whose value members add to.</summary>
+internal sealed partial class ConnectedCounter(DataRows rows) : QuorateCounter
+{
+    public override string Name => rows.Name;
+
+    public override QuorateCounter FencedBy(Fence fence) => new ConnectedCounter(rows.FencedBy(fence));
+
+    public override QuorateCounter WithReads(ReadConsistency consistency) => new ConnectedCounter(rows.WithReads(consistency));
+
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
+        rows.RemoveAsync([], [], "delete", cancellationToken);
+
+    public override async Task<long> GetAsync(CancellationToken cancellationToken = default)
+    {
+        var call = rows.Begin();
+        call.Arguments.Sized([]);
+        bool isThere = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        long value = isThere ? ValueOf(call) : 0;
+        call.Recycle();
+        return value;
+    }
+
+    public override async Task SetAsync(long value, CancellationToken cancellationToken = default)
+    {
+        var call = rows.Begin();
+        call.Bytes.Int64(value);
+        call.Change(new DataChange { Action = DataAction.Set, Value = call.Bytes.Written });
+        await rows.ChangeAsync(call, "set", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+    }
+
+    public override Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) =>
+        AddAsync(rows, amount, "add", cancellationToken);
+
+    /// <summary>Answers with the number after it.</summary>
+    public static async Task<long> AddAsync(DataRows rows, long amount, string told, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        call.Bytes.Int64(amount);
+        call.Change(new DataChange { Action = DataAction.Add, Value = call.Bytes.Written });
+        await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
+        long number = new ByteReader(call.Bytes.Written).Int64();
+        call.Recycle();
+        return number;
+    }
+
+    private long ValueOf(DataCall call)
+    {
+        var r = new ByteReader(call.Bytes.Written);
+        r.Int64();
+        var value = new ByteReader(r.Sized());
+        long number = value.Int64();
+        return value.Ok && value.AtEnd ? number : throw rows.Unreadable();
+    }
+}

@@ -1,0 +1,132 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>Asks the member that it is connected to, which answers from its own table.</summary>
+[Experimental("QUORATE001")]
+internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
+{
+    public override async Task<IReadOnlyList<QuoratePeer>> ListAsync(CancellationToken cancellationToken = default)
+    {
+        var news = await client.Own.Of(client.Name).WithTimeoutAsync("", token => AskAsync(0, 0, token), cancellationToken)
+            .ConfigureAwait(false);
+        return [.. news.Lines.OrderBy(static l => !l.IsMember).ThenBy(static l => l.Name, StringComparer.Ordinal)
+            .ThenBy(static l => l.Id).Select(View)];
+    }
+
+    public override async IAsyncEnumerable<QuoratePeer> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var known = new SortedDictionary<ulong, PeerLine>();
+        var news = new PeerNews(0, 0, true, []);
+        while (true)
+        {
+            news = await AskAsync(news.Table, news.Version, cancellationToken).ConfigureAwait(false);
+            foreach (var line in Differences(known, news)) yield return View(line);
+        }
+    }
+
+    public override void Describe(string labels, int load = 0)
+    {
+        ArgumentNullException.ThrowIfNull(labels);
+        ArgumentOutOfRangeException.ThrowIfNegative(load);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(load, byte.MaxValue);
+        var parsed = Labels.Parse(labels, isChoice: false, out string why) ?? throw new ArgumentException(why, nameof(labels));
+        string text = Labels.Text(parsed);
+        if (text.Length > byte.MaxValue)
+            throw new ArgumentException($"the labels have {text.Length} characters, and {byte.MaxValue} are the most", nameof(labels));
+        client.Thread.TryPost(at =>
+            at.Core.Presence = (at.Core.Presence ?? ConnectedClient.NewPresence()) with { Labels = text, Load = (byte)load });
+    }
+
+    /// <summary>What changed for whoever has heard of the known ones. Another member has another table, and tells of everybody.</summary>
+    internal static IReadOnlyList<PeerLine> Differences(SortedDictionary<ulong, PeerLine> known, PeerNews news)
+    {
+        var changes = new List<PeerLine>();
+        if (news.IsWhole)
+        {
+            var there = news.Lines.Select(static l => l.Id).ToHashSet();
+            changes.AddRange(known.Values.Where(l => !there.Contains(l.Id)).Select(static l => l with { State = PeerLine.Dead }));
+        }
+        foreach (var line in news.Lines)
+            if (known.TryGetValue(line.Id, out var before) ? before != line : line.IsThere) changes.Add(line);
+        foreach (var line in changes)
+        {
+            if (line.IsThere) known[line.Id] = line;
+            else known.Remove(line.Id);
+        }
+        return changes;
+    }
+
+    private async Task<PeerNews> AskAsync(ulong table, long version, CancellationToken cancellationToken) =>
+        await new PeersQuestion(client, table, version) { IsPatient = cancellationToken.CanBeCanceled }
+            .AskAsync(cancellationToken).ConfigureAwait(false);
+
+    private static QuoratePeer View(PeerLine line) => new(
+        line.Id.ToString(line.IsMember ? "d" : "x", CultureInfo.InvariantCulture), line.IsMember, line.State switch
+        {
+            PeerLine.Here => QuoratePeerState.Here,
+            PeerLine.Suspected => QuoratePeerState.Silent,
+            PeerLine.Left => QuoratePeerState.Left,
+            _ => QuoratePeerState.Gone,
+        }, line.Name, line.Address, line.Version, line.Labels, line.Load, (int)line.Speaker);
+}
+
+/// <summary>What a member tells of its table.</summary>
+/// <param name="Table">Which one.</param>
+/// <param name="Version">Up to which change.</param>
+/// <param name="IsWhole">Everybody who is there; else only who changed.</param>
+/// <param name="Lines">They.</param>
+internal sealed record PeerNews(ulong Table, long Version, bool IsWhole, IReadOnlyList<PeerLine> Lines);
+
+/// <summary>Answered when there is something newer than what was told last.</summary>
+internal sealed class PeersQuestion(ConnectedClient client, ulong table, long version)
+    : Question(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Watch)
+{
+    private readonly TaskCompletionSource<PeerNews> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public async Task<PeerNews> AskAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        IsLinearizable = false;
+        if (!client.Thread.TryPost(Ask)) _answer.TrySetException(client.Closed());
+        using var cancelling = cancellationToken.UnsafeRegister(
+            static (asked, cancelled) => ((PeersQuestion)asked!).Cancel(cancelled), this);
+        return await _answer.Task.ConfigureAwait(false);
+    }
+
+    protected internal override void Write(ByteWriter into)
+    {
+        into.UInt64(table);
+        into.Int64(version);
+    }
+
+    protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
+    {
+        if (code != AnswerCode.Done)
+        {
+            string reason = rest.Text();
+            _answer.TrySetException(code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(reason)
+                : new QuorateException($"the member does not say who is there: {reason}"));
+            return;
+        }
+        (ulong its, long newest, bool whole) = (rest.UInt64(), rest.Int64(), rest.Bool());
+        if (PeerLine.ReadAll(ref rest) is { } lines) _answer.TrySetResult(new PeerNews(its, newest, whole, lines));
+        else _answer.TrySetException(new QuorateException("the answer cannot be read: is the member of a later release?"));
+    }
+
+    protected internal override void OnUnavailable(string reason) => _answer.TrySetException(client.Unavailable(reason));
+
+    private void Ask(ClientThread at)
+    {
+        if (!_answer.Task.IsCompleted) at.Core.Ask(this);
+    }
+
+    private void Cancel(CancellationToken cancellationToken)
+    {
+        if (_answer.TrySetCanceled(cancellationToken)) client.Thread.TryPost(at => at.Core.Forget(this));
+    }
+}

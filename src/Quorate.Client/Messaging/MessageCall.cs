@@ -1,0 +1,147 @@
+using System.Text;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>Something that a client says about a topic, and what its member answers. Nothing of it is said twice.</summary>
+internal class MessageCall(ConnectedClient client, string topic, MessageOperation operation, byte[] arguments)
+    : Question(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)operation)
+{
+    private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public string Topic => topic;
+
+    public int Bytes => arguments.Length;
+
+    public bool IsOver => _answer.Task.IsCompleted;
+
+    public Task<byte[]> Answer => _answer.Task;
+
+    /// <summary>Whose room it takes; null: nobody's.</summary>
+    public MessageWindow? Window { get; set; }
+
+    protected internal override bool IsOfLog => false;
+
+    protected internal override bool IsOnce => true;
+
+    /// <summary>Runs the call, and ends it after the timeout. While a member serves, the message may be on its way by then.</summary>
+    public Task<byte[]> RunAsync(MessageWindow window, TimeSpan? timeout, CancellationToken cancellationToken) => Deadline.RunAsync(
+        timeout, token => RunAsync(window, token),
+        () => throw (IsSent || client.Thread.Core.IsServed
+            ? new QuorateOutcomeUnknownException($"No answer came in time, so a message to \"{topic}\" may arrive or not.")
+            : client.Own.Of(topic).TimedOut($"the topic \"{topic}\"", timeout!.Value)),
+        cancellationToken);
+
+    /// <summary>Waits for its turn in the window, and for the answer.</summary>
+    public async Task<byte[]> RunAsync(MessageWindow? window, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        (IsLinearizable, IsPatient, Window) = (false, cancellationToken.CanBeCanceled, window);
+        if (!client.Thread.TryPost(Begin)) _answer.TrySetException(client.Closed());
+        using var cancelling = cancellationToken.UnsafeRegister(
+            static (call, cancelled) => ((MessageCall)call!).Cancel(cancelled), this);
+        return await _answer.Task.ConfigureAwait(false);
+    }
+
+    public void Cancel(CancellationToken cancellationToken)
+    {
+        if (_answer.TrySetCanceled(cancellationToken)) client.Thread.TryPost(Forget);
+    }
+
+    protected internal override void Write(ByteWriter into) => into.Bytes(arguments);
+
+    protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
+    {
+        if (code == AnswerCode.Done) _answer.TrySetResult(rest.Bytes(rest.Remaining).ToArray());
+        else Fail(RefusalOf(code, rest.Text()));
+        Window?.Ended(this);
+    }
+
+    protected internal override void OnUnavailable(string reason)
+    {
+        Fail(client.Unavailable(reason));
+        Window?.Unavailable(this, reason);
+    }
+
+    protected internal override void OnBroken(string reason)
+    {
+        Fail(new QuorateOutcomeUnknownException(
+            $"the connection broke before the member answered, and a message to \"{topic}\" arrived or not: {reason}"));
+        Window?.Ended(this);
+    }
+
+    private Exception RefusalOf(AnswerCode code, string reason)
+    {
+        if (code == AnswerCode.NotAllowed) return new QuorateNotAllowedException(reason);
+        string message = $"the member does not pass messages of \"{topic}\" on: {reason}";
+        return code == AnswerCode.Invalid ? new InvalidOperationException(message) : new QuorateException(message);
+    }
+
+    private void Fail(Exception reason) => _answer.TrySetException(reason);
+
+    private void Begin(ClientThread at)
+    {
+        if (Window is { } window) window.Add(at, this);
+        else if (!IsOver) at.Core.Ask(this);
+    }
+
+    private void Forget(ClientThread at)
+    {
+        at.Core.Forget(this);
+        Window?.Ended(this);
+    }
+}
+
+/// <summary>
+/// How much a client may have on its way, so that its other calls need not wait behind it. The rest waits here, in the order in which it
+/// was said. For the client's thread only.
+/// </summary>
+/// <param name="mostBytes">Or one message.</param>
+/// <param name="most">Messages.</param>
+internal sealed class MessageWindow(int mostBytes, int most)
+{
+    private readonly Queue<MessageCall> _waiting = new();
+    private readonly HashSet<MessageCall> _open = [];
+    private ClientThread? _at;
+    private long _bytes;
+
+    public void Add(ClientThread at, MessageCall call)
+    {
+        _at = at;
+        _waiting.Enqueue(call);
+        GoOn();
+    }
+
+    public void Ended(MessageCall call)
+    {
+        if (!_open.Remove(call)) return;
+        _bytes -= call.Bytes;
+        GoOn();
+    }
+
+    /// <summary>No member answers: those behind it need not find that out each by itself.</summary>
+    public void Unavailable(MessageCall call, string reason)
+    {
+        if (!_open.Remove(call)) return;
+        _bytes -= call.Bytes;
+        MessageCall[] others = [.. _waiting];
+        _waiting.Clear();
+        foreach (var other in others)
+            if (other.IsPatient && !_at!.Core.IsClosed) _waiting.Enqueue(other);
+            else other.OnUnavailable(reason);
+        GoOn();
+    }
+
+    private void GoOn()
+    {
+        while (_waiting.TryPeek(out var next) && (_open.Count == 0 || (_open.Count < most && _bytes + next.Bytes <= mostBytes)))
+        {
+            _waiting.Dequeue();
+            if (next.IsOver) continue; // its caller gave up
+            _open.Add(next);
+            _bytes += next.Bytes;
+            _at!.Core.Ask(next);
+        }
+    }
+}

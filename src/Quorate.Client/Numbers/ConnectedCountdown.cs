@@ -1,0 +1,92 @@
+using System.Diagnostics.CodeAnalysis;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>One row, which whoever waits follows.</summary>
+[Experimental("QUORATE001")]
+internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, long initialCount) : QuorateCountdown
+{
+    public override string Name => rows.Name;
+
+    public override QuorateCountdown FencedBy(Fence fence) => new ConnectedCountdown(client, rows.FencedBy(fence), initialCount);
+
+    public override QuorateCountdown WithReads(ReadConsistency consistency) =>
+        new ConnectedCountdown(client, rows.WithReads(consistency), initialCount);
+
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
+        rows.RemoveAsync([], [], "delete", cancellationToken);
+
+    public override Task<long> SignalAsync(CancellationToken cancellationToken = default) =>
+        ChangeAsync(CountdownOperation.Signal, initialCount, "signal", cancellationToken);
+
+    public override Task ResetAsync(long count, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(count);
+        return ChangeAsync(CountdownOperation.Reset, count, "reset", cancellationToken);
+    }
+
+    public override async Task WaitAsync(CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        using var telling = Telemetry.Begin(rows.Told("wait"), Name, client);
+        try
+        {
+            using var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
+            var sight = new CountdownSight(initialCount);
+            while (!sight.HasEnded(await follow.TakeAsync(cancellationToken).ConfigureAwait(false)))
+            {
+            }
+        }
+        catch (Exception failed)
+        {
+            telling.Failed(failed);
+            throw;
+        }
+    }
+
+    private async Task<long> ChangeAsync(
+        CountdownOperation operation, long count, string told, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        call.Arguments.Int64(count);
+        await rows.RunAsync(call, (DataOperation)operation, told, cancellationToken).ConfigureAwait(false);
+        long left = new ByteReader(call.Bytes.Written).Int64();
+        call.Recycle();
+        return left;
+    }
+}
+
+/// <summary>What somebody who waits for a countdown has seen of it.</summary>
+internal sealed class CountdownSight(long initialCount)
+{
+    private CountdownRow _row = new(initialCount, 0);
+    private long? _zeroBefore;
+
+    /// <summary>True: it is zero, or was since this began.</summary>
+    public bool HasEnded(ByteWriter news)
+    {
+        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        {
+            var one = RowNews.Read(ref r);
+            if (one.Kind == RowNewsKind.There) _row = CountdownRow.Read(one.Value);
+            else if (one.Kind == RowNewsKind.Gone) _row = _row with { Left = initialCount };
+            else if (_row.Left == 0 || WasZero()) return true;
+        }
+        return false;
+    }
+
+    private bool WasZero()
+    {
+        bool wasZero = _row.ZeroAt > (_zeroBefore ??= _row.ZeroAt);
+#if MUTANTS
+        wasZero &= !Mutants.On(Mutant.CountdownKnownByNumber) || _row.Left != _leftBefore;
+        _leftBefore = _row.Left;
+#endif
+        return wasZero;
+    }
+
+#if MUTANTS
+    private long _leftBefore;
+#endif
+}

@@ -1,0 +1,102 @@
+using System.Diagnostics;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// A counter of which a client takes whole blocks, and the next one before the present one ends. Blocks grow until one lasts for a second
+/// or so, and shrink again: few ids are left out where few are needed, and a busy client rarely asks.
+/// </summary>
+internal sealed class ConnectedIdGenerator : QuorateIdGenerator
+{
+    private const long SmallestBlock = 16, LargestBlock = 1 << 20;
+    private static readonly TimeSpan s_short = TimeSpan.FromSeconds(1), s_long = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _gate = new();
+    private readonly DataRows _rows;
+    private readonly SharedWork _fetching;
+    private Block _present, _spare;
+    private long _size = SmallestBlock, _fetchedAt;
+    private bool _isAhead;
+
+    public ConnectedIdGenerator(DataRows rows)
+    {
+        _rows = rows;
+        _fetching = new SharedWork(FetchAsync);
+    }
+
+    public override string Name => _rows.Name;
+
+    public override Task<long> NextAsync(CancellationToken cancellationToken = default)
+    {
+        if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<long>(cancellationToken);
+        return TryTake(out long id) ? Task.FromResult(id) : WaitAndTakeAsync(cancellationToken);
+    }
+
+    private async Task<long> WaitAndTakeAsync(CancellationToken cancellationToken)
+    {
+        long id;
+        do await _fetching.RunAsync(_rows, cancellationToken).ConfigureAwait(false);
+        while (!TryTake(out id));
+        return id;
+    }
+
+    private bool TryTake(out long id)
+    {
+        bool isLow;
+        lock (_gate)
+        {
+            DropOutdated();
+            if (_present.IsEmpty) (_present, _spare) = (_spare, default);
+            id = _present.Next;
+            if (_present.IsEmpty) return false;
+            _present.Next++;
+            isLow = !_isAhead && _spare.IsEmpty && _present.Left < _size / 4;
+            _isAhead |= isLow;
+        }
+        if (isLow) _ = FetchAheadAsync();
+        return true;
+    }
+
+    private async Task FetchAheadAsync()
+    {
+        // What goes wrong here goes wrong again for the caller who finds no id left, and is thrown there.
+        await _fetching.RunAsync(_rows, default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate) _isAhead = false;
+    }
+
+    private async Task FetchAsync()
+    {
+        long size;
+        lock (_gate)
+        {
+            DropOutdated();
+            if (!_spare.IsEmpty) return;
+            var since = Stopwatch.GetElapsedTime(_fetchedAt);
+            if (_fetchedAt != 0 && since < s_short) _size = Math.Min(_size * 4, LargestBlock);
+            else if (since > s_long) _size = Math.Max(_size / 4, SmallestBlock);
+            (size, _fetchedAt) = (_size, Stopwatch.GetTimestamp());
+        }
+        int generation = _rows.Client.Generation;
+        long last = await ConnectedCounter.AddAsync(_rows.WithoutTimeout(), size, "next", default).ConfigureAwait(false);
+        lock (_gate) _spare = new Block { Next = last - size + 1, Last = last, Generation = generation };
+    }
+
+    /// <summary>Drops the blocks of a cluster that was replaced, because its successor may give the same ids to other clients.</summary>
+    private void DropOutdated()
+    {
+        int generation = _rows.Client.Generation;
+        if (_present.Generation != generation) _present = default;
+        if (_spare.Generation != generation) _spare = default;
+    }
+
+    private struct Block
+    {
+        public long Next, Last;
+        public int Generation;
+
+        public readonly bool IsEmpty => Left <= 0;
+
+        /// <summary>Ids begin at 1.</summary>
+        public readonly long Left => Next == 0 ? 0 : Last - Next + 1;
+    }
+}

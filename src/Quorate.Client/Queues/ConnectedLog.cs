@@ -1,0 +1,191 @@
+using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// A row for each record. A reader follows one row only, which has the last position, and reads the records in pages: so it keeps nothing
+/// of those that it has seen, and a slow one holds nobody up.
+/// </summary>
+[Experimental("QUORATE001")]
+internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : QuorateLog<T>
+{
+    private const int PageRows = 1024;
+    private static readonly KeyRange s_last = new([0], [0, 0], false);
+
+    public override string Name => rows.Name;
+
+    public override QuorateLog<T> FencedBy(Fence fence) => new ConnectedLog<T>(client, rows.FencedBy(fence));
+
+    public override QuorateLog<T> WithReads(ReadConsistency consistency) => new ConnectedLog<T>(client, rows.WithReads(consistency));
+
+    /// <summary>Positions go on from where they were.</summary>
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
+        rows.RemoveAsync([1], [2], "delete", cancellationToken);
+
+    public override Task TrimAsync(long before, CancellationToken cancellationToken = default) =>
+        rows.RemoveAsync([1], KeyOf(Math.Max(before, 0)), "trim", cancellationToken);
+
+    public override QuorateCounter GetPosition(string readers)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(readers);
+        return new ConnectedCounter(client.Group.RowsOf(PrimitiveKind.Counter, $"{Name}/{readers}").ViewedAs(rows));
+    }
+
+    public override Task<long> AppendAsync(T value, CancellationToken cancellationToken = default) =>
+        Records.AppendAsync(rows, value, "append", cancellationToken);
+
+    public override async IAsyncEnumerable<Message<T>> ReadAsync(
+        long from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var view = rows.InThisCluster().WithoutTimeout();
+        var pages = view.WithReads(ReadConsistency.Session); // never older than the position that was heard of
+        using var follow = await view.FollowAsync(s_last, cancellationToken).ConfigureAwait(false);
+        var records = new List<Message<T>>();
+        for (long next = Math.Max(from, 1); ;)
+        {
+            long last = LastOf(await follow.TakeAsync(cancellationToken).ConfigureAwait(false));
+            while (next <= last)
+            {
+                records.Clear();
+                var rest = new KeyRange(KeyOf(next), [2], false);
+                await RowPages.ReadPageAsync(pages, rest, true, PageRows, "read", Read, records, cancellationToken).ConfigureAwait(false);
+                if (records.Count == 0) break; // trimmed: what comes next says how many that were
+                foreach (var record in records)
+                {
+                    yield return record with { Missed = record.Position - next };
+                    next = record.Position + 1;
+                }
+            }
+        }
+    }
+
+    private Message<T> Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) =>
+        Records.Read<T>(rows, BinaryPrimitives.ReadInt64BigEndian(key[1..]), value);
+
+    private static byte[] KeyOf(long position)
+    {
+        byte[] key = new byte[9];
+        key[0] = 1;
+        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(1), position);
+        return key;
+    }
+
+    private static long LastOf(ByteWriter news)
+    {
+        long last = 0;
+        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        {
+            var one = RowNews.Read(ref r);
+            if (one.Kind == RowNewsKind.There) last = new ByteReader(one.Value).Int64();
+        }
+        return last;
+    }
+}
+
+/// <summary>One row, which each message takes over. Who follows it hears of every one.</summary>
+[Experimental("QUORATE001")]
+internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) : QuorateTopic<T>
+{
+    public override string Name => rows.Name;
+
+    public override QuorateTopic<T> FencedBy(Fence fence) => new ConnectedTopic<T>(client, rows.FencedBy(fence));
+
+    public override QuorateTopic<T> WithReads(ReadConsistency consistency) => new ConnectedTopic<T>(client, rows.WithReads(consistency));
+
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
+        rows.RemoveAsync([], [], "delete", cancellationToken);
+
+    public override Task PublishAsync(T value, CancellationToken cancellationToken = default) =>
+        Records.AppendAsync(rows, value, "publish", cancellationToken);
+
+    public override async Task<IAsyncEnumerable<Message<T>>> SubscribeAsync(CancellationToken cancellationToken = default)
+    {
+        var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken, isListed: false).ConfigureAwait(false);
+        try
+        {
+            var messages = new List<Message<T>>();
+            Read(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), messages); // it is heard from here on
+            long last = await LastAsync(cancellationToken).ConfigureAwait(false);
+            return ReadAsync(follow, messages, messages.Count > 0 ? messages[0].Position : last + 1, cancellationToken);
+        }
+        catch
+        {
+            follow.Dispose();
+            throw;
+        }
+    }
+
+    private async IAsyncEnumerable<Message<T>> ReadAsync(
+        FollowedRows follow, List<Message<T>> messages, long next, CancellationToken subscribed,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var followed = follow;
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(subscribed, cancellationToken);
+        while (true)
+        {
+            foreach (var message in messages)
+            {
+                // One that was published while this began may come, and may be the last one counted.
+                yield return message with { Missed = Math.Max(0, message.Position - next) };
+                next = message.Position + 1;
+            }
+            messages.Clear();
+            Read(await follow.TakeAsync(either.Token).ConfigureAwait(false), messages);
+        }
+    }
+
+    private async Task<long> LastAsync(CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        call.Arguments.Sized([]);
+        bool isThere = await rows.RunAsync(call, DataOperation.Get, "subscribe", cancellationToken).ConfigureAwait(false);
+        long last = isThere ? PositionOf(call) : 0;
+        call.Recycle();
+        return last;
+    }
+
+    private static long PositionOf(DataCall call)
+    {
+        var r = new ByteReader(call.Bytes.Written);
+        r.Int64();
+        return new ByteReader(r.Sized()).Int64();
+    }
+
+    private void Read(ByteWriter news, List<Message<T>> messages)
+    {
+        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        {
+            var one = RowNews.Read(ref r);
+            if (one.Kind != RowNewsKind.There) continue;
+            long position = new ByteReader(one.Value).Int64();
+            messages.Add(Records.Read<T>(rows, position, one.Value[sizeof(long)..]));
+        }
+    }
+}
+
+[Experimental("QUORATE001")]
+internal static class Records
+{
+    public static async Task<long> AppendAsync<T>(DataRows rows, T value, string told, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        rows.Values.Write(value, call.Bytes);
+        call.Arguments.Sized(call.Bytes.Written);
+        await rows.RunAsync(call, (DataOperation)RecordOperation.Append, told, cancellationToken).ConfigureAwait(false);
+        long position = new ByteReader(call.Bytes.Written).Int64();
+        call.Recycle();
+        return position;
+    }
+
+    /// <param name="rows">Whose.</param>
+    /// <param name="position">Its.</param>
+    /// <param name="record">The time, and the value behind it.</param>
+    public static Message<T> Read<T>(DataRows rows, long position, ReadOnlySpan<byte> record)
+    {
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(new ByteReader(record).Int64());
+        return new(default!, position, time, 0) { Decoded = rows.Values.Read<T, long>(record[sizeof(long)..], rows, "position", position) };
+    }
+}

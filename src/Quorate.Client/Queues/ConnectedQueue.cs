@@ -1,0 +1,126 @@
+using System.Diagnostics.CodeAnalysis;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// A work queue whose items are completed before their takers get them. So an item that was on its way to somebody who is gone goes to the
+/// next one, and nobody gets one that another has.
+/// </summary>
+[Experimental("QUORATE001")]
+internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, int capacity) : QuorateQueue<T>
+{
+    private const int MostBytes = Limits.LargestRequestBytes - 1024;
+
+    private static readonly WorkQueueOptions s_options =
+        new() { MaxAttempts = int.MaxValue, RetryDelay = TimeSpan.Zero, MaxDuration = Timeout.InfiniteTimeSpan };
+
+    /// <summary>How long an unreadable item steps back, so that the items after it are taken.</summary>
+    private static readonly TimeSpan s_unreadableDelay = TimeSpan.FromSeconds(1);
+
+    private readonly ConnectedWorkQueue<T> _items = new(client, rows, QueuePart.Items, s_options);
+
+    public override string Name => rows.Name;
+
+    public override QuorateQueue<T> FencedBy(Fence fence) => new ConnectedQueue<T>(client, rows.FencedBy(fence), capacity);
+
+    public override QuorateQueue<T> WithReads(ReadConsistency consistency) =>
+        new ConnectedQueue<T>(client, rows.WithReads(consistency), capacity);
+
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) => _items.DeleteAsync(cancellationToken);
+
+    public override Task<long> CountAsync(CancellationToken cancellationToken = default) => _items.CountAsync(cancellationToken);
+
+    public override async Task EnqueueAsync(T item, CancellationToken cancellationToken = default)
+    {
+        byte[] value = rows.Values.BytesOf(item);
+        if (value.Length > MostBytes)
+            throw new ArgumentException($"an item has {value.Length} bytes, and {MostBytes} are the most", nameof(item));
+        await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
+        var place = new RoomPlace(client, rows, capacity, value)
+        {
+            View = rows, Hand = static put => new SharedGrant(put), IsOnce = true, IsPatient = cancellationToken.CanBeCanceled,
+        };
+        var room = await place.EnterAsync(rows.Told("enqueue"), cancellationToken).ConfigureAwait(false);
+        if (room is null) return; // the item was added just before its wait was ended
+        if (!place.HasWaited) place.Drop();
+        _ = room.DisposeAsync().AsTask(); // removes the waiter's row; this never throws, and the caller need not wait for it
+    }
+
+    public override async Task<T> DequeueAsync(CancellationToken cancellationToken = default)
+    {
+        while (true)
+        {
+            var item = await _items.Waiting.TakeItemAsync(cancellationToken).ConfigureAwait(false);
+            await using var given = item.ConfigureAwait(false);
+            try
+            {
+                // Not cancelled: once that is sent nobody else may get it.
+                var value = item.Read();
+                await (value.Error is null ? item.CompleteAsync(CancellationToken.None)
+                    : item.RetryAsync(s_unreadableDelay, CancellationToken.None)).ConfigureAwait(false);
+                return value.Value;
+            }
+            catch (QuorateLostException)
+            {
+                cancellationToken.ThrowIfCancellationRequested(); // else the next one: somebody has this
+            }
+        }
+    }
+}
+
+/// <summary>A place among those who wait for room, with the item that they bring.</summary>
+internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capacity, byte[] value) : HeldPlace(client, rows.Kind, rows.Name)
+{
+    /// <summary>Whether the item had been added when the place was left; null if the members did not say.</summary>
+    private bool? _wasAdded;
+
+    /// <summary>Why the place is leaving. The caller receives it only if the item was not added meanwhile.</summary>
+    private Exception? _refusal;
+
+    /// <summary>Its row has to be removed.</summary>
+    public bool HasWaited { get; private set; }
+
+    protected internal override byte Joining => (byte)QueueOperation.Put;
+
+    protected internal override void WriteJoining(ByteWriter into, string client)
+    {
+        rows.WriteFence(into);
+        into.Int32(capacity);
+        into.Sized(value);
+    }
+
+    protected internal override void WriteLeaving(ByteWriter into, long number)
+    {
+        into.Int64(number);
+        into.Bool(false);
+    }
+
+    protected internal override void ReadEntry(long token, ref ByteReader rest) => HasWaited = rest.Remaining > 0;
+
+    protected internal override void ReadLeft(AnswerCode code, ref ByteReader rest) =>
+        _wasAdded = code == AnswerCode.NotHeld ? false : code == AnswerCode.Done && !rest.AtEnd ? rest.Bool() : null;
+
+    /// <summary>The item may be added at any moment, so the caller waits until the members have removed the place.</summary>
+    protected override void OnFenceEnded() => Withdraw();
+
+    protected override void OnRefused(Exception refusal)
+    {
+        if (State == PlaceState.Leaving) _refusal = refusal;
+        else EndWait(refusal);
+    }
+
+    protected internal override void OnLeft()
+    {
+        base.OnLeft();
+        if ((_refusal ?? (IsFenceOver ? rows.FenceLost() : null)) is not { } reason) return;
+        EndWait(_wasAdded == true ? null : _wasAdded == false ? reason : new QuorateOutcomeUnknownException(
+            $"an item stopped waiting for room in the queue \"{Text}\": it was added once or not at all. Look before you repeat it",
+            reason));
+    }
+
+    protected override Exception LostWaiting(string reason) => new QuorateOutcomeUnknownException(
+        $"{SessionLost(reason)} while an item waited for room in the queue \"{Text}\": it was added once or not at all. " +
+        "Look before you repeat it");
+}

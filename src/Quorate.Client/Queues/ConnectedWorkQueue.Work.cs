@@ -1,0 +1,162 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>Working on items, and saying how that ended.</summary>
+internal sealed partial class ConnectedWorkQueue<T>
+{
+    private const int LongestPauseMillis = 10_000;
+
+    public override async Task RunAsync(
+        int parallelism, Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(parallelism);
+        ArgumentNullException.ThrowIfNull(work);
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var workers = new Task[parallelism + 1];
+        for (int i = 0; i < parallelism; i++) workers[i] = Waiting.WorkAsync(work, stopping);
+        workers[parallelism] = StopWithFenceAsync(stopping);
+        try
+        {
+            await Task.WhenAll(workers).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested(); // the caller's own token, and not the one that is linked to it
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Done once, however often it is asked for. When a session ended before the answer came the item's name still counts in the next one.
+    /// </summary>
+    public async Task CompleteAsync(ItemPlace place, CancellationToken cancellationToken)
+    {
+        if (place.IsDone) return;
+        bool wasSent = place.MayBeCompleted, done;
+        place.MayBeCompleted = true;
+        try
+        {
+            done = await AskAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateOutcomeUnknownException unknown) when (rows.Timeout is null)
+        {
+            wasSent = true;
+            done = await CompleteAgainAsync(place, unknown, cancellationToken).ConfigureAwait(false);
+        }
+        place.IsDone = done;
+        if (done)
+        {
+            place.Drop();
+            return;
+        }
+        await place.GiveBack().ConfigureAwait(false);
+        if (!wasSent) throw Lost(place);
+        throw new QuorateOutcomeUnknownException(
+            $"item {place.Id} of {rows} is gone or somebody else's. An earlier attempt to complete it was never answered: " +
+            "it may have done that");
+    }
+
+    /// <summary>Repeats a completion whose answer was lost. If it cannot be sent, the outcome of the first one stays unknown.</summary>
+    private async Task<bool> CompleteAgainAsync(ItemPlace place, QuorateOutcomeUnknownException first, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await AskAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateException again) when (again is QuorateUnavailableException or QuorateClusterReplacedException)
+        {
+            throw new QuorateOutcomeUnknownException(first.Message, again);
+        }
+    }
+
+    public async Task RetryAsync(ItemPlace place, TimeSpan delay, CancellationToken cancellationToken)
+    {
+        long millis = Queues.Delay(delay, nameof(delay));
+        bool done = !place.IsDone
+            && await AskAsync(place, QueueOperation.Retry, "retry", cancellationToken, millis).ConfigureAwait(false);
+        if (!done) throw Lost(place);
+        NoteGivenUp(place);
+        place.IsDone = true;
+        place.Drop();
+    }
+
+    private async Task WorkAsync(Func<WorkItem<T>, CancellationToken, Task> work, CancellationTokenSource stopping)
+    {
+        try
+        {
+            while (true) await WorkOnceAsync(work, stopping.Token).ConfigureAwait(false);
+        }
+        catch
+        {
+            await stopping.CancelAsync().ConfigureAwait(false); // the others too: their caller hears of it when all have ended
+            throw;
+        }
+    }
+
+    /// <summary>Stops all workers when the grant of the view's fence is over, because they could not complete their items.</summary>
+    private async Task StopWithFenceAsync(CancellationTokenSource stopping)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using (rows.FenceEnded.UnsafeRegister(_ => ended.TrySetResult(), null))
+            await ended.Task.WaitAsync(stopping.Token).ConfigureAwait(false);
+        await stopping.CancelAsync().ConfigureAwait(false);
+        throw rows.FenceLost();
+    }
+
+    /// <summary>The next item, however long it takes until there is one, or until the members can give one out.</summary>
+    private async Task<HeldItem<T>> TakeNextAsync(CancellationToken stopping)
+    {
+        for (int pause = 100; ; pause = Math.Min(pause * 2, LongestPauseMillis))
+        {
+            try
+            {
+                return await TakeItemAsync(stopping).ConfigureAwait(false);
+            }
+            catch (QuorateUnavailableException full)
+            {
+                client.WorkWaits($"a worker of {rows} gets no item", full);
+                await Task.Delay(pause, stopping).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task WorkOnceAsync(Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken stopping)
+    {
+        var item = await TakeNextAsync(stopping).ConfigureAwait(false);
+        await using var given = item.ConfigureAwait(false);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, item.Lost);
+        try
+        {
+            await work(item, either.Token).ConfigureAwait(false);
+            if (item.Place.IsDone) return;
+            if (item.Place.IsLost || either.IsCancellationRequested)
+            {
+                client.Note(2, $"the work on item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
+                stopping.ThrowIfCancellationRequested();
+                return;
+            }
+            await item.CompleteAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            await item.PutBackAsync().ConfigureAwait(false);
+            throw;
+        }
+        catch (Exception failed)
+        {
+            string what = item.IsHeld ? "failed" : "was lost";
+            client.Note(2, $"attempt {item.Attempt} at item {item.Id} of {rows} {what}: {failed}");
+        }
+    }
+
+    /// <summary>Its worker gives it up without completing it. Nobody else would say that this was the last attempt.</summary>
+    public void NoteGivenUp(ItemPlace place)
+    {
+        if (part == QueuePart.DeadLetters || place.Attempt < options.MaxAttempts) return;
+        client.Note(2, $"item {place.Id} of {rows} is a dead letter now: attempt {place.Attempt} was its last");
+    }
+
+    private QuorateLostException Lost(ItemPlace place) => new(
+        $"item {place.Id} of {rows} is not held any more: its time or its session was over, and it is tried again, or somebody removed it");
+}

@@ -1,0 +1,163 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>A work queue, or its dead letters. Beside this part is how items are worked on.</summary>
+internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, DataRows rows, QueuePart part, WorkQueueOptions options)
+    : QuorateWorkQueue<T>
+{
+    private readonly TakeTerms _terms =
+        new(part, ItemPlace.LifeOf(options.MaxDuration), options.MaxAttempts, (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds));
+
+    public override string Name => rows.Name;
+
+    /// <summary>A dead letter that fails stays one.</summary>
+    public override QuorateWorkQueue<T> DeadLetters =>
+        part == QueuePart.DeadLetters ? this : new ConnectedWorkQueue<T>(client, rows, QueuePart.DeadLetters, options);
+
+    public override QuorateWorkQueue<T> FencedBy(Fence fence) => new ConnectedWorkQueue<T>(client, rows.FencedBy(fence), part, options);
+
+    public override QuorateWorkQueue<T> WithReads(ReadConsistency consistency) =>
+        new ConnectedWorkQueue<T>(client, rows.WithReads(consistency), part, options);
+
+    public override Task AddAsync(T value, CancellationToken cancellationToken = default) => AddAsync(value, 0, cancellationToken);
+
+    public override Task AddAsync(T value, TimeSpan delay, CancellationToken cancellationToken = default) =>
+        AddAsync(value, Queues.Delay(delay, nameof(delay)), cancellationToken);
+
+    public override async Task<long> CountAsync(CancellationToken cancellationToken = default)
+    {
+        var call = rows.Begin();
+        call.Arguments.Byte((byte)part);
+        await RunAsync(call, QueueOperation.Count, "count", cancellationToken).ConfigureAwait(false);
+        long count = new ByteReader(call.Bytes.Written).Int64();
+        call.Recycle();
+        return count;
+    }
+
+    public override async Task DeleteAsync(CancellationToken cancellationToken = default)
+    {
+        for (long removed = 1; removed > 0;)
+        {
+            var call = rows.Begin();
+            call.Arguments.Byte((byte)part);
+            await RunAsync(call, QueueOperation.Clear, "delete", cancellationToken).ConfigureAwait(false);
+            removed = new ByteReader(call.Bytes.Written).Int64();
+            call.Recycle();
+        }
+    }
+
+    public override async Task<WorkItem<T>> TakeAsync(CancellationToken cancellationToken = default) =>
+        await TakeItemAsync(cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Gets this queue for workers, whose calls the operation timeout does not limit.</summary>
+    public ConnectedWorkQueue<T> Waiting => rows.Timeout is null ? this : new(client, rows.WithoutTimeout(), part, options);
+
+    public Decoded<T> Read(ItemPlace place) => rows.Values.Read<T, long>(place.Value!.Written, rows, "item", place.Id);
+
+    private async Task AddAsync(T value, long delayMillis, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        rows.Values.Write(value, call.Bytes);
+        call.Arguments.Byte((byte)part);
+        call.Arguments.Int64(delayMillis);
+        call.Arguments.Sized(call.Bytes.Written);
+        await RunAsync(call, QueueOperation.Add, "add", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+    }
+
+    public async Task<HeldItem<T>> TakeItemAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
+            var place = new ItemPlace(client, rows, _terms)
+            {
+                HeldFor = _terms.LifeMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
+                TakenAfter = _terms.LifeMillis * Instant.MicrosPerMilli,
+                View = rows, Hand = taken => new HeldItem<T>(this, (ItemPlace)taken), IsPatient = cancellationToken.CanBeCanceled,
+            };
+            var item = (HeldItem<T>)(await place.EnterAsync(rows.Told("take"), cancellationToken).ConfigureAwait(false))!;
+            try
+            {
+                if (await Waiting.PrepareAsync(place, cancellationToken).ConfigureAwait(false)) return item;
+            }
+            catch (Exception failed) when (failed is not QuorateClusterReplacedException)
+            {
+                await item.PutBackAsync().ConfigureAwait(false);
+                throw;
+            }
+            catch (QuorateClusterReplacedException gone)
+            {
+                client.Note(1, gone.Message);
+            }
+            await item.PutBackAsync().ConfigureAwait(false); // somebody removed it, or it took too long: the next one
+        }
+    }
+
+    /// <summary>What is left to do before a worker gets the item. False: it is gone.</summary>
+    private async ValueTask<bool> PrepareAsync(ItemPlace place, CancellationToken cancellationToken)
+    {
+        if (place.IsLate)
+        {
+            long begun = ClientClock.Micros();
+            if (!await AskAsync(place, QueueOperation.Extend, "extend", cancellationToken).ConfigureAwait(false)) return false;
+            place.Limit(begun);
+        }
+        return place.Value is not null || await ReadLargeAsync(place, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<bool> ReadLargeAsync(ItemPlace place, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        call.Generation = place.GrantedIn;
+        call.Arguments.Int64(place.Id);
+        bool isThere = await RunAsync(call, QueueOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        if (isThere) place.Value = ValueOf(call);
+        call.Recycle();
+        return isThere;
+    }
+
+    private static ByteWriter ValueOf(DataCall call)
+    {
+        var r = new ByteReader(call.Bytes.Written);
+        var value = r.Sized();
+        var kept = new ByteWriter(value.Length);
+        kept.Bytes(value);
+        return kept;
+    }
+
+    /// <summary>A command about an item that was taken. False: it is held under this token no more.</summary>
+    private async Task<bool> AskAsync(
+        ItemPlace place, QueueOperation operation, string told, CancellationToken cancellationToken, long? delayMillis = null)
+    {
+        var call = rows.Begin();
+        call.Generation = place.GrantedIn;
+        call.Arguments.Int64(place.Id);
+        call.Arguments.Int64(place.Token);
+        if (delayMillis is { } delay) call.Arguments.Int64(delay);
+        bool done = await RunAsync(call, operation, told, cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return done;
+    }
+
+    private ValueTask<bool> RunAsync(DataCall call, QueueOperation operation, string told, CancellationToken cancellationToken) =>
+        rows.RunAsync(call, (DataOperation)operation, told, cancellationToken);
+}
+
+internal static class Queues
+{
+    public static long Delay(TimeSpan delay, string name) => delay >= TimeSpan.Zero ? (long)Math.Ceiling(delay.TotalMilliseconds)
+        : throw new ArgumentOutOfRangeException(name, delay, "a delay is not negative");
+
+    /// <summary>A copy whose values can be used.</summary>
+    public static WorkQueueOptions Checked(WorkQueueOptions? options)
+    {
+        options ??= new WorkQueueOptions();
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.MaxAttempts);
+        Delay(options.RetryDelay, nameof(options.RetryDelay));
+        if (options.MaxDuration <= TimeSpan.Zero && options.MaxDuration != Timeout.InfiniteTimeSpan)
+            throw new ArgumentOutOfRangeException(nameof(options), options.MaxDuration, "MaxDuration is longer than nothing, or infinite");
+        return new() { MaxAttempts = options.MaxAttempts, RetryDelay = options.RetryDelay, MaxDuration = options.MaxDuration };
+    }
+}

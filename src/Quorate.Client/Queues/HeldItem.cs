@@ -1,0 +1,41 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Quorate.Client;
+
+/// <summary>An item as its worker has it.</summary>
+internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemPlace place) : WorkItem<T>
+{
+    ~HeldItem() => place.FailForgotten();
+
+    public ItemPlace Place => place;
+
+    public override string Name => place.Text;
+    public override bool IsHeld => place.IsHeld;
+    public override CancellationToken Lost => place.Lost;
+    public override long Id => place.Id;
+    public override int Attempt => place.Attempt;
+    public override T Value => Read().Value;
+
+    public Decoded<T> Read() => queue.Read(place);
+
+    public override Task CompleteAsync(CancellationToken cancellationToken = default) => queue.CompleteAsync(place, cancellationToken);
+
+    public override Task RetryAsync(TimeSpan delay, CancellationToken cancellationToken = default) =>
+        queue.RetryAsync(place, delay, cancellationToken);
+
+    public override async ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        if (place.IsHeld) queue.NoteGivenUp(place);
+        await base.DisposeAsync().ConfigureAwait(false);
+        await place.Fail().ConfigureAwait(false);
+    }
+
+    /// <summary>As if nobody had taken it.</summary>
+    [SuppressMessage("Usage", "CA1816", Justification = "It takes the place of disposing.")]
+    public Task PutBackAsync()
+    {
+        GC.SuppressFinalize(this);
+        return place.GiveBack();
+    }
+}

@@ -1,0 +1,318 @@
+using System.Threading.Tasks.Sources;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// One operation on data, from the caller's thread to the client's and back. Callers use it in turn, so that an operation allocates no more
+/// than the task that its caller gets. One that ended otherwise than by an answer is not used again: the core may still know it.
+/// </summary>
+internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
+{
+    private const int KeptBytes = 4 * 1024;
+    private readonly PartitionClient _client;
+    private readonly WriteCommand _write;
+    private readonly ReadQuestion _read;
+    private readonly Action<ClientThread> _do, _ask;
+    private ManualResetValueTaskSourceCore<bool> _answer;
+    private Exception? _failure;
+    private bool _isDone;
+    private CancellationTokenRegistration _cancelling, _fenceEnding, _expiring;
+    private Deadline? _deadline;
+    private Telemetry.Telling? _telling;
+    private DataRows _rows;
+    private bool _isReading;
+
+    /// <summary>Whether its caller blocks until the answer is there, so that no thread of the pool may be needed for it.</summary>
+    private bool _isWaitedFor;
+
+    private int _isSettled;
+
+    public DataCall(PartitionClient client, DataRows rows)
+    {
+        (_client, _rows) = (client, rows);
+        (_write, _read) = (new WriteCommand(this), new ReadQuestion(this));
+        _do = Do;
+        _ask = Ask;
+    }
+
+    /// <summary>Where it is asked. Null: it is not known yet where its name lives.</summary>
+    public ClientThread? At { get; private set; }
+
+    /// <summary>What is sent, and sent again after a lost connection.</summary>
+    public ByteWriter Arguments { get; } = new();
+
+    /// <summary>Keys and values on their way into the arguments; then what the answer says behind its code.</summary>
+    public ByteWriter Bytes { get; } = new();
+
+    /// <summary>Gets or sets the <see cref="Call.Generation"/>. It begins as that of the view.</summary>
+    public int Generation { get; set; }
+
+    /// <summary>Gets or sets the time after which the call fails. It begins as that of the view.</summary>
+    public TimeSpan? Timeout { get; set; }
+
+    /// <summary>The views that a transaction's command works on; null for any other call.</summary>
+    public IReadOnlyList<DataRows>? Parts { get; set; }
+
+    /// <summary>As <see cref="Command.Version"/>.</summary>
+    public long Version => _write.Version;
+
+    /// <summary>Another caller has it.</summary>
+    public void Begin(DataRows rows)
+    {
+        _rows = rows;
+        At = null;
+        Parts = null;
+        (Generation, Timeout) = (rows.Generation, rows.Timeout);
+        Arguments.Clear();
+        Bytes.Clear();
+    }
+
+    /// <summary>Its only change.</summary>
+    public void Change(in DataChange change)
+    {
+        Arguments.Int32(1);
+        change.Write(Arguments);
+    }
+
+    /// <summary>True: done. False: the condition does not hold, or there is no such row. All else is thrown.</summary>
+    public ValueTask<bool> Start(DataOperation operation, string told, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "a transaction has" : "a key and its value have");
+        if (_rows.FailsFast) _client.Guard.ThrowIfDown(_rows, Timeout!.Value);
+        _telling = Telemetry.IsHeard ? Telemetry.Begin(_rows.Told(told), _rows.Name, _client) : null;
+        bool isRead = _isReading = Reads(operation), isWaitedFor = _isWaitedFor = Blocking.IsOn;
+        Call call = isRead ? _read.Aim(_rows, operation) : _write.Aim(_rows, operation);
+        (call.IsPatient, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
+        if (!_client.TryPost(call, isRead ? _ask : _do)) Fail(_client.Closed());
+        _cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((DataCall)call!).Cancel(cancelled), this);
+        _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
+        _deadline = Deadline.After(Timeout);
+        _expiring = _deadline?.Token.UnsafeRegister(static call => ((DataCall)call!).OnTimeout(), this) ?? default;
+        var answer = new ValueTask<bool>(this, _answer.Version);
+        if (isWaitedFor) AnswerGate.Wait(answer);
+        return answer;
+    }
+
+    /// <summary>After an answer, when its caller has read it.</summary>
+    public void Recycle()
+    {
+        _answer.Reset();
+        Parts = null;
+        Volatile.Write(ref _isSettled, 0);
+        if (Arguments.Capacity > KeptBytes) Arguments.Release();
+        if (Bytes.Capacity > KeptBytes) Bytes.Release();
+        _client.Calls.Return(this);
+    }
+
+    bool IValueTaskSource<bool>.GetResult(short token)
+    {
+        _cancelling.Dispose(); // waits for a cancelling that is under way
+        _fenceEnding.Dispose();
+        _expiring.Dispose();
+        _deadline?.Dispose();
+        _deadline = null;
+        if (_telling is not { } telling) return _answer.GetResult(token);
+        using (telling)
+        {
+            try
+            {
+                return _answer.GetResult(token);
+            }
+            catch (Exception failed)
+            {
+                telling.Failed(failed);
+                throw;
+            }
+        }
+    }
+
+    ValueTaskSourceStatus IValueTaskSource<bool>.GetStatus(short token) => _answer.GetStatus(token);
+
+    void IValueTaskSource<bool>.OnCompleted(
+        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+        _answer.OnCompleted(continuation, state, token, flags);
+
+    private bool Reads(DataOperation operation) => OperationTable.Find(RequestPath.Ask, _rows.Kind, (byte)operation) is not null;
+
+    private void Do(ClientThread at)
+    {
+        At = at;
+        at.Core.Do(_write);
+        EndIfFenceOver(at);
+    }
+
+    private void Ask(ClientThread at)
+    {
+        At = at;
+        if (Volatile.Read(ref _isSettled) == 0) at.Core.Ask(_read);
+        EndIfFenceOver(at);
+    }
+
+    /// <summary>Ends a call that had no effect, unless it can wait for its lost partition to begin again.</summary>
+    private void OnUnavailable(string reason)
+    {
+        bool isOutdated = Generation != 0 && Generation != _client.Generation;
+        if ((isOutdated || At is { Core.IsDeleted: true }) && FindLostFence() is { } lost) Fail(lost);
+        else if (isOutdated) Fail(QuorateClusterReplacedException.Of(_rows));
+        else if (_client.TryRepost(At, _isReading ? _read : _write, _isReading ? _ask : _do)) At = null;
+        else Fail(_client.Unavailable(At, reason));
+    }
+
+    private QuorateLostException? FindLostFence() => FindLostView()?.FenceLost();
+
+    private DataRows? FindLostView() =>
+        Parts is { } parts ? parts.FirstOrDefault(static rows => rows.IsFenceOver) : _rows.IsFenceOver ? _rows : null;
+
+    private void OnFenceEnded()
+    {
+        short use = _answer.Version;
+        At?.TryPost(at =>
+        {
+            if (_answer.Version == use) EndIfFenceOver(at);
+        });
+    }
+
+    /// <summary>Ends a call that waits for a member, unless it is a write that was sent and may have taken effect.</summary>
+    private void EndIfFenceOver(ClientThread at)
+    {
+        if (!at.Core.IsServed && _rows is { IsFenceOver: true } rows && (_isReading || _write.Number == 0)) Abandon(rows.FenceLost());
+    }
+
+    /// <summary>An answer, its time-out and the caller's cancelling may meet: only the first counts.</summary>
+    private bool TrySettle() => Interlocked.Exchange(ref _isSettled, 1) == 0;
+
+    private void Hear(AnswerCode code, ref ByteReader rest)
+    {
+        if (!TrySettle()) return;
+        if (code is AnswerCode.Done or AnswerCode.No)
+        {
+            Bytes.Clear();
+            Bytes.Bytes(rest.Bytes(rest.Remaining));
+            _isDone = code == AnswerCode.Done;
+        }
+        else _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
+        if (_isWaitedFor) GoOn();
+        else At!.Answered(this);
+    }
+
+    /// <summary>In the thread pool.</summary>
+    void IThreadPoolWorkItem.Execute() => GoOn();
+
+    /// <summary>Once it is settled.</summary>
+    private void GoOn()
+    {
+        if (_failure is { } failure) _answer.SetException(failure);
+        else _answer.SetResult(_isDone);
+    }
+
+    private void Fail(Exception failure)
+    {
+        if (TrySettle()) Throw(failure);
+    }
+
+    private void Cancel(CancellationToken cancellationToken) => Abandon(new OperationCanceledException(cancellationToken));
+
+    /// <summary>Ends the call after its timeout. Only the thread of its connection knows whether a write was sent.</summary>
+    private void OnTimeout()
+    {
+        if (!TrySettle()) return;
+        var timeout = Timeout!.Value;
+        if (_rows.FailsFast) _client.Guard.OnTimeout(_rows);
+        var unanswered = _client.TimedOut(_rows.ToString(), timeout);
+        _client.End(_isReading ? _read : _write, at => at.Core.Forget(_read));
+        if (At is not { } thread) Throw(unanswered);
+        else thread.Deliver(at =>
+        {
+            at.Core.CheckConnection();
+            Throw(_isReading || _write.Number == 0 ? unanswered : OutcomeUnknown($"no answer came within {timeout.TotalSeconds:0.###} s"));
+        });
+    }
+
+    private QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason) => new(
+        $"a change to {_rows} happened once or not at all, and nobody can say which: {FormattableString.Invariant(reason)}. " +
+        "Look before you repeat it");
+
+    private void Abandon(Exception reason)
+    {
+        if (!TrySettle()) return;
+        _client.End(_isReading ? _read : _write, at => at.Core.Forget(_read));
+        Throw(reason);
+    }
+
+    private void Throw(Exception failure)
+    {
+        _failure = failure;
+        if (_isWaitedFor) GoOn();
+        else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    private sealed class WriteCommand(DataCall call) : Command(default, [], 0)
+    {
+        /// <summary>A write that was sent may still happen; one that was not never does.</summary>
+        internal override bool IsWanted => Volatile.Read(ref call._isSettled) == 0;
+
+        /// <summary>A transaction that was prepared must be finished, whatever has become of its fences.</summary>
+        protected internal override bool IsFenceOver => (call.Parts is null || Commits) && call.FindLostView() is not null;
+
+        private bool Commits =>
+            (TransactionOperation)Operation is TransactionOperation.Run or TransactionOperation.Prepare or TransactionOperation.Decide;
+
+        public WriteCommand Aim(DataRows rows, DataOperation operation)
+        {
+            (Kind, Name, Operation, Number) = (rows.Kind, rows.NameBytes, (byte)operation, 0);
+            return this;
+        }
+
+        internal override void Write(ByteWriter into) => into.Bytes(call.Arguments.Written);
+
+        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => call.Hear(code, ref rest);
+
+        protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
+
+        protected internal override void OnOutcomeUnknown(string reason) =>
+            call.Fail(call.OutcomeUnknown($"{(reason.Length > 0 ? reason : "no answer came")}"));
+    }
+
+    private sealed class ReadQuestion(DataCall call) : Question(default, [], 0)
+    {
+        public ReadQuestion Aim(DataRows rows, DataOperation operation)
+        {
+            (Kind, Name, Operation) = (rows.Kind, rows.NameBytes, (byte)operation);
+            IsLinearizable = rows.Reads == ReadConsistency.Linearizable;
+            return this;
+        }
+
+        protected internal override void Write(ByteWriter into) => into.Bytes(call.Arguments.Written);
+
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => call.Hear(code, ref rest);
+
+        protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
+    }
+}
+
+/// <summary>Calls that wait for their next caller.</summary>
+internal sealed class DataCalls(PartitionClient client)
+{
+    private readonly Lock _gate = new();
+    private readonly Stack<DataCall> _free = [];
+
+    public DataCall Begin(DataRows rows)
+    {
+        DataCall? call;
+        lock (_gate) _free.TryPop(out call);
+        call ??= new DataCall(client, rows);
+        call.Begin(rows);
+        return call;
+    }
+
+    public void Return(DataCall call)
+    {
+        lock (_gate)
+        {
+            if (_free.Count < ClientLimits.OpenCommands) _free.Push(call);
+        }
+    }
+}

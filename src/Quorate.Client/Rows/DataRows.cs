@@ -1,0 +1,225 @@
+using System.Text;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>The rows of one primitive, as one of its views sees them.</summary>
+internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, string name)
+{
+    public PrimitiveKind Kind => kind;
+    public string Name => name;
+    public byte[] NameBytes { get; } = Encoding.UTF8.GetBytes(name);
+
+    public ReadConsistency Reads { get; private set; } = client.Reads;
+
+    public ValueFormat Values => client.Values;
+
+    /// <summary>Gets the time after which a call through this view fails, or <see langword="null"/>.</summary>
+    public TimeSpan? Timeout { get; private set; } = client.OperationTimeout;
+
+    /// <summary>Gets whether calls fail at once during a known outage (<see cref="OutageGuard"/>).</summary>
+    public bool FailsFast { get; private set; }
+
+    /// <summary>Gets the <see cref="Core.Call.Generation"/> of its calls.</summary>
+    public int Generation { get; private set; }
+
+    private FenceLine? Fence { get; set; }
+
+    public override string ToString() => $"the {kind} \"{name}\"";
+
+    /// <summary>An operation as traces have it.</summary>
+    public string Told(string operation) => $"{kind switch
+    {
+        PrimitiveKind.Map => "map",
+        PrimitiveKind.Variable => "variable",
+        PrimitiveKind.Counter => "counter",
+        PrimitiveKind.IdGenerator => "id_generator",
+        PrimitiveKind.Set => "set",
+        PrimitiveKind.Multimap => "multimap",
+        PrimitiveKind.Tree => "tree",
+        PrimitiveKind.Countdown => "countdown",
+        PrimitiveKind.WorkQueue => "work_queue",
+        PrimitiveKind.Queue => "queue",
+        PrimitiveKind.Topic => "topic",
+        PrimitiveKind.Log => "log",
+        PrimitiveKind.Transaction => "transaction",
+        PrimitiveKind.Lock => "lock",
+        PrimitiveKind.Own => "custom",
+        PrimitiveKind.Groups => "groups",
+        _ => kind.ToString(),
+    }}.{operation}";
+
+    public DataRows WithReads(ReadConsistency consistency) => Enum.IsDefined(consistency) ? With(view => view.Reads = consistency)
+        : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "there are Linearizable and Session");
+
+    /// <summary>Gets a view for the calls inside a wait or a stream, to which the operation timeout does not apply.</summary>
+    public DataRows WithoutTimeout() => Timeout is null ? this : With(static view => view.Timeout = null);
+
+    /// <summary>Gets a view for an adapter: a call fails after the timeout, and at once during a known outage.</summary>
+    public DataRows FailingFast(TimeSpan timeout) =>
+        With(view => (view.Timeout, view.FailsFast) = (Timeout < timeout ? Timeout : timeout, true));
+
+    /// <summary>Gets a view for calls that build on each other, and so must not continue in a cluster that replaces this one.</summary>
+    public DataRows InThisCluster() => Generation != 0 ? this : With(view => view.Generation = client.Generation);
+
+    /// <summary>Throws if this is a view of <see cref="InThisCluster"/>, and that cluster was replaced.</summary>
+    public void ThrowIfReplaced()
+    {
+        if (Generation != 0 && Generation != client.Generation) throw QuorateClusterReplacedException.Of(this);
+    }
+
+    public DataRows FencedBy(Fence fence)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(fence.Name, nameof(fence));
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(fence.Token, nameof(fence));
+        if (Fence is not null && !Fence.IsOf(fence))
+            throw new InvalidOperationException($"this view of {this} has a fence already, and another one would take its place");
+        return With(view => view.Fence = client.Fences.Get(fence, client.Generation));
+    }
+
+    /// <summary>Gets a view with the fence and the read consistency of another primitive's view.</summary>
+    public DataRows ViewedAs(DataRows other) => (other.Fence is { } line ? FencedBy(line.Fence) : this).WithReads(other.Reads);
+
+    public bool IsFenced => Fence is not null;
+
+    /// <summary>Determines whether both views are fenced by the same grant.</summary>
+    public bool HasFenceOf(DataRows other) => Fence is { } own && other.Fence is { } line && own.Is(line.Fence);
+
+    public PartitionClient Client => client;
+
+    /// <summary>Begins to follow rows. A fenced view follows them only as long as its fence passes.</summary>
+    public async ValueTask<FollowedRows> FollowAsync(KeyRange range, CancellationToken cancellationToken, bool isListed = true)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        await WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
+        var follow = FollowedRows.Begin(client, kind, NameBytes, range, cancellationToken, isListed);
+        if (Generation != 0) follow.LimitTo(this);
+        if (IsFenced) follow.FenceBy(WithReads(ReadConsistency.Session).WithoutTimeout());
+        return follow;
+    }
+
+    /// <summary>Has a member check the fence, by counting an empty range of rows.</summary>
+    public Task CheckFenceAsync(CancellationToken cancellationToken) =>
+        RowPages.CountAsync(this, KeyRange.None, "fence", cancellationToken);
+
+    /// <summary>What arguments begin with.</summary>
+    public void WriteFence(ByteWriter into)
+    {
+        if (Fence is { } fence) fence.Mark.Write(into);
+        else default(FenceMark).Write(into);
+    }
+
+    /// <summary>A call whose arguments begin with the view's fence.</summary>
+    public DataCall Begin()
+    {
+        var call = client.Calls.Begin(this);
+        WriteFence(call.Arguments);
+        return call;
+    }
+
+    /// <summary>As <see cref="DataCall.Start"/>. The first one behind a fence waits until that stands (primitives.md §4).</summary>
+    public ValueTask<bool> RunAsync(DataCall call, DataOperation operation, string told, CancellationToken cancellationToken)
+    {
+        if (Fence is not { } fence) return call.Start(operation, told, cancellationToken);
+        fence.ThrowIfLost(this);
+        return fence.Stands ? call.Start(operation, told, cancellationToken) : StandFirstAsync(call, operation, told, cancellationToken);
+    }
+
+    /// <summary>Gets whether the view is fenced by a grant that this process no longer holds.</summary>
+    public bool IsFenceOver => Fence is { } fence && fence.IsLost(client);
+
+    /// <summary>Gets a token that is canceled when <see cref="IsFenceOver"/> becomes true. Its callbacks must not block.</summary>
+    public CancellationToken FenceEnded => Fence?.Ended ?? default;
+
+    /// <summary>Creates the error for a fenced view whose fence no longer passes.</summary>
+    public QuorateLostException FenceLost() => Fence!.Lost(this);
+
+    /// <summary>Completes when the members know the view's fence, if it has one.</summary>
+    public Task StandAsync(CancellationToken cancellationToken)
+    {
+        Fence?.ThrowIfLost(this);
+        return Fence is { Stands: false } fence ? fence.StandAsync(this, cancellationToken) : Task.CompletedTask;
+    }
+
+    public ValueTask<bool> ChangeAsync(DataCall call, string told, CancellationToken cancellationToken) =>
+        RunAsync(call, DataOperation.Change, told, cancellationToken);
+
+    /// <summary>
+    /// The version at which this call's change of one row happened, and the call is used again.
+    /// </summary>
+    public static long End(DataCall call)
+    {
+        long version = call.Version;
+        call.Recycle();
+        return version;
+    }
+
+    /// <summary>Removes one row. Returns false if there is none.</summary>
+    public async Task<bool> RemoveRowAsync(byte[] key, CancellationToken cancellationToken)
+    {
+        var call = Begin();
+        call.Change(new DataChange { Action = DataAction.Remove, Condition = DataCondition.IsThere, Key = key });
+        bool isRemoved = await ChangeAsync(call, "remove", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return isRemoved;
+    }
+
+    /// <summary>Decodes a stored key. A failure is returned, and names the primitive and the key's bytes.</summary>
+    public Decoded<TKey> ReadKey<TKey>(KeyFormat<TKey> keys, ReadOnlySpan<byte> key)
+    {
+        try
+        {
+            return new(keys.Read(key));
+        }
+        catch (FormatException wrong)
+        {
+            return Decoded<TKey>.Failed(UnreadableKey(key, wrong));
+        }
+    }
+
+    public FormatException UnreadableKey(ReadOnlySpan<byte> key, FormatException cause) => new(
+        $"Cannot read the key 0x{Convert.ToHexString(key[..Math.Min(key.Length, 64)])} of {this}: {cause.Message}. "
+        + "It was written with another key type.", cause);
+
+    /// <summary>Removes these rows, however many there are, and says how many.</summary>
+    public async Task<long> RemoveAsync(byte[] first, byte[] last, string told, CancellationToken cancellationToken)
+    {
+        for (long all = 0; ; )
+        {
+            var call = Begin();
+            call.Change(new DataChange { Action = DataAction.RemoveRange, Key = first, Value = last });
+            await ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
+            long removed = new ByteReader(call.Bytes.Written).Int64();
+            call.Recycle();
+            all += removed;
+            if (removed == 0) return all;
+        }
+    }
+
+    public Exception Refusal(AnswerCode code, string reason) => code switch
+    {
+        AnswerCode.Fenced => FenceLost(),
+        AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
+        AnswerCode.Locked => new QuorateUnavailableException($"{this}: {reason}"),
+        AnswerCode.NoRoom => RoomErrors.Of(reason),
+        AnswerCode.Invalid when kind == PrimitiveKind.Groups => new InvalidOperationException(reason),
+        AnswerCode.Invalid => new InvalidOperationException($"the members refuse what was asked of {this}: {reason}"),
+        _ => new QuorateException($"the members answer {code} for {this}, which this release does not know: {reason}"),
+    };
+
+    public QuorateException Unreadable() => new($"the members' answer for {this} cannot be read: are they of a later release?");
+
+    private DataRows With(Action<DataRows> change)
+    {
+        var view = (DataRows)MemberwiseClone();
+        change(view);
+        return view;
+    }
+
+    private async ValueTask<bool> StandFirstAsync(
+        DataCall call, DataOperation operation, string told, CancellationToken cancellationToken)
+    {
+        await StandAsync(cancellationToken).ConfigureAwait(false);
+        return await call.Start(operation, told, cancellationToken).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,194 @@
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// What a follow hears, on its way from the client's thread to whoever reads it. Who reads slowly has a credit of bytes; past it the follow
+/// pauses, and goes on later without a gap: nobody else waits, and memory stays bounded (primitives.md §6).
+/// </summary>
+internal sealed class FollowedRows : IDisposable
+{
+    private const int Credit = 1024 * 1024, KeptBytes = 64 * 1024;
+    private readonly PartitionClient _client;
+    private readonly Hearing _hearing;
+    private readonly Lock _gate = new();
+    private ByteWriter _heard = new(), _read = new();
+    private TaskCompletionSource _news = NewSignal();
+    private Exception? _end;
+    private bool _isPaused;
+    private DataRows? _fenced, _limited;
+    private CancellationTokenRegistration _fenceEnding;
+
+    /// <summary>Where it follows. Null: it is not known yet where its name lives.</summary>
+    private volatile ClientThread? _at;
+
+    private volatile bool _isDisposed;
+
+    private FollowedRows(PartitionClient client, Hearing hearing)
+    {
+        (_client, _hearing) = (client, hearing);
+        hearing.Rows = this;
+    }
+
+    /// <summary>Begins at once. Whoever can cancel waits for members however long they are away.</summary>
+    public static FollowedRows Begin(
+        PartitionClient client, PrimitiveKind kind, byte[] name, KeyRange range, CancellationToken cancellationToken, bool isListed = true)
+    {
+        if (range.IsEmpty) range = KeyRange.None;
+        RequestSize.Check(range.First.Length + range.End.Length, "the keys that bound a follow or watch have");
+        var hearing = new Hearing(kind, name, range) { IsPatient = cancellationToken.CanBeCanceled, IsListed = isListed };
+        var rows = new FollowedRows(client, hearing);
+        if (!client.TryPost(hearing, rows.Begin)) rows.End(client.Closed());
+        return rows;
+    }
+
+    /// <summary>Ends the follow when the grant of a view is over, and delivers changes only after its fence has passed again.</summary>
+    /// <param name="view">A view with session reads, which are never older than the changes that were received.</param>
+    public void FenceBy(DataRows view)
+    {
+        _fenced = view;
+        _fenceEnding = view.FenceEnded.UnsafeRegister(_ => End(view.FenceLost()), null);
+    }
+
+    /// <summary>Ends the follow when the cluster of a view is replaced. Otherwise it reports every row of the new cluster.</summary>
+    public void LimitTo(DataRows view) => _limited = view;
+
+    /// <summary>What was heard since the last call, one <see cref="RowNews"/> after the other; it holds until the next one.</summary>
+    public async ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (TryTake(out var news, out bool wasPaused))
+            {
+                _limited?.ThrowIfReplaced();
+                if (wasPaused) Post(at => at.Core.Resume(_hearing));
+                if (_fenced is { } view) await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
+                return _read;
+            }
+            await news.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _fenceEnding.Dispose();
+        _client.End(_hearing, at => at.Core.Pause(_hearing));
+    }
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private bool TryTake(out Task news, out bool wasPaused)
+    {
+        lock (_gate)
+        {
+            news = _news.Task;
+            wasPaused = _isPaused;
+            if (_heard.Length == 0) return _end is null ? false : throw _end;
+            (_heard, _read) = (_read, _heard);
+            if (_heard.Capacity > KeptBytes) _heard.Release();
+            _heard.Clear();
+            _isPaused = false;
+            if (_end is null) _news = NewSignal();
+            return true;
+        }
+    }
+
+    private void Begin(ClientThread at)
+    {
+        _at = at;
+        if (!_isDisposed) at.Core.Begin(_hearing);
+    }
+
+    /// <summary>A follow waits for a lost partition only if it was never answered. In a replaced cluster it always begins again.</summary>
+    private void OnUnavailable(string reason)
+    {
+        if ((!_hearing.WasAnswered || _at is { Core.IsReplaced: true }) && _client.TryRepost(_at, _hearing, Begin)) _at = null;
+        else End(_client.Unavailable(_at, reason));
+    }
+
+    private void Post(Action<ClientThread> work)
+    {
+        if (_at?.TryPost(work) == false) End(_client.Closed());
+    }
+
+    /// <summary>What was heard before it is read first.</summary>
+    private void End(Exception reason)
+    {
+        lock (_gate) _end ??= reason;
+        _news.TrySetResult();
+    }
+
+    private void Hear(in RowNews news)
+    {
+        bool isFull;
+        lock (_gate)
+        {
+            news.Write(_heard);
+            isFull = _heard.Length > Credit && !_isPaused;
+            _isPaused |= isFull;
+            _news.TrySetResult();
+        }
+        if (isFull) _at!.Core.Pause(_hearing);
+    }
+
+    /// <summary>On the client's thread.</summary>
+    private sealed class Hearing(PrimitiveKind kind, byte[] name, KeyRange range) : Follow(kind, name, range.First, range.End)
+    {
+        public FollowedRows Rows { get; set; } = null!;
+
+        protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
+            Rows.Hear(new RowNews
+            {
+                Kind = isThere ? RowNewsKind.There : RowNewsKind.Gone, IsExisting = !HasBegun, Version = version, Key = key, Value = value,
+            });
+
+        protected internal override void OnWhole(long version) => Rows.Hear(new RowNews { Kind = RowNewsKind.Whole, Version = version });
+
+        protected internal override void OnMissed(long version) => Rows.Hear(new RowNews { Kind = RowNewsKind.Missed, Version = version });
+
+        protected internal override void OnRefused(string reason) =>
+            Rows.End(new InvalidOperationException($"the members refuse to tell of changes: {reason}"));
+
+        protected internal override void OnNotAllowed(string reason) => Rows.End(new QuorateNotAllowedException(reason));
+
+        protected internal override void OnUnavailable(string reason) => Rows.OnUnavailable(reason);
+    }
+}
+
+internal enum RowNewsKind : byte
+{
+    There,
+    Gone,
+
+    /// <summary>What was told so far is what was there at this version.</summary>
+    Whole,
+
+    /// <summary>Changes up to this version were left out, of rows that cannot be listed.</summary>
+    Missed,
+}
+
+internal readonly ref struct RowNews
+{
+    public RowNewsKind Kind { get; init; }
+    public bool IsExisting { get; init; }
+    public long Version { get; init; }
+    public ReadOnlySpan<byte> Key { get; init; }
+    public ReadOnlySpan<byte> Value { get; init; }
+
+    public void Write(ByteWriter into)
+    {
+        into.Byte((byte)Kind);
+        into.Bool(IsExisting);
+        into.Int64(Version);
+        into.Sized(Key);
+        into.Sized(Value);
+    }
+
+    public static RowNews Read(scoped ref ByteReader r) => new()
+    {
+        Kind = (RowNewsKind)r.Byte(), IsExisting = r.Bool(), Version = r.Int64(), Key = r.Sized(), Value = r.Sized(),
+    };
+}

@@ -1,0 +1,119 @@
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>An entry that goes with its process, and whoever made it.</summary>
+internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFamily family, byte[] key, byte[] value)
+    : Registration(rows.Kind, rows.NameBytes), IAsyncDisposable
+{
+    private readonly TaskCompletionSource _made = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _gone = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Where it is registered. Null: it is not known yet where its name lives.</summary>
+    private volatile ClientThread? _at;
+
+    private volatile bool _isDisposed;
+
+    public Task<IAsyncDisposable> RegisterAsync(CancellationToken cancellationToken) => Deadline.RunAsync(rows.Timeout, MakeAsync,
+        () => throw (_at is { Core.IsServed: true } || WasSent ? OutcomeUnknown("the operation timeout passed")
+            : client.TimedOut(rows.ToString(), rows.Timeout!.Value)), cancellationToken);
+
+    private async Task<IAsyncDisposable> MakeAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var arguments = new ByteWriter();
+        WriteMaking(arguments);
+        RequestSize.Check(arguments.Length, "a key and its value have");
+        IsPatient = cancellationToken.CanBeCanceled;
+        if (!client.TryPost(this, Begin)) _made.TrySetException(client.Closed());
+        using var cancelling = cancellationToken.UnsafeRegister(
+            static (row, cancelled) => ((RegisteredRow)row!).Cancel(cancelled), this);
+        await _made.Task.ConfigureAwait(false);
+        return this;
+    }
+
+    /// <summary>As a grant is given back: it waits for no member that is away.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _isDisposed = true;
+        Interlocked.MemoryBarrier(); // either a registration that is being routed again sees it, or its thread is seen here
+        if (_at?.TryPost(at => at.UnregisterAndTell(this, _gone)) != true) _gone.TrySetResult();
+        await _gone.Task.ConfigureAwait(false);
+    }
+
+    private bool IsWanted => !_isDisposed && _made.Task is { IsCompleted: false } or { IsCompletedSuccessfully: true };
+
+    protected internal override bool IsFenceOver => rows.IsFenceOver;
+
+    protected internal override void WriteMaking(ByteWriter into)
+    {
+        rows.WriteFence(into);
+        Write(into, new DataChange { Action = DataAction.Set, Version = family.Code, Key = key, Value = value, IsOwned = true });
+    }
+
+    /// <summary>Sends no fence: the version protects a later holder's entry, and the session's end would remove this one as well.</summary>
+    protected internal override void WriteRemoving(ByteWriter into, long version)
+    {
+        default(FenceMark).Write(into);
+        Write(into, new DataChange { Action = DataAction.Remove, Condition = DataCondition.HasVersion, Version = version, Key = key });
+    }
+
+    protected internal override void OnMade() => _made.TrySetResult();
+
+    protected internal override void OnRefused(AnswerCode code, string reason)
+    {
+        var refusal = rows.Refusal(code, reason);
+        if (_made.TrySetException(refusal)) return;
+        client.EntryLost($"an entry of {rows} could not be made again, and is over: {refusal.Message}");
+    }
+
+    protected internal override void OnDelayed(string reason) =>
+        client.EntryLost($"an entry of {rows} went with its session, and is made again when the members' disks have room: {reason}");
+
+    protected internal override void OnGone()
+    {
+        if (TryBeginAgain()) return;
+        if (_at!.Core.IsClosed && !_made.TrySetException(client.Closed()) && _at.Core.IsDeleted) // else its caller hears otherwise why
+            client.EntryLost($"an entry of {rows} is gone with its group");
+        _gone.TrySetResult();
+    }
+
+    protected internal override void OnUnavailable(string reason)
+    {
+        if (TryBeginAgain()) return;
+        var failure = WasSent && _at is { Core.IsClosed: false } ? OutcomeUnknown(reason) : client.Unavailable(_at, reason);
+        if (!_made.TrySetException(failure) && WasThere) client.EntryLost($"an entry of {rows} could not be made again: {failure.Message}");
+        _gone.TrySetResult();
+    }
+
+    /// <summary>An entry that was never made waits for a lost partition. One that was made continues only in a replaced cluster.</summary>
+    private bool TryBeginAgain()
+    {
+        if (!IsWanted || (WasThere && _at is not { Core.IsReplaced: true }) || !client.TryRepost(_at, this, Begin)) return false;
+        _at = null;
+        return true;
+    }
+
+    private QuorateOutcomeUnknownException OutcomeUnknown(string reason) => new(
+        $"An entry of {rows} may have been registered, but no answer came: {reason}. If so, it has replaced the key's earlier value, "
+        + "and is removed when the client reconnects or its session ends.");
+
+    private void Begin(ClientThread at)
+    {
+        _at = at;
+        Interlocked.MemoryBarrier();
+        if (IsWanted) at.Core.Register(this);
+    }
+
+    private static void Write(ByteWriter into, in DataChange change)
+    {
+        into.Int32(1);
+        change.Write(into);
+    }
+
+    private void Cancel(CancellationToken cancellationToken)
+    {
+        if (_made.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Unregister(this));
+    }
+}

@@ -1,0 +1,92 @@
+using System.Runtime.CompilerServices;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>Makes an item of a row.</summary>
+internal delegate T RowReader<T>(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value);
+
+/// <summary>Reads many rows, a page at a time.</summary>
+internal static class RowPages
+{
+    /// <summary>Whoever wants only the first entry gets a small page, whoever goes on gets larger ones.</summary>
+    private const int FirstRows = 32, MostRows = 2048;
+
+    public static async IAsyncEnumerable<T> ReadAsync<T>(
+        DataRows rows, KeyRange range, bool withValues, string told, RowReader<T> read,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var items = new List<T>();
+        var rest = range;
+        rows = rows.InThisCluster();
+        for (int most = FirstRows; rest is not null; most = Math.Min(most * 4, MostRows))
+        {
+            items.Clear();
+            rest = await ReadPageAsync(rows, rest, withValues, most, told, read, items, cancellationToken).ConfigureAwait(false);
+            foreach (var item in items) yield return item;
+        }
+    }
+
+    /// <summary>Returns what is left to read; null: nothing.</summary>
+    public static async Task<KeyRange?> ReadPageAsync<T>(
+        DataRows rows, KeyRange range, bool withValues, int most, string told, RowReader<T> read, List<T> into,
+        CancellationToken cancellationToken)
+    {
+        if (range.IsEmpty) range = KeyRange.None; // the member still checks the fence and the permissions
+        var call = rows.Begin();
+        Ask(call.Arguments, range, withValues, most);
+        await rows.RunAsync(call, DataOperation.Read, told, cancellationToken).ConfigureAwait(false);
+        if (!TryRead(call.Bytes, ref range, read, into, out bool hasMore)) throw rows.Unreadable();
+        call.Recycle();
+        return hasMore ? range : null;
+    }
+
+    public static async Task<long> CountAsync(DataRows rows, KeyRange range, string told, CancellationToken cancellationToken)
+    {
+        if (range.IsEmpty) range = KeyRange.None;
+        for (long count = 0; ;)
+        {
+            var call = rows.Begin();
+            call.Arguments.Sized(range.First);
+            call.Arguments.Sized(range.End);
+            await rows.RunAsync(call, DataOperation.Count, told, cancellationToken).ConfigureAwait(false);
+            count += Counted(call.Bytes, out byte[] next);
+            call.Recycle();
+            if (next.Length == 0) return count;
+            range = range with { First = next };
+        }
+    }
+
+    private static void Ask(ByteWriter into, KeyRange range, bool withValues, int most)
+    {
+        into.Sized(range.First);
+        into.Sized(range.End);
+        into.Bool(range.IsBackwards);
+        into.Bool(withValues);
+        into.Int32(most);
+    }
+
+    private static bool TryRead<T>(ByteWriter page, ref KeyRange range, RowReader<T> read, List<T> items, out bool hasMore)
+    {
+        var r = new ByteReader(page.Written);
+        ReadOnlySpan<byte> last = default;
+        for (int left = r.Count(16); left > 0; left--)
+        {
+            last = r.Sized();
+            long version = r.Int64();
+            var value = r.Sized();
+            if (r.Ok) items.Add(read(last, version, value));
+        }
+        hasMore = r.Bool();
+        if (hasMore) range = range.Behind(last);
+        return r.Ok && (items.Count > 0 || !hasMore);
+    }
+
+    private static long Counted(ByteWriter answer, out byte[] next)
+    {
+        var r = new ByteReader(answer.Written);
+        long count = r.Int64();
+        next = r.Sized().ToArray();
+        return count;
+    }
+}

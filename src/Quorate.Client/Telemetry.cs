@@ -1,0 +1,100 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using System.Globalization;
+
+namespace Quorate.Client;
+
+/// <summary>Publishes traces and metrics under OpenTelemetry's conventions for database clients. No listener can fail a call.</summary>
+internal static class Telemetry
+{
+    private static readonly string s_version = typeof(Telemetry).Assembly.GetName().Version?.ToString(3) ?? "";
+    private static readonly ActivitySource s_source = new(QuorateClient.TelemetryName, s_version);
+    private static readonly Meter s_meter = new(QuorateClient.TelemetryName, s_version);
+    private static readonly CallbackQueue s_listeners = new("telemetry-listener");
+
+    private static readonly Histogram<double> s_duration = s_meter.CreateHistogram(
+        "db.client.operation.duration", "s", "Duration of operations, including the wait for other holders.", tags: null,
+        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
+
+    private static readonly UpDownCounter<long> s_held = s_meter.CreateUpDownCounter<long>(
+        "quorate.client.grants.held", "{grant}", "Locks that this process holds.");
+
+    private static readonly Counter<long> s_lost = s_meter.CreateCounter<long>(
+        "quorate.client.grants.lost", "{grant}", "Locks that were lost before they were released.");
+
+    /// <summary>Gets whether there is a listener. Frequent calls need not prepare their names otherwise.</summary>
+    public static bool IsHeard => s_duration.Enabled || s_source.HasListeners();
+
+    /// <summary>Counts held grants. It is called on the client's thread, so the listeners are called later.</summary>
+    public static void Held(int change)
+    {
+        if (s_held.Enabled) s_listeners.TryPost(change > 0 ? static () => s_held.Add(1) : static () => s_held.Add(-1));
+    }
+
+    public static void Lost()
+    {
+        if (s_lost.Enabled) s_listeners.TryPost(static () => s_lost.Add(1));
+    }
+
+    /// <summary>Begins an operation. The span is named after the operation alone, because the names of primitives are often ids.</summary>
+    public static Telling Begin(string operation, string name, PartitionClient client)
+    {
+        Activity? activity = null;
+        try
+        {
+            activity = s_source.StartActivity(operation, ActivityKind.Client)?.SetTag("db.collection.name", name);
+        }
+        catch (Exception listener)
+        {
+            s_listeners.Report(listener);
+        }
+        return new Telling(operation, client, activity, Stopwatch.GetTimestamp());
+    }
+
+    /// <summary>One operation of a caller.</summary>
+    internal sealed class Telling(string operation, PartitionClient client, Activity? activity, long began) : IDisposable
+    {
+        private string? _error;
+
+        public void Granted(long token) => activity?.SetTag("quorate.fence.token", token);
+
+        public void Failed(Exception failure)
+        {
+            _error = failure.GetType().FullName;
+            activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
+        }
+
+        public void Dispose()
+        {
+            if (activity is null && !s_duration.Enabled) return;
+            var tags = Tags();
+            try
+            {
+                foreach (var (key, value) in tags) activity?.SetTag(key, value);
+                activity?.Dispose();
+                s_duration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
+            }
+            catch (Exception listener)
+            {
+                s_listeners.Report(listener);
+            }
+        }
+
+        private TagList Tags()
+        {
+            var tags = new TagList
+            {
+                { "db.system.name", "quorate" }, { "db.operation.name", operation }, { "db.namespace", client.GroupName },
+            };
+            string server = client.At?.Core.Server ?? "";
+            int colon = server.LastIndexOf(':');
+            if (colon > 0 && int.TryParse(server.AsSpan(colon + 1), CultureInfo.InvariantCulture, out int port))
+            {
+                tags.Add("server.address", server[..colon].Trim('[', ']'));
+                tags.Add("server.port", port);
+            }
+            if (_error is not null) tags.Add("error.type", _error);
+            return tags;
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Quorate.Client;
+
+internal sealed partial class ConnectedGroup
+{
+    [Experimental("QUORATE001")]
+    public override async Task<T> TransactAsync<T>(
+        Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        var contention = new Contention(_client.Reservations);
+        try
+        {
+            while (true)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                var transaction = new ConnectedTransaction(_client, contention);
+                T result;
+                try
+                {
+                    result = await work(transaction, cancellationToken).ConfigureAwait(false);
+                }
+                catch (Exception) when (transaction.HasReadSeveral && !cancellationToken.IsCancellationRequested)
+                {
+                    // What it has read may never have stood so together, and it may have failed by that alone.
+                    if (await transaction.EndAsync(writes: false, cancellationToken).ConfigureAwait(false)) throw;
+                    continue;
+                }
+                if (await transaction.EndAsync(writes: true, cancellationToken).ConfigureAwait(false)) return result;
+            }
+        }
+        finally
+        {
+            contention.Release();
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>How a transaction ends: everything that was read is looked at again, and everything written, at one moment.</summary>
+internal sealed partial class ConnectedTransaction
+{
+    private readonly List<TransactionShare> _shares = [];
+
+    /// <summary>Several rows were read, one after the other: it may be that they never stood so together.</summary>
+    public bool HasReadSeveral
+    {
+        get
+        {
+            lock (_gate) return _rows.Count(static r => r.ReadBy is not null) > 1;
+        }
+    }
+
+    /// <summary>Commits the transaction. After a conflict it waits until the work may run again.</summary>
+    /// <param name="writes">If false, it only checks that all reads are still current.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    /// <returns>False if nothing was written and the work must run again.</returns>
+    public async Task<bool> EndAsync(bool writes, CancellationToken cancellationToken)
+    {
+        KeyValuePair<RowName, TransactedRow>[]? used = null;
+        lock (_gate) _isOver = true;
+        if (writes && _refused is { } view) throw view.FenceLost();
+        if (writes)
+            foreach (var removal in _itemRemovals) await removal(cancellationToken).ConfigureAwait(false);
+        while (await TryCommitAsync(writes, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)
+        {
+            lock (_gate) used ??= [.. _byName];
+            await contention.WaitAsync(used, code == AnswerCode.Busy, cancellationToken).ConfigureAwait(false);
+
+            // Work that has read nothing and has no id would only produce the same writes again.
+            if (_name is not null || Array.Exists(used, static row => row.Value.ReadBy is not null)) return false;
+        }
+        return true;
+    }
+
+    /// <summary>Returns Done, No if a row has changed since it was read, or Busy if another transaction was in the way.</summary>
+    private async Task<AnswerCode> TryCommitAsync(bool writes, CancellationToken cancellationToken)
+    {
+        _shares.Clear();
+        foreach (var row in _rows)
+            if (row.ReadBy is { } reader) ShareOf(reader).Add(reader, DataOperation.Change, w =>
+            {
+                w.Int32(1);
+                row.Check.Write(w);
+            });
+        int reads = _shares.Sum(static s => s.Parts.Count);
+        if (writes)
+        {
+            AddWrites();
+            AddFences();
+        }
+        TransactionName? name = writes && _name is { IsCompletedSuccessfully: true } named ? await named.ConfigureAwait(false) : null;
+        if (name is null && reads < 2 && _shares.Sum(static s => s.Parts.Count) == reads)
+            return AnswerCode.Done; // one row did stand as it was read
+        foreach (var share in _shares)
+            foreach (var rows in share.Parts) await rows.StandAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<TransactionShare> shares = name is null && _shares.Count == 1 ? _shares
+            : await TransactionShare.JoinAsync(_shares, cancellationToken).ConfigureAwait(false);
+        return name is null && shares.Count == 1 ? await SendAsync(shares[0], cancellationToken).ConfigureAwait(false)
+            : await client.Transactions.RunAsync(shares, name, _generation, contention, cancellationToken).ConfigureAwait(false);
+    }
+
+    private void AddWrites()
+    {
+        foreach (var row in _rows)
+            if (row.WrittenBy is { } writer) ShareOf(writer).Add(writer, DataOperation.Change, w =>
+            {
+                w.Int32(1);
+                row.WriteChange(w);
+            });
+        foreach (var (queue, item) in _items)
+            ShareOf(queue).Add(queue, (DataOperation)QueueOperation.Add, w =>
+            {
+                w.Byte((byte)QueuePart.Items);
+                w.Int64(0);
+                w.Sized(item);
+            });
+    }
+
+    /// <summary>
+    /// Adds a part that changes nothing for each fence that no part of its share carries. It names a row that another part reads or writes,
+    /// so it locks nothing more than the fence.
+    /// </summary>
+    private void AddFences()
+    {
+        foreach (var (view, row) in _fences)
+        {
+            var share = ShareOf(view);
+            if (!share.Parts.Exists(view.HasFenceOf)) share.Add(view, DataOperation.Change, row.WriteKey);
+        }
+    }
+
+    private TransactionShare ShareOf(DataRows rows) => TransactionShare.Of(rows, _shares);
+
+    private async Task<AnswerCode> SendAsync(TransactionShare share, CancellationToken cancellationToken)
+    {
+        var call = share.Begin();
+        call.Generation = _generation;
+        share.Write(call.Arguments, contention.Ticket);
+        bool isDone = await call.Start((DataOperation)TransactionOperation.Run, "run", cancellationToken).ConfigureAwait(false);
+        var code = share.Judge(isDone, call.Bytes.Written);
+        call.Recycle();
+        return code;
+    }
+}

@@ -1,0 +1,220 @@
+using System.Diagnostics.CodeAnalysis;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Gathers what the work reads and writes. Reads are asked for one by one; the members judge at the end whether all of them are still so
+/// (primitives.md §10). May be used by several tasks of the work at once.
+/// </summary>
+[Experimental("QUORATE001")]
+internal sealed partial class ConnectedTransaction(ConnectedClient client, Contention contention) : QuorateTransaction
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<RowName, TransactedRow> _byName = [];
+    private readonly List<TransactedRow> _rows = [];
+    private readonly List<(DataRows Queue, byte[] Item)> _items = [];
+
+    /// <summary>One view for each fence that was used in each slot, and a row that was read or written through it.</summary>
+    private readonly List<(DataRows View, TransactedRow Row)> _fences = [];
+    /// <summary>For each removed item of a set, the search for its older encodings, which runs before the commit.</summary>
+    private readonly List<Func<CancellationToken, Task>> _itemRemovals = [];
+
+    /// <summary>The generation of the cluster in which the work began. Its reads mean nothing in a later one.</summary>
+    private readonly int _generation = client.Identity.Generation;
+
+    private Task<TransactionName>? _name;
+    private bool _isOver;
+
+    /// <summary>A view whose fence has refused a read. The transaction cannot commit, even if its work has caught the exception.</summary>
+    private volatile DataRows? _refused;
+
+    public override async Task<string> GetIdAsync(CancellationToken cancellationToken = default)
+    {
+        Task<TransactionName> name;
+        lock (_gate)
+        {
+            ThrowIfOver();
+            name = _name ??= client.Transactions.NameAsync();
+        }
+        return (await name.WaitAsync(cancellationToken).ConfigureAwait(false)).ToString();
+    }
+
+    public override async Task<Entry<TKey, TValue>?> GetAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map, TKey key, CancellationToken cancellationToken = default)
+    {
+        var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
+        if (mine.FindKey(key) is not { } bytes) return null; // the view is of a part without it
+        var (version, value) = await ReadAsync(mine.Rows, bytes, cancellationToken).ConfigureAwait(false);
+        return value is null ? null : new(key, client.Values.Read<TValue, TKey>(value, mine.Rows, "key", key).Value, version);
+    }
+
+    public override async Task<Versioned<T>?> GetAsync<T>(QuorateVariable<T> variable, CancellationToken cancellationToken = default) =>
+        await GetAsync(MapOf(variable), "", cancellationToken).ConfigureAwait(false);
+
+    public override async Task<long> GetAsync(QuorateCounter counter, CancellationToken cancellationToken = default)
+    {
+        var rows = RowsOf(counter);
+        await ReadAsync(rows, [], cancellationToken).ConfigureAwait(false);
+        lock (_gate) return RowOf(rows, []).Sum();
+    }
+
+    public override async Task<bool> ContainsAsync<T>(QuorateSet<T> set, T item, CancellationToken cancellationToken = default)
+    {
+        var mine = Mine<ConnectedSet<T>>(set, s => s.Rows);
+        return (await ReadAsync(mine.Rows, mine.KeyOf(item), cancellationToken).ConfigureAwait(false)).Value is not null;
+    }
+
+    public override void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value)
+    {
+        var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
+        byte[] bytes = mine.FindKey(key)
+            ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"this view of {mine.Rows} is of a part without that key");
+        byte[] written = client.Values.BytesOf(value);
+        Change(mine.Rows, bytes, row => row.Set(mine.Rows, written, mine.Family));
+    }
+
+    public override void Set<T>(QuorateVariable<T> variable, T value) => Set(MapOf(variable), "", value);
+
+    public override void Remove<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key)
+    {
+        var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
+        if (mine.FindKey(key) is { } bytes) Change(mine.Rows, bytes, row => row.Remove(mine.Rows));
+    }
+
+    public override void Remove<T>(QuorateSet<T> set, T item)
+    {
+        var mine = Mine<ConnectedSet<T>>(set, s => s.Rows);
+        byte[] key = mine.KeyOf(item);
+        Change(mine.Rows, key, row =>
+        {
+            row.Remove(mine.Rows);
+            if (mine.Items.HasOlderEncodings) _itemRemovals.Add(token => RemoveOlderAsync(mine, key, row, token));
+        });
+    }
+
+    public override void Add<T>(QuorateSet<T> set, T item)
+    {
+        var mine = Mine<ConnectedSet<T>>(set, s => s.Rows);
+        Change(mine.Rows, mine.KeyOf(item), row => row.Set(mine.Rows, []));
+    }
+
+    public override void Add(QuorateCounter counter, long amount)
+    {
+        var rows = RowsOf(counter);
+        Change(rows, [], row => row.Add(rows, amount));
+    }
+
+    public override void Add<T>(QuorateWorkQueue<T> queue, T value)
+    {
+        var rows = Mine<ConnectedWorkQueue<T>>(queue, q => q.Rows).Rows;
+        byte[] item = client.Values.BytesOf(value);
+        lock (_gate)
+        {
+            ThrowIfOver();
+            if (_items.Exists(i => i.Queue.Name == rows.Name && i.Queue.Client == rows.Client))
+                throw new InvalidOperationException($"{rows} takes one item a transaction: put both into one, or take two queues");
+            _items.Add((rows, item));
+        }
+    }
+
+    /// <summary>Also removes the older encodings of an item that the transaction removes, if today's encoding is not stored.</summary>
+    private async Task RemoveOlderAsync<T>(ConnectedSet<T> set, byte[] key, TransactedRow row, CancellationToken cancellationToken)
+        where T : notnull
+    {
+        if (row.Value is not null || row.ReadVersion != 0) return; // it was added again, or is known to be stored
+        foreach (byte[] older in await set.Items.FindOlderIfMissingAsync(key, cancellationToken).ConfigureAwait(false))
+            lock (_gate) RowOf(set.Rows, older).Remove(set.Rows);
+    }
+
+    private DataRows RowsOf(QuorateCounter counter) => Mine<ConnectedCounter>(counter, c => c.Rows).Rows;
+
+    private static QuorateMap<string, T> MapOf<T>(QuorateVariable<T> variable)
+    {
+        ArgumentNullException.ThrowIfNull(variable);
+        return (variable as ConnectedVariable<T>)?.Map ?? throw Strange(variable);
+    }
+
+    /// <summary>A primitive of this client, in whatever group.</summary>
+    private TMine Mine<TMine>(object primitive, Func<TMine, DataRows> rowsOf) where TMine : class
+    {
+        ArgumentNullException.ThrowIfNull(primitive);
+        return primitive is TMine mine && rowsOf(mine).Client.IsOf(client) ? mine : throw Strange(primitive);
+    }
+
+    private static ArgumentException Strange(object primitive) =>
+        new($"this {primitive.GetType().Name} is not of the client whose transaction this is: take it from that one");
+
+    private async ValueTask<(long Version, byte[]? Value)> ReadAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
+    {
+        if (TryRead(rows, key, out var known)) return known;
+        var call = rows.Begin();
+        call.Generation = _generation;
+        call.Arguments.Sized(key);
+        bool isThere;
+        try
+        {
+            isThere = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateLostException)
+        {
+            _refused = rows;
+            throw;
+        }
+        var r = new ByteReader(call.Bytes.Written);
+        long version = isThere ? r.Int64() : 0;
+        byte[]? value = isThere ? r.Sized().ToArray() : null;
+        if (r.Failed) throw rows.Unreadable();
+        call.Recycle();
+        lock (_gate)
+        {
+            var row = RowOf(rows, key);
+            row.Read(rows, version, value);
+            KeepFence(rows, row);
+            return (row.Version, row.Value);
+        }
+    }
+
+    private bool TryRead(DataRows rows, byte[] key, out (long, byte[]?) known)
+    {
+        lock (_gate)
+        {
+            ThrowIfOver();
+            var row = RowOf(rows, key);
+            known = (row.Version, row.Value);
+            if (row.IsKnown) KeepFence(rows, row);
+            return row.IsKnown;
+        }
+    }
+
+    private void Change(DataRows rows, byte[] key, Action<TransactedRow> change)
+    {
+        lock (_gate)
+        {
+            ThrowIfOver();
+            var row = RowOf(rows, key);
+            change(row);
+            KeepFence(rows, row);
+        }
+    }
+
+    /// <summary>Records a view's fence for the commit. The row itself remembers only its first reader and its last writer.</summary>
+    private void KeepFence(DataRows view, TransactedRow row)
+    {
+        if (view.IsFenced && !_fences.Exists(f => f.View.Client == view.Client && f.View.HasFenceOf(view))) _fences.Add((view, row));
+    }
+
+    private TransactedRow RowOf(DataRows rows, byte[] key)
+    {
+        var name = new RowName(rows.Client, rows.Kind, rows.Name, Convert.ToHexString(key));
+        if (_byName.TryGetValue(name, out var row)) return row;
+        _byName.Add(name, row = new TransactedRow(key));
+        _rows.Add(row);
+        return row;
+    }
+
+    private void ThrowIfOver()
+    {
+        if (_isOver) throw new InvalidOperationException("this transaction is over: use it only until its work returns");
+    }
+}

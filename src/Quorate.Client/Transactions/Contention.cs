@@ -1,0 +1,103 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Decides what one call of TransactAsync does between its attempts (transactions.md §6). After repeated conflicts it reserves the rows
+/// that it has used and waits for its turn, so that younger transactions cannot invalidate its next run.
+/// </summary>
+internal sealed class Contention(ReservationGate gate)
+{
+    internal const int LongestPauseMillis = 128;
+
+    /// <summary>
+    /// The attempts after which a transaction goes to the end of the queue. One that keeps failing, such as against writes outside
+    /// transactions, must not block the others for good.
+    /// </summary>
+    private const int AttemptsPerTicket = 3;
+
+    private Dictionary<RowName, TransactedRow>? _rows;
+    private IReadOnlyList<TransactionShare> _reserved = [];
+    private int _ticketAttempts;
+    private bool _cannotReserve;
+
+    /// <summary>Gets the number of attempts that have failed.</summary>
+    public int Conflicts { get; private set; }
+
+    /// <summary>Gets the transaction's place in the queue, or 0 if it has reserved nothing.</summary>
+    public long Ticket { get; private set; }
+
+    /// <summary>Gets the longest pause after so many conflicts, in milliseconds.</summary>
+    internal static int PauseLimit(int conflicts) => Math.Min(1 << Math.Min(conflicts, 30), LongestPauseMillis);
+
+    /// <summary>Waits until the next attempt may begin.</summary>
+    /// <param name="rows">The rows that the failed attempt used.</param>
+    /// <param name="isBusy">Whether it met another transaction. Otherwise, a row had changed since it was read.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    public async Task WaitAsync(IEnumerable<KeyValuePair<RowName, TransactedRow>> rows, bool isBusy, CancellationToken cancellationToken)
+    {
+        Conflicts++;
+        if (isBusy && (Ticket != 0 || _cannotReserve))
+            await Task.Delay(Random.Shared.Next(PauseLimit(Conflicts)) + 1, cancellationToken).ConfigureAwait(false);
+        if (_cannotReserve || (Conflicts == 1 && !isBusy)) return;
+        if (_ticketAttempts == AttemptsPerTicket) Release();
+        _ticketAttempts++;
+        _rows ??= [];
+        foreach (var (name, row) in rows)
+            if (row.UsedBy is not null && _rows.Count < TransactionLog.MostReservedRows) _rows.TryAdd(name, row);
+        try
+        {
+            // A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.
+            await gate.PassAsync(Ticket == 0 ? _rows.Keys : [], () => ReserveAsync(_rows.Values, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is QuorateException or InvalidOperationException)
+        {
+            // Older members and protocols without a leader refuse reservations. The transaction is correct without them, and its next
+            // attempt reports any failure that also affects it.
+            _cannotReserve = true;
+            Release();
+        }
+    }
+
+    /// <summary>Gives up the reservations without waiting. They expire if this fails.</summary>
+    public void Release()
+    {
+        if (Ticket != 0)
+            foreach (var share in _reserved) SpreadTransactions.Observe(SendAsync(share, TransactionOperation.Release, Ticket, default));
+        (Ticket, _ticketAttempts, _reserved) = (0, 0, []);
+        _rows?.Clear();
+    }
+
+    private async Task ReserveAsync(IEnumerable<TransactedRow> rows, CancellationToken cancellationToken)
+    {
+        var shares = new List<TransactionShare>();
+        foreach (var row in rows) TransactionShare.Of(row.UsedBy!, shares).Add(row.UsedBy!, DataOperation.Change, row.WriteKey);
+        _reserved = shares.Count < 2 ? shares : await TransactionShare.JoinAsync(shares, cancellationToken).ConfigureAwait(false);
+        bool isFirst = false;
+        if (Ticket == 0 && _reserved.Count > 0)
+            (isFirst, Ticket) = await SendAsync(_reserved[0], TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(_reserved.Skip(isFirst ? 1 : 0).Select(s => WaitForTurnAsync(s, Ticket, cancellationToken)))
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>The first command queues the transaction, and the second one waits at the member.</summary>
+    private static async Task WaitForTurnAsync(TransactionShare share, long ticket, CancellationToken cancellationToken)
+    {
+        for (bool isFirst = false; !isFirst;)
+            (isFirst, _) = await SendAsync(share, TransactionOperation.Reserve, ticket, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static async Task<(bool IsDone, long Ticket)> SendAsync(
+        TransactionShare share, TransactionOperation operation, long ticket, CancellationToken cancellationToken)
+    {
+        var call = share.Begin();
+        share.WriteParts(call.Arguments);
+        call.Arguments.Int64(ticket);
+        string told = operation == TransactionOperation.Reserve ? "reserve" : "release";
+        bool isDone = await call.Start((DataOperation)operation, told, cancellationToken).ConfigureAwait(false);
+        long given = new ByteReader(call.Bytes.Written).Int64();
+        call.Recycle();
+        return (isDone, given);
+    }
+}

@@ -1,0 +1,93 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>What a transaction does in one partition.</summary>
+internal sealed class TransactionShare(PartitionClient client)
+{
+    public PartitionClient Client => client;
+
+    /// <summary>Whose part each is.</summary>
+    public List<DataRows> Parts { get; } = [];
+
+    public ByteWriter Arguments { get; } = new();
+
+    /// <summary>Its number; 0: the root.</summary>
+    public int Partition => client.At!.Partition;
+
+    /// <summary>
+    /// Names of two slots may live in one partition. Which one that is only the root knows, and a transaction may be the first to ask.
+    /// </summary>
+    public static async Task<IReadOnlyList<TransactionShare>> JoinAsync(
+        IReadOnlyList<TransactionShare> shares, CancellationToken cancellationToken)
+    {
+        var joined = new List<TransactionShare>();
+        foreach (var share in shares)
+        {
+            if (share.Client.At is not { IsOver: false })
+                await ServedCall.WaitAsync(share.Client, cancellationToken).ConfigureAwait(false);
+            if (joined.Find(j => j.Client.At == share.Client.At) is { } same) same.Add(share);
+            else joined.Add(share);
+        }
+        return joined;
+    }
+
+    /// <summary>Gets the share that a primitive belongs to, and adds it to the list if it is new.</summary>
+    public static TransactionShare Of(DataRows rows, List<TransactionShare> shares)
+    {
+        var share = shares.Find(s => s.Client == rows.Client);
+        if (share is null) shares.Add(share = new TransactionShare(rows.Client));
+        return share;
+    }
+
+    private void Add(TransactionShare other)
+    {
+        Arguments.Bytes(other.Arguments.Written);
+        Parts.AddRange(other.Parts);
+    }
+
+    public void Add(DataRows rows, DataOperation operation, Action<ByteWriter> arguments)
+    {
+        var own = new ByteWriter();
+        rows.WriteFence(own);
+        arguments(own);
+        new TransactionPart { Kind = rows.Kind, Name = rows.NameBytes, Operation = (byte)operation,
+            Arguments = own.Written }.Write(Arguments);
+        Parts.Add(rows);
+    }
+
+    /// <summary>Writes the parts, and the transaction's ticket if it has one. Members that issued no ticket would refuse it.</summary>
+    public void Write(ByteWriter into, long ticket)
+    {
+        WriteParts(into);
+        if (ticket != 0) into.Int64(ticket);
+    }
+
+    public void WriteParts(ByteWriter into)
+    {
+        into.Int32(Parts.Count);
+        into.Bytes(Arguments.Written);
+    }
+
+    /// <summary>Begins a command on the kind of transactions, with the name of one of the parts.</summary>
+    public DataCall Begin()
+    {
+        var call = client.Calls.Begin(new DataRows(client, PrimitiveKind.Transaction, Parts[0].Name));
+        call.Parts = Parts;
+        return call;
+    }
+
+    /// <summary>
+    /// How the members judged it: Done; No when something has changed since it was read; Busy when another transaction has it in hand. All
+    /// else is thrown.
+    /// </summary>
+    public AnswerCode Judge(bool isDone, ReadOnlySpan<byte> answer)
+    {
+        if (isDone) return AnswerCode.Done;
+        var r = new ByteReader(answer);
+        int part = r.Int32();
+        var code = (AnswerCode)r.Byte();
+        if (code is AnswerCode.No or AnswerCode.Busy) return code;
+        throw (uint)part < (uint)Parts.Count ? Parts[part].Refusal(code, "") : Parts[0].Unreadable();
+    }
+}

@@ -1,0 +1,162 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// The default serializer. It stores a value only if it can be read back, and reads everything that earlier releases stored
+/// (primitives.md §15).
+/// </summary>
+/// <param name="options">The application's options.</param>
+/// <param name="allowsLoss">As <see cref="QuorateClientOptions.AllowLossyValues"/>.</param>
+internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss = false)
+{
+    private static readonly JsonDifference s_unordered = new(isOrdered: false), s_ordered = new(isOrdered: true);
+    private readonly JsonContracts _contracts = new(options);
+    private readonly JsonCodec _codec = new(options);
+    private readonly ConcurrentDictionary<Type, object> _types = new();
+
+    /// <exception cref="NotSupportedException">The value would not be read back as it is.</exception>
+    public void Write<T>(T value, ByteWriter into)
+    {
+        var type = TypeOf<T>();
+        int start = into.Length;
+        try
+        {
+            if (allowsLoss || type.IsScalar) _codec.Write(value, type.Complete, into);
+            else WriteInspected(value, type, into);
+            if (allowsLoss || into.Written[start..].IndexOf(@"\uFFFD"u8) < 0 || !type.Complete.Options.IncludeFields) return;
+            _codec.BytesOf(value, (JsonTypeInfo<T>)_contracts.Strict.GetTypeInfo(typeof(T)));
+        }
+        catch (NotSupportedException) when (allowsLoss)
+        {
+            into.Length = start;
+            _codec.Write(value, type.Plain, into); // without the fields that cannot be serialized
+        }
+        catch (NotSupportedException refusal)
+        {
+            throw new NotSupportedException($"Cannot store this {typeof(T)}, because it would lose data. {refusal.Message} "
+                + "Exclude a member that need not be stored with [JsonIgnore], or set QuorateClientOptions.AllowLossyValues.", refusal);
+        }
+    }
+
+    /// <summary>Writes an item of a set. It keeps the bytes of earlier releases whenever those hold all of it.</summary>
+    public void WriteItem<T>(T item, ByteWriter into)
+    {
+        int start = into.Length;
+        Write(item, into);
+        var type = TypeOf<T>();
+        if (type.IsScalar) return;
+        try
+        {
+            byte[] plain = _codec.BytesOf(item, type.Plain);
+            var complete = into.Written[start..];
+            if (complete.SequenceEqual(plain) || !complete.SequenceEqual(_codec.BytesOf(Read<T>(plain), type.Complete))) return;
+            into.Length = start;
+            into.Bytes(plain);
+        }
+        catch (Exception never) when (never is JsonException or ArgumentException or InvalidOperationException or NotSupportedException)
+        {
+            return; // earlier releases could not store or read this item
+        }
+    }
+
+    public T Read<T>(ReadOnlySpan<byte> json) => Read(json, TypeOf<T>(), out _);
+
+    /// <summary>Compares items, apart from members that differ between two readings of one item, such as a new Guid by default.</summary>
+    public static bool AreSameItem(byte[] read, byte[] readAgain, byte[] other) => s_ordered.Find(read, readAgain, other) is null;
+
+    /// <summary>Falls back to the contract of earlier releases, which skipped the members that cannot be constructed.</summary>
+    private T Read<T>(ReadOnlySpan<byte> json, StoredType<T> type, out bool isComplete)
+    {
+        try
+        {
+            isComplete = true;
+            while (true)
+            {
+                int sights = CollectionOwnership.FirstSights;
+                var value = _codec.Read(json, type.Complete);
+                if (sights == CollectionOwnership.FirstSights) return value;
+            }
+        }
+        catch (Exception failure) when (failure is not JsonException)
+        {
+            isComplete = false;
+            return _codec.Read(json, type.Plain);
+        }
+    }
+
+    private void WriteInspected<T>(T value, StoredType<T> type, ByteWriter into)
+    {
+        if (type.Loss is { } loss) throw new NotSupportedException("It " + loss);
+        int start = into.Length;
+        using var inspection = ValueInspection.Begin(type.Tried);
+        _codec.Write(value, type.Complete, into);
+        if (!inspection.NeedsTrial && type.IsPlain) return;
+        var written = into.Written[start..];
+        inspection.BeginTrial();
+        byte[] readBack = ReadBack(written, type, inspection, out bool isComplete);
+        inspection.ThrowIfDerivedTypeIsLost();
+        if (!written.SequenceEqual(readBack)
+            && s_unordered.Find(written.ToArray(), _codec.BytesOf(value, type.Complete), readBack) is { } path)
+        {
+            throw new NotSupportedException($"The member {path} would be read back differently. Give it a public setter or a constructor "
+                + "parameter. A derived type needs a discriminator in [JsonDerivedType].");
+        }
+        if (isComplete) inspection.Succeed();
+    }
+
+    /// <summary>Returns the encoding of what a reader would get.</summary>
+    private byte[] ReadBack<T>(ReadOnlySpan<byte> written, StoredType<T> type, ValueInspection inspection, out bool isComplete)
+    {
+        try
+        {
+            return _codec.BytesOf(Read(written, type, out isComplete), type.Complete);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            inspection.ThrowIfDerivedTypeIsLost();
+            throw new NotSupportedException($"It could not be read back: {failure.Message} Give the type a parameterless constructor or a "
+                + "[JsonConstructor], or declare a collection as an array, a list, a set or a dictionary.", failure);
+        }
+    }
+
+    private StoredType<T> TypeOf<T>() => (StoredType<T>)_types.GetOrAdd(typeof(T), static (_, self) => self.Resolve<T>(), this);
+
+    private StoredType<T> Resolve<T>()
+    {
+        if (!_contracts.Plain.TryGetTypeInfo(typeof(T), out var plain))
+        {
+            throw new NotSupportedException($"System.Text.Json has no metadata for {typeof(T)}, because this application is trimmed or "
+                + "compiled ahead of time. Name the type in a JsonSerializerContext, and make that the TypeInfoResolver of "
+                + "QuorateClientOptions.Json.");
+        }
+        JsonTypeInfo complete;
+        try
+        {
+            complete = _contracts.Complete.GetTypeInfo(typeof(T));
+        }
+        catch (Exception fields) when (fields is InvalidOperationException or NotSupportedException)
+        {
+            complete = _contracts.WithoutFields.GetTypeInfo(typeof(T));
+        }
+        return new((JsonTypeInfo<T>)plain, (JsonTypeInfo<T>)complete);
+    }
+
+    private sealed class StoredType<T>(JsonTypeInfo<T> plain, JsonTypeInfo<T> complete)
+    {
+        public JsonTypeInfo<T> Plain => plain;
+        public JsonTypeInfo<T> Complete => complete;
+
+        /// <summary>Gets whether a converter writes the whole value, so that there are no members to inspect.</summary>
+        public bool IsScalar { get; } =
+            complete.Kind == JsonTypeInfoKind.None && typeof(T) != typeof(object) && Nullable.GetUnderlyingType(typeof(T)) is null;
+
+        public bool IsPlain { get; } = ValueInspection.IsPlain(typeof(T), complete.Options);
+
+        public string? Loss { get; } = ValueInspection.FindLoss(typeof(T), complete.Options);
+
+        public ConcurrentDictionary<Type, bool> Tried { get; } = new();
+    }
+}

@@ -1,0 +1,66 @@
+using System.Buffers;
+
+namespace Quorate.Client;
+
+/// <summary>Converts values to bytes and back: byte[] as it is, and anything else through the client's serializer.</summary>
+internal sealed class ValueFormat(QuorateClientOptions options)
+{
+    private readonly QuorateSerializer? _custom = options.Serializer;
+    private readonly JsonValues? _json = options.Serializer is null ? new(options.Json, options.AllowLossyValues) : null;
+
+    public bool IsJson => _json is not null;
+
+    /// <param name="value">The value.</param>
+    /// <param name="into">Receives its bytes.</param>
+    /// <param name="isItem">Whether the bytes are its identity, as in a set.</param>
+    public void Write<T>(T value, ByteWriter into, bool isItem = false)
+    {
+        if (typeof(T) == typeof(byte[])) into.Bytes((byte[]?)(object?)value ?? throw new ArgumentNullException(nameof(value)));
+        else if (_json is null) _custom!.Serialize(value, new ByteBuffer { Target = into });
+        else if (isItem) _json.WriteItem(value, into);
+        else _json.Write(value, into);
+    }
+
+    public byte[] BytesOf<T>(T value)
+    {
+        var bytes = new ByteWriter();
+        Write(value, bytes);
+        return bytes.Written.ToArray();
+    }
+
+    /// <summary>Deserializes a value. A failure is returned, and names where the value is stored.</summary>
+    /// <param name="bytes">The stored bytes.</param>
+    /// <param name="source">The primitive.</param>
+    /// <param name="what">What the key is, such as "key" or "position".</param>
+    /// <param name="key">The key, or <see langword="null"/>.</param>
+    public Decoded<T> Read<T, TKey>(ReadOnlySpan<byte> bytes, DataRows source, string what, TKey key)
+    {
+        if (typeof(T) == typeof(byte[])) return new((T)(object)bytes.ToArray());
+        try
+        {
+            return new(_json is not null ? _json.Read<T>(bytes) : Deserialize<T>(bytes));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            bool hasKey = key is not null && source.Kind != Wire.PrimitiveKind.Variable;
+            string place = !hasKey ? "a value of"
+                : FormattableString.Invariant($"the value at {what} {(key is string ? $"\"{key}\"" : (object?)key)} of");
+            string message = $"Cannot read {place} {source} as {typeof(T)}: {failure.Message}";
+            return Decoded<T>.Failed(new QuorateUnreadableException(message, failure)
+            {
+                Primitive = source.Name, Key = hasKey ? key : null, Bytes = bytes.ToArray(),
+            });
+        }
+    }
+
+    public Decoded<T> Read<T>(ReadOnlySpan<byte> bytes, DataRows source) => Read<T, object?>(bytes, source, "", null);
+
+    private T Deserialize<T>(ReadOnlySpan<byte> bytes)
+    {
+        byte[] copy = ArrayPool<byte>.Shared.Rent(bytes.Length);
+        bytes.CopyTo(copy);
+        var value = _custom!.Deserialize<T>(new ReadOnlySequence<byte>(copy, 0, bytes.Length));
+        ArrayPool<byte>.Shared.Return(copy);
+        return value;
+    }
+}

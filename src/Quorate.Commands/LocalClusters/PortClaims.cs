@@ -1,0 +1,59 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Quorate.Commands;
+
+/// <summary>
+/// Loopback ports for members that this process starts. A port is free while its member is not started yet, or is killed, and another
+/// process that looks for ports would take it. So this process holds the UDP port of the same number until it ends, which members never
+/// use.
+/// </summary>
+internal static class PortClaims
+{
+    /// <summary>Below the ports that the system gives to outgoing connections: one of those could sit on a killed member's port.</summary>
+    private const int First = 10_000, End = 32_000;
+
+    private static readonly List<Socket> s_held = [];
+
+    /// <summary>The first of so many ports next to one another; null when there are none.</summary>
+    public static int? Claim(int count)
+    {
+        for (int tries = 0; tries < 1000; tries++)
+            if (Random.Shared.Next(First, End - count) is var at && TryClaim(at, count)) return at;
+        return null;
+    }
+
+    private static bool TryClaim(int at, int count)
+    {
+        var claims = new List<Socket>();
+        for (int port = at; port < at + count && Bound(SocketType.Dgram, port) is { } claim; port++)
+        {
+            using var free = Bound(SocketType.Stream, port);
+            if (free is not null) claims.Add(claim);
+            else claim.Dispose();
+        }
+        if (claims.Count < count)
+        {
+            claims.ForEach(static claim => claim.Dispose());
+            return false;
+        }
+        lock (s_held) s_held.AddRange(claims);
+        return true;
+    }
+
+    /// <summary>Null when the port is taken.</summary>
+    private static Socket? Bound(SocketType type, int port)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, type, ProtocolType.Unspecified);
+        try
+        {
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            return socket;
+        }
+        catch (SocketException taken) when (taken.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
+        {
+            socket.Dispose();
+            return null;
+        }
+    }
+}

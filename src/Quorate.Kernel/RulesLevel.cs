@@ -1,0 +1,23 @@
+namespace Quorate.Kernel;
+
+/// <summary>
+/// Identifies the replicated rules that a partition follows (primitives.md §12). A partition's level only rises, and only after every
+/// member has announced the new level. The numbers are stored in logs and snapshots.
+/// </summary>
+internal enum RulesLevel : byte
+{
+    /// <summary>The rules of the releases up to commit a2f511f.</summary>
+    Initial = 0,
+
+    /// <summary>Confirmed fences, reservations, replica counts and the other rules that commit c446329 introduced.</summary>
+    V1 = 1,
+
+    /// <summary>A call that waits in a queue keeps its fence, which is checked again at its turn.</summary>
+    V2 = 2,
+
+    /// <summary>A map records the family of its keys, and refuses keys of another family.</summary>
+    V3 = 3,
+
+    /// <summary>The highest level that this release implements.</summary>
+    Latest = V3,
+}

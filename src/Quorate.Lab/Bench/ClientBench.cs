@@ -1,0 +1,179 @@
+using System.Diagnostics;
+using Quorate.Commands;
+
+namespace Quorate.Lab.Bench;
+
+/// <summary>One line of the table: what was measured, the figure, and its unit.</summary>
+internal sealed record ClientFigure(string What, double Value, string Unit);
+
+/// <summary>
+/// Loads members through Quorate.Client, as programs do, and beside it through ZooKeeper's protocol, in the same run. Everything runs on
+/// this machine, the load too.
+/// </summary>
+internal sealed class ClientBench(
+    IReadOnlyList<Address> servers, string group, int clients, int callers, double seconds, Action<string> say)
+{
+    public const int WarmSeconds = 1;
+    private const int Bytes = 100, Keys = 1000, Followers = 10_000;
+    private readonly string _connection = string.Join(',', servers);
+    private readonly byte[] _value = new byte[Bytes];
+
+    public async Task<List<ClientFigure>> RunAsync(bool writesOnly, CancellationToken cancelled)
+    {
+        var figures = new List<ClientFigure>();
+        void Add(string what, double value, string unit)
+        {
+            figures.Add(new ClientFigure(what, value, unit));
+            say(what);
+        }
+
+        Add("writes through ZooKeeper's protocol, 100 bytes", await ZooKeeperAsync(cancelled).ConfigureAwait(false), "/s");
+        var all = Enumerable.Range(0, clients).Select(_ => QuorateClient.Create(_connection)).ToList();
+        try
+        {
+            var maps = all.Select((client, i) => MapOf(client, i)).ToList();
+            Add("map set, 100 bytes", await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled)
+                .ConfigureAwait(false), "/s");
+            if (writesOnly) return figures;
+            Add("map get, linearizable", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled)
+                .ConfigureAwait(false), "/s");
+            maps = [.. maps.Select(map => map.WithReads(ReadConsistency.Session))];
+            Add("map get, session", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled)
+                .ConfigureAwait(false), "/s");
+
+            var alone = MapOf(all[0], 0);
+            Add("one set at a time, median", await OneAsync(() => alone.SetAsync(1, _value, cancelled), cancelled)
+                .ConfigureAwait(false), "us");
+            Add("a lock taken and given back, median", await OneAsync(async () =>
+            {
+                await using var grant = (await In(all[0]).GetLock("bench").AcquireAsync(cancelled).ConfigureAwait(false)).ConfigureAwait(false);
+            }, cancelled).ConfigureAwait(false), "us");
+            Add("a lock handed to the next one, median", await HandOverAsync(all, cancelled).ConfigureAwait(false), "us");
+            Add("10,000 followers told of a change, median", await FollowersAsync(all, cancelled).ConfigureAwait(false), "ms");
+        }
+        finally
+        {
+            foreach (var client in all) await client.DisposeAsync().ConfigureAwait(false);
+        }
+        return figures;
+    }
+
+    /// <summary>Changes of maps alone.</summary>
+    public async Task<double> SetsAsync(CancellationToken cancelled)
+    {
+        var all = Enumerable.Range(0, clients).Select(_ => QuorateClient.Create(_connection)).ToList();
+        try
+        {
+            var maps = all.Select((client, i) => MapOf(client, i)).ToList();
+            return await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled).ConfigureAwait(false);
+        }
+        finally
+        {
+            foreach (var client in all) await client.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<double> ZooKeeperAsync(CancellationToken cancelled)
+    {
+        var load = new Load(new LoadOptions
+        {
+            Servers = servers, Connections = clients, Pipeline = callers, Size = Bytes, Keys = Keys, Seconds = seconds,
+            WarmSeconds = WarmSeconds,
+        });
+        load.Prepare();
+        load.Open();
+        var result = await load.MeasureAsync(null, cancelled).ConfigureAwait(false);
+        return result.Clean ? result.OpsPerS : throw new CommandException($"replies through ZooKeeper's protocol were wrong: {result}", 1);
+    }
+
+    private QuorateGroup In(QuorateClient client) => client.GetGroup(group);
+
+    /// <summary>In a group each client has a map of its own, so that they are spread over its partitions.</summary>
+    private QuorateMap<int, byte[]> MapOf(QuorateClient client, int place) =>
+        In(client).GetMap<int, byte[]>(group == "default" ? "bench" : "bench" + place);
+
+    /// <summary>As many callers at once as the other protocol has requests in flight, after as long a warm-up.</summary>
+    private async Task<double> ManyAsync(
+        List<QuorateMap<int, byte[]>> maps, Func<QuorateMap<int, byte[]>, int, Task> act, CancellationToken cancelled)
+    {
+        long done = 0, began = Stopwatch.GetTimestamp() + WarmSeconds * Stopwatch.Frequency;
+        await Task.WhenAll(Enumerable.Range(0, maps.Count * callers).Select(caller => Task.Run(async () =>
+        {
+            var map = maps[caller % maps.Count];
+            long mine = 0;
+            for (int key = caller * 7; ; key++)
+            {
+                await act(map, key % Keys).ConfigureAwait(false);
+                double elapsed = Stopwatch.GetElapsedTime(began).TotalSeconds;
+                if (elapsed >= seconds) break;
+                if (elapsed >= 0) mine++;
+            }
+            Interlocked.Add(ref done, mine);
+        }, cancelled))).ConfigureAwait(false);
+        return done / seconds;
+    }
+
+    private async Task<double> OneAsync(Func<Task> act, CancellationToken cancelled)
+    {
+        var took = new List<double>();
+        long began = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(began).TotalSeconds < seconds && !cancelled.IsCancellationRequested)
+        {
+            long start = Stopwatch.GetTimestamp();
+            await act().ConfigureAwait(false);
+            took.Add(Stopwatch.GetElapsedTime(start).TotalMicroseconds);
+        }
+        return FailoverCommand.Median(took);
+    }
+
+    /// <summary>From the call that gives it back to the next holder's grant, which has waited for it.</summary>
+    private async Task<double> HandOverAsync(List<QuorateClient> all, CancellationToken cancelled)
+    {
+        var took = new List<double>();
+        var held = await In(all[0]).GetLock("bench").AcquireAsync(cancelled).ConfigureAwait(false);
+        for (int turn = 1; took.Count < 500; turn++)
+        {
+            var next = In(all[turn % all.Count]).GetLock("bench").AcquireAsync(cancelled);
+            await Task.Delay(2, cancelled).ConfigureAwait(false); // it is in the line
+            long start = Stopwatch.GetTimestamp();
+            var leaving = held.DisposeAsync();
+            held = await next.ConfigureAwait(false);
+            took.Add(Stopwatch.GetElapsedTime(start).TotalMicroseconds);
+            await leaving.ConfigureAwait(false);
+        }
+        await held.DisposeAsync().ConfigureAwait(false);
+        return FailoverCommand.Median(took);
+    }
+
+    /// <summary>From the call that sets the value until each follower has it.</summary>
+    private async Task<double> FollowersAsync(List<QuorateClient> all, CancellationToken cancelled)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+        var map = In(all[0]).GetMap<string, long>("bench-followed");
+        await map.SetAsync("a", 0, cancelled).ConfigureAwait(false);
+        long latest = 0;
+        int left = Followers;
+        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var following = Enumerable.Range(0, Followers).Select(i => Task.Run(async () =>
+        {
+            var followed = In(all[i % all.Count]).GetMap<string, long>("bench-followed");
+            await foreach (var entry in followed.FollowAsync("a", end.Token).ConfigureAwait(false))
+                if (entry?.Value == Volatile.Read(ref latest) && Interlocked.Decrement(ref left) == 0) told.TrySetResult();
+        }, end.Token)).ToList();
+        await told.Task.WaitAsync(cancelled).ConfigureAwait(false);
+        var took = new List<double>();
+        for (int round = 1; round <= 15; round++)
+        {
+            told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            Volatile.Write(ref left, Followers);
+            Volatile.Write(ref latest, round);
+            long start = Stopwatch.GetTimestamp();
+            await map.SetAsync("a", round, cancelled).ConfigureAwait(false);
+            await told.Task.WaitAsync(cancelled).ConfigureAwait(false);
+            took.Add(Stopwatch.GetElapsedTime(start).TotalMilliseconds);
+        }
+        await end.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(following).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return FailoverCommand.Median(took);
+    }
+}

@@ -1,0 +1,244 @@
+using System.Buffers.Binary;
+using System.Diagnostics;
+using System.Globalization;
+using System.Net.Sockets;
+using System.Text;
+using Quorate.Primitives.Tree;
+using Quorate.Protocols.Pbft;
+using Quorate.Runtime.Certified;
+using Quorate.Runtime.Signatures;
+using Quorate.Runtime.Signatures.Cryptography;
+
+namespace Quorate.Lab.Bench;
+
+/// <summary>
+/// A load of clients that trust no member (pbft.md §7): each signs what it asks, sends it to all, and counts it as done when more members than may lie say the same. One operation at a time each; one thread pumps them all, over one link to each member.
+/// </summary>
+internal sealed class DirectLoad : IDisposable
+{
+    private const int SessionMillis = 30_000;
+
+    private sealed class Asker(ClientKeys keys, PbftClient core)
+    {
+        public ClientKeys Keys => keys;
+        public PbftClient Core => core;
+        public Outbox Outbox { get; } = new();
+        public (Envelope Plain, Envelope Signed)? Newest { get; set; }
+        public long AskedAt { get; set; }
+        public DirectKind Asked { get; set; }
+
+        /// <summary>What it asked last makes one of the nodes.</summary>
+        public bool Makes { get; set; }
+    }
+
+    private readonly LoadOptions _options;
+    private readonly List<DirectMember> _members = [];
+    private readonly Dictionary<ulong, Asker> _askers = [];
+    private readonly ClientKeys _keys;
+    private readonly ByteWriter _operation = new(256);
+    private readonly byte[] _payload;
+    private readonly LatencyTable _latencies = new();
+    private Prng _prng = new(1);
+    private readonly int _size, _needed;
+    private long _done, _errors, _otherData, _lastDone, _longestGap, _from;
+    private int _firstError, _prepared, _making, _lost;
+    private bool _measuring;
+
+    public DirectLoad(LoadOptions options, KeyedGroup group)
+    {
+        _options = options;
+        _payload = [.. Enumerable.Repeat((byte)'x', options.Size)];
+        _keys = new ClientKeys(group);
+        _size = group.Latest.Members.Length;
+        _needed = _size - ((_size - 1) / 3);
+        try
+        {
+            foreach (var server in options.Servers) Try(() => _members.Add(new DirectMember(server, _keys, group, _members.Count + 1)));
+            if (_members.Count < _needed) throw TooFew(null);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+        var latest = group.Later.Count > 0 ? group.Later[^1] : new Electorate(0, 0, group.Formed.Configuration);
+        for (int i = 0; i < options.Connections * options.Pipeline; i++)
+        {
+            var keys = new ClientKeys(group);
+            _askers.Add(keys.Public.Number, new Asker(keys, new PbftClient(keys.Public, latest, 1, new PbftClientOptions { FastReads = group.Rules.FastReads })));
+        }
+    }
+
+    /// <summary>These clients bear members that are gone, as long as a quorum is left; each is counted as a lost connection.</summary>
+    private bool Try(Action step, DirectMember? of = null)
+    {
+        try
+        {
+            step();
+            return true;
+        }
+        catch (Exception gone) when (gone is SocketException or IOException)
+        {
+            _lost++;
+            if (of is not null) _members.Remove(of);
+            of?.Dispose();
+            if (_options.Servers.Count - _lost < _needed) throw TooFew(gone);
+            return false;
+        }
+    }
+
+    private IOException TooFew(Exception? why) =>
+        new(string.Create(CultureInfo.InvariantCulture, $"{_options.Servers.Count - _lost} of the group's {_size} members answer, and it takes {_needed}: name all of them in --servers{(why is null ? "" : $" ({why.Message})")}"));
+
+    /// <summary>Opens every client's session, makes the nodes, warms up, measures.</summary>
+    public LoadResult Measure(CancellationToken cancelled)
+    {
+        foreach (var asker in _askers.Values) Ask(asker, DirectOperation.Open(SessionMillis, 0));
+        long begin = Stopwatch.GetTimestamp();
+        while (!cancelled.IsCancellationRequested)
+        {
+            double elapsed = Stopwatch.GetElapsedTime(begin).TotalSeconds;
+            if (!_measuring && elapsed > _options.WarmSeconds && _prepared > _options.Keys && _making == 0)
+            {
+                (_measuring, _done, _from) = (true, 0, Stopwatch.GetTimestamp());
+                _lastDone = _from;
+            }
+            if (_measuring && Stopwatch.GetElapsedTime(_from).TotalSeconds > _options.Seconds) break;
+            Turn();
+        }
+        return new LoadResult
+        {
+            Mode = "direct " + _options.Mode.ToString().ToLowerInvariant(), Conns = _askers.Count, Pipeline = 1, Size = _options.Size, Ops = _done, Errors = _errors, FirstError = _firstError, OrderBreaches = 0, ZxidBreaches = 0, SizeBreaches = _otherData, LostConns = _lost,
+            OpsPerS = _measuring ? _done / Stopwatch.GetElapsedTime(_from).TotalSeconds : 0, P50Us = _latencies.Quantile(0.5) / 1e3, P99Us = _latencies.Quantile(0.99) / 1e3, P999Us = _latencies.Quantile(0.999) / 1e3, MaxUs = _latencies.Max / 1e3, LongestGapMs = _longestGap / 1e6,
+        };
+    }
+
+    private void Turn()
+    {
+        var ready = _members.ConvertAll(m => m.Socket);
+        Socket.Select(ready, null, null, 20_000);
+        var now = Now();
+        foreach (var member in _members.FindAll(m => ready.Contains(m.Socket)))
+        {
+            List<Reply> replies = [];
+            Try(() =>
+            {
+                member.Receive();
+                replies = member.Replies();
+            }, member);
+            foreach (var reply in replies)
+            {
+                if (!_askers.TryGetValue(reply.Client, out var asker)) continue;
+                asker.Core.Receive(now, member.Who, reply, asker.Outbox);
+                Process(asker);
+            }
+        }
+        foreach (var asker in _askers.Values)
+        {
+            if (asker.Core.NextWake > now.Micros) continue;
+            asker.Core.Wake(now, asker.Outbox);
+            Process(asker);
+        }
+        foreach (var member in _members.ToArray()) Try(member.Flush, member);
+    }
+
+    private void Process(Asker asker)
+    {
+        ReadOnlyMemory<byte>? answer = null;
+        foreach (ref readonly var v in asker.Outbox.Verbs)
+        {
+            if (v.Kind == VerbKind.Answer) answer = v.Result.Span.ToArray();
+            if (v.Kind != VerbKind.Send) continue;
+            var to = v.To;
+            _members.Find(m => m.Who.Id == to)?.Ask(v.Message is ClientRequest request ? Signed(asker, request) : (PbftMessage)v.Message!);
+        }
+        asker.Outbox.Clear();
+        if (asker.Core.IsBehind) throw new IOException("the group's members were changed: what `quorate members keys` prints has to take the place of the keys file");
+        if (answer is { } said) OnAnswer(asker, said);
+    }
+
+    /// <summary>Once for all members.</summary>
+    private static ClientRequest Signed(Asker asker, ClientRequest request)
+    {
+        if (asker.Newest?.Plain != request.Envelope) asker.Newest = (request.Envelope, asker.Keys.Sign(request.Envelope));
+        return new ClientRequest(asker.Newest!.Value.Signed, request.InFull);
+    }
+
+    private void OnAnswer(Asker asker, ReadOnlyMemory<byte> said)
+    {
+        long now = Stopwatch.GetTimestamp();
+        if (DirectAnswer.Read(said) is not { } answer) throw new IOException("f + 1 members answered something that is no answer");
+        if (!answer.HasSession)
+        {
+            Ask(asker, DirectOperation.Open(SessionMillis, answer.Number));
+            return;
+        }
+        if (asker.Asked != DirectKind.Open) Judge(asker, answer.Rest.Span);
+        if (asker.Makes) _making--;
+        asker.Makes = false;
+        if (_measuring)
+        {
+            _done++;
+            _latencies.Add(Nanos(now - asker.AskedAt));
+            _longestGap = Math.Max(_longestGap, Nanos(now - _lastDone));
+            _lastDone = now;
+        }
+        Ask(asker, Next(asker));
+    }
+
+    /// <summary>Nodes are made first; that one is there already is no error, nor is that one was not when it was asked for before all were.</summary>
+    private void Judge(Asker asker, ReadOnlySpan<byte> record)
+    {
+        var asked = asker.Asked;
+        int error = asked == DirectKind.Read ? BinaryPrimitives.ReadInt32LittleEndian(record) : new TreeResult(record).Error;
+        if (asked == DirectKind.Read && error == TreeError.Ok && !record[(sizeof(int) + TreeStat.Size)..].SequenceEqual(_payload)) _otherData++;
+        if (error is 0 or TreeError.NodeExists || !_measuring || asker.AskedAt < _from) return;
+        _errors++;
+        if (_firstError == 0) _firstError = error;
+    }
+
+    private byte[] Next(Asker asker)
+    {
+        _operation.Clear();
+        if (_prepared <= _options.Keys)
+        {
+            Create(_prepared == 0 ? _options.Root : KeyOf(_prepared - 1));
+            _prepared++;
+            _making++;
+            asker.Makes = true;
+            return DirectOperation.Of(DirectKind.Write, _operation.Written);
+        }
+        byte[] path = Encoding.UTF8.GetBytes(KeyOf(_prng.Below(_options.Keys)));
+        if (_options.Mode == LoadMode.Get) return DirectOperation.Of(DirectKind.Read, path);
+        TreeRequests.SetData(_operation, path, _payload, false, -1);
+        return DirectOperation.Of(DirectKind.Write, _operation.Written);
+    }
+
+    private void Create(string path)
+    {
+        TreeRequests.Create(_operation, TreeOp.Create, Encoding.UTF8.GetBytes(path), _payload, false);
+        TreeRequests.Acls(_operation, 1);
+        TreeRequests.Acl(_operation, TreePerms.All, "world"u8, "anyone"u8);
+        TreeRequests.CreateEnd(_operation, 0);
+    }
+
+    private void Ask(Asker asker, byte[] operation)
+    {
+        (asker.AskedAt, asker.Asked) = (Stopwatch.GetTimestamp(), (DirectKind)operation[0]);
+        asker.Core.Ask(Now(), 1, operation, asker.Outbox, reads: asker.Asked == DirectKind.Read);
+        Process(asker);
+    }
+
+    private string KeyOf(long k) => _options.Root + "/k" + k.ToString(CultureInfo.InvariantCulture);
+
+    private static Instant Now() => new(Stopwatch.GetTimestamp() / (Stopwatch.Frequency / 1_000_000), 0);
+
+    private static long Nanos(long ticks) => (long)(ticks * (1e9 / Stopwatch.Frequency));
+
+    public void Dispose()
+    {
+        foreach (var member in _members) member.Dispose();
+        foreach (var asker in _askers.Values) asker.Keys.Dispose();
+        _keys.Dispose();
+    }
+}

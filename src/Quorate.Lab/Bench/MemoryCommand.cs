@@ -1,0 +1,79 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using Quorate.Commands;
+
+namespace Quorate.Lab.Bench;
+
+/// <summary>`quorate bench memory`: fills a map through Quorate.Client, and says what each member takes then.</summary>
+internal static class MemoryCommand
+{
+    private const int Clients = 8, Callers = 64;
+
+    public static Command Make()
+    {
+        var entries = new Option<int>("--entries")
+        {
+            Description = "entries of the map", DefaultValueFactory = _ => 1_000_000, HelpName = "N",
+        };
+        var size = new Option<int>("--size") { Description = "bytes of each value", DefaultValueFactory = _ => 100, HelpName = "BYTES" };
+        var json = new Option<bool>("--json") { Description = "one line of JSON instead of the table" };
+        var command = new Command(
+            "memory", "Fills a map on three members of its own, in a temporary directory, and says how much memory each takes.")
+        {
+            entries, size, json,
+        };
+        command.SetAction(parsed => Interrupt.Run(async cancelled =>
+        {
+            int count = parsed.GetValue(entries), bytes = parsed.GetValue(size);
+            if (count < 1) throw new CommandException("--entries: must be more than 0");
+            if (bytes is < 0 or > Limits.MaxEntryBytes / 2)
+                throw new CommandException($"--size: must be 0 to {(Limits.MaxEntryBytes / 2).ToString(CultureInfo.InvariantCulture)}");
+            var members = new DevVictims("raft");
+            await using (members.ConfigureAwait(false))
+            {
+                await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
+                long[] empty = Each(members, process => process.WorkingSet64);
+                await FillAsync(members.Servers, count, bytes, cancelled).ConfigureAwait(false);
+                long[] full = Each(members, process => process.WorkingSet64), most = Each(members, process => process.PeakWorkingSet64);
+                if (parsed.GetValue(json))
+                    Console.WriteLine(JsonSerializer.Serialize(new { entries = count, size = bytes, empty, full, most }));
+                else
+                    for (int i = 0; i < full.Length; i++) Console.WriteLine(Line(i + 1, empty[i], full[i], most[i]));
+            }
+            return 0;
+        }));
+        return command;
+    }
+
+    private static string Line(int member, long empty, long full, long most) => string.Create(
+        CultureInfo.InvariantCulture, $"member {member}: {full / 1e6:0} MB resident, {most / 1e6:0} at most; {empty / 1e6:0} when empty");
+
+    private static long[] Each(DevVictims members, Func<Process, long> figure) => [.. Enumerable.Range(0, members.Servers.Count).Select(i =>
+    {
+        var process = members.ProcessOf(i);
+        process.Refresh();
+        return figure(process);
+    })];
+
+    private static async Task FillAsync(IReadOnlyList<Address> servers, int entries, int size, CancellationToken cancelled)
+    {
+        byte[] value = new byte[size];
+        var clients = Enumerable.Range(0, Clients).Select(_ => QuorateClient.Create(string.Join(',', servers))).ToList();
+        try
+        {
+            int next = -1;
+            await Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(caller => Task.Run(async () =>
+            {
+                var map = clients[caller % Clients].GetMap<int, byte[]>("memory");
+                for (int key = Interlocked.Increment(ref next); key < entries; key = Interlocked.Increment(ref next))
+                    await map.SetAsync(key, value, cancelled).ConfigureAwait(false);
+            }, cancelled))).ConfigureAwait(false);
+        }
+        finally
+        {
+            foreach (var client in clients) await client.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,237 @@
+using System.Diagnostics;
+using System.Globalization;
+using Quorate.Commands;
+using Quorate.Lab.Chaos.Members;
+using Quorate.Lab.Chaos.Proxy;
+using Quorate.Runtime;
+
+namespace Quorate.Lab.Bench;
+
+/// <summary>What was measured of one protocol; what could not be is not a number.</summary>
+internal sealed class ProtocolRow(string name)
+{
+    public string Name => name;
+    public List<double> Set { get; } = [];
+    public List<double> Get { get; } = [];
+    public List<double> Single { get; } = [];
+    public double Writes => FailoverCommand.Median(Set);
+    public double Reads => FailoverCommand.Median(Get);
+    public double WriteMicros => FailoverCommand.Median(Single);
+    public double FramesAWrite { get; set; } = double.NaN;
+    public double SyncsAWrite { get; set; } = double.NaN;
+    public double IdleFrames { get; set; } = double.NaN;
+    public double IdleCpu { get; set; } = double.NaN;
+    public double WritesWithOneStopped { get; set; } = double.NaN;
+    public double WritesWithASlowDisk { get; set; } = double.NaN;
+    public double WritesWithSlowDisks { get; set; } = double.NaN;
+    public double DelaysNear { get; set; } = double.NaN;
+    public double DelaysFar { get; set; } = double.NaN;
+    public double FollowerKilledMillis { get; set; } = double.NaN;
+    public double LeaderKilledMillis { get; set; } = double.NaN;
+    public double LeaderKilledWorst { get; set; } = double.NaN;
+    public double OneWayMillis { get; set; } = double.NaN;
+}
+
+/// <summary>
+/// Every protocol's members (three, or the four that bear a liar) run at once and are loaded in turn, round after round, so that what the machine does meanwhile strikes all alike. Then each is struck by itself: a follower stopped, a follower killed, leaders killed,
+/// a leader whose words do not arrive (through the proxies of `quorate chaos`).
+/// </summary>
+internal static class ProtocolsBench
+{
+    private sealed record Count(double Seconds, double Frames, double Batches, double Cpu);
+
+    public static async Task<IReadOnlyList<ProtocolRow>> RunAsync(string[] names, int rounds, double seconds, int kills, CancellationToken cancelled)
+    {
+        var rows = names.Select(n => new ProtocolRow(n)).ToList();
+        var groups = new List<DevVictims>();
+        try
+        {
+            foreach (string name in names) groups.Add(new DevVictims(name));
+            for (int i = 0; i < groups.Count; i++) await Failover.WaitUntilAllServeAsync(groups[i].Servers, 0, cancelled).ConfigureAwait(false);
+            for (int round = 1; round <= rounds; round++)
+                for (int i = 0; i < groups.Count; i++)
+                {
+                    Say(string.Create(CultureInfo.InvariantCulture, $"round {round} of {rounds}: {names[i]}"));
+                    await LoadAsync(groups[i], rows[i], seconds, cancelled).ConfigureAwait(false);
+                }
+        }
+        finally
+        {
+            foreach (var group in groups) await group.DisposeAsync().ConfigureAwait(false);
+        }
+        foreach (var row in rows)
+        {
+            Say("strikes: " + row.Name);
+            await StrikeAsync(row, seconds, kills, cancelled).ConfigureAwait(false);
+            if (SlowSyncs.ArePossible) await SlowDisksAsync(row, seconds, cancelled).ConfigureAwait(false);
+            await ThroughProxiesAsync(row, cancelled).ConfigureAwait(false);
+        }
+        Say("");
+        return rows;
+    }
+
+    private static async Task LoadAsync(DevVictims group, ProtocolRow row, double seconds, CancellationToken cancelled)
+    {
+        await CountsAsync(group, cancelled).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromSeconds(5), cancelled).ConfigureAwait(false); // what was compiled for the start and for the first count is no idleness
+        var before = await CountsAsync(group, cancelled).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromSeconds(10), cancelled).ConfigureAwait(false);
+        var idle = await CountsAsync(group, cancelled).ConfigureAwait(false);
+        double quiet = idle.Seconds - before.Seconds, framesASecond = (idle.Frames - before.Frames) / quiet, batchesASecond = (idle.Batches - before.Batches) / quiet;
+        (row.IdleFrames, row.IdleCpu) = (framesASecond / group.Servers.Count, (idle.Cpu - before.Cpu) / quiet / group.Servers.Count * 100);
+
+        var one = new LoadOptions { Servers = group.Servers, Connections = 1, Pipeline = 1, Seconds = seconds / group.Servers.Count, WarmSeconds = 0 };
+        for (int i = 0; i < group.Servers.Count; i++) // a client of each member: some are one hop nearer
+        {
+            var load = new Load(one with { Servers = [group.Servers[i]], Keys = 10 });
+            load.Prepare();
+            load.Open();
+            before = await CountsAsync(group, cancelled).ConfigureAwait(false);
+            var result = Clean(await load.MeasureAsync(null, cancelled).ConfigureAwait(false), row);
+            var after = await CountsAsync(group, cancelled).ConfigureAwait(false);
+            row.Single.Add(result.P50Us);
+            double took = after.Seconds - before.Seconds;
+            if (i == 0) (row.FramesAWrite, row.SyncsAWrite) = (0, 0);
+            row.FramesAWrite += (after.Frames - before.Frames - (took * framesASecond)) / load.Done / group.Servers.Count;
+            row.SyncsAWrite += (after.Batches - before.Batches - (took * batchesASecond)) / load.Done / group.Servers.Count;
+        }
+        row.Set.Add(Clean(await MeasureAsync(new LoadOptions { Servers = group.Servers, Seconds = seconds }, cancelled).ConfigureAwait(false), row).OpsPerS);
+        row.Get.Add(Clean(await MeasureAsync(new LoadOptions { Servers = group.Servers, Seconds = seconds, Mode = LoadMode.Get }, cancelled).ConfigureAwait(false), row).OpsPerS);
+    }
+
+    private static async Task StrikeAsync(ProtocolRow row, double seconds, int kills, CancellationToken cancelled)
+    {
+        var group = new DevVictims(row.Name);
+        await using (group.ConfigureAwait(false))
+        {
+            int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false), follower = (leader + 1) % group.Servers.Count;
+            Address[] others = [.. group.Servers.Where((_, i) => i != follower)];
+            Signals.Send(group.PidOf(follower), Signals.Stop);
+            try
+            {
+                row.WritesWithOneStopped = (await MeasureAsync(new LoadOptions { Servers = others, Seconds = seconds }, cancelled).ConfigureAwait(false)).OpsPerS;
+            }
+            finally
+            {
+                Signals.Send(group.PidOf(follower), Signals.Continue);
+            }
+            await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false);
+            row.FollowerKilledMillis = await LongestGapAsync(others, () => Signals.Send(group.PidOf(follower), Signals.Kill), cancelled).ConfigureAwait(false);
+            group.Restart(follower);
+            var results = await new Failover(group, 6, _ => { }).RunAsync(kills, cancelled).ConfigureAwait(false);
+            if (results.Count > 0) (row.LeaderKilledMillis, row.LeaderKilledWorst) = (FailoverCommand.Median(results), results.Max());
+        }
+    }
+
+    /// <summary>First one member's disk is slow, then everybody's. Few nodes: each is made by a write of its own.</summary>
+    private static async Task SlowDisksAsync(ProtocolRow row, double seconds, CancellationToken cancelled)
+    {
+        var group = new DevVictims(row.Name);
+        await using (group.ConfigureAwait(false))
+        {
+            int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false);
+            for (int next = 1; next <= group.Servers.Count; next++) // the leader last
+            {
+                int member = (leader + next) % group.Servers.Count;
+                Signals.Send(group.PidOf(member), Signals.Term);
+                group.RestartSlow(member);
+                await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false);
+                if (next != 1 && next != group.Servers.Count) continue;
+                double writes = (await MeasureAsync(new LoadOptions { Servers = group.Servers, Keys = 100, Seconds = seconds }, cancelled).ConfigureAwait(false)).OpsPerS;
+                if (next == 1) row.WritesWithASlowDisk = writes;
+                else row.WritesWithSlowDisks = writes;
+            }
+        }
+    }
+
+    /// <summary>Members whose links are slow, and then a leader whose words do not arrive.</summary>
+    private static async Task ThroughProxiesAsync(ProtocolRow row, CancellationToken cancelled)
+    {
+        string directory = Directory.CreateTempSubdirectory("quorate-protocols-").FullName;
+        int members = GroupProtocol.Find(row.Name, new AgreementOptions())!.MembersForOne;
+        try
+        {
+            using var ensemble = new QuorateEnsemble(members, directory, row.Name);
+            using var proxies = new Proxies(members, ensemble.Routes, ensemble.WhoDials);
+            for (int i = 0; i < members; i++) ensemble.Start(i);
+            Address[] servers = [.. Enumerable.Range(0, members).Select(ensemble.ClientOf)];
+            int leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled).ConfigureAwait(false);
+            var delays = await DelaysAsync(servers, proxies, cancelled).ConfigureAwait(false);
+            (row.DelaysNear, row.DelaysFar) = (delays.Min(), delays.Max());
+            leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled).ConfigureAwait(false);
+            row.OneWayMillis = await LongestGapAsync([.. servers.Where((_, i) => i != leader)], () => proxies.Do(links => ForEachLink(links, (from, to) =>
+            {
+                if (from == leader + 1) links.Stall(from, to, proxies.Now + (5_000 * Instant.MicrosPerMilli));
+            })), cancelled).ConfigureAwait(false);
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    /// <summary>How many messages after one another a write takes, counted by making each of them late: at a client of each member.</summary>
+    private static async Task<double[]> DelaysAsync(Address[] servers, Proxies proxies, CancellationToken cancelled)
+    {
+        const int LinkMillis = 20;
+        async Task<double[]> MedianOfEachAsync()
+        {
+            var medians = new double[servers.Length];
+            for (int i = 0; i < servers.Length; i++)
+                medians[i] = (await MeasureAsync(new LoadOptions { Servers = [servers[i]], Connections = 1, Pipeline = 1, Keys = 10, Seconds = 1, WarmSeconds = 0.5 }, cancelled).ConfigureAwait(false)).P50Us;
+            return medians;
+        }
+        double[] near = await MedianOfEachAsync().ConfigureAwait(false);
+        proxies.Do(links => ForEachLink(links, (from, to) => links.Delay(from, to, LinkMillis * Instant.MicrosPerMilli)));
+        double[] far = await MedianOfEachAsync().ConfigureAwait(false);
+        proxies.Do(links => links.Heal());
+        return [.. far.Zip(near, (late, early) => (late - early) / (LinkMillis * Instant.MicrosPerMilli))];
+    }
+
+    private static void ForEachLink(LinkTable links, Action<int, int> each)
+    {
+        for (int from = 1; from <= links.Members; from++)
+            for (int to = 1; to <= links.Members; to++)
+                if (from != to) each(from, to);
+    }
+
+    /// <summary>Writes one at a time from two clients, and strikes after a second: the longest time in which neither had a reply. A client that is hung up stays away.</summary>
+    private static async Task<double> LongestGapAsync(IReadOnlyList<Address> servers, Action strike, CancellationToken cancelled)
+    {
+        var load = new Load(new LoadOptions { Servers = servers, Connections = 2, Pipeline = 1, Keys = 10, Seconds = 5, WarmSeconds = 1 });
+        load.Prepare();
+        load.Open();
+        bool struck = false;
+        var result = await load.MeasureAsync((_, _) =>
+        {
+            if (!struck) strike();
+            struck = true;
+        }, cancelled).ConfigureAwait(false);
+        return result.LongestGapMs;
+    }
+
+    private static async Task<LoadResult> MeasureAsync(LoadOptions options, CancellationToken cancelled)
+    {
+        var load = new Load(options);
+        load.Prepare();
+        load.Open();
+        return await load.MeasureAsync(null, cancelled).ConfigureAwait(false);
+    }
+
+    private static LoadResult Clean(LoadResult result, ProtocolRow row) => result.Clean ? result : throw new CommandException($"{row.Name}: a load went wrong ({result.Errors.ToString(CultureInfo.InvariantCulture)} errors, {result.LostConns.ToString(CultureInfo.InvariantCulture)} connections lost)", 1);
+
+    /// <summary>Of all members together. They publish ten times a second: what stands there a moment later holds everything.</summary>
+    private static async Task<Count> CountsAsync(DevVictims group, CancellationToken cancelled)
+    {
+        await Task.Delay(250, cancelled).ConfigureAwait(false);
+        double[] frames = await group.MetricAsync("quorate_mesh_frames_total", cancelled).ConfigureAwait(false);
+        double[] batches = await group.MetricAsync(DevVictims.Syncs, cancelled).ConfigureAwait(false);
+        return new Count(Stopwatch.GetTimestamp() / (double)Stopwatch.Frequency, frames.Sum(), batches.Sum(),
+            group.ProcessorSeconds().Sum());
+    }
+
+    private static void Say(string text)
+    {
+        if (!Console.IsErrorRedirected) Console.Error.Write("\r" + text.PadRight(60) + (text.Length == 0 ? "\r" : ""));
+    }
+}

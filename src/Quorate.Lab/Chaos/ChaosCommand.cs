@@ -1,0 +1,120 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Globalization;
+using Quorate.Commands;
+using Quorate.Lab.Chaos.Members;
+using Quorate.Runtime;
+
+namespace Quorate.Lab.Chaos;
+
+/// <summary>
+/// `quorate chaos`: real members (processes of this command) with real disks under a mixed load, killed, stopped, cut off and filled; what clients were told is judged by the checkers of the simulated worlds.
+/// The parts: Members/ starts and signals processes, Proxy/ stands between everybody, Clients/ asks and is told, <see cref="Hand"/> strikes members, <see cref="Weather"/> links and clients, <see cref="ChaosRun"/> is the story, <see cref="Report"/> the tables. docs/chaos.md explains what is struck and promised.
+/// </summary>
+internal static class ChaosCommand
+{
+    public static Command Make()
+    {
+        var seconds = new Option<double?>("--seconds")
+        {
+            Description = "how long to strike; without --kills: 60", HelpName = "S",
+            CustomParser = DurationOption.OptionalSeconds,
+        };
+        var kills = new Option<int?>("--kills") { Description = "how many kills and pauses, at most", HelpName = "N" };
+        var nodes = new Option<int?>("--nodes") { Description = "members; with pbft 4 or 7. Default: the smaller number", HelpName = "3|5" };
+        var seed = new Option<ulong?>("--seed") { Description = "chooses what is struck and asked; the moments are the machine's. Default: drawn, and said", HelpName = "N" };
+        var clients = new Option<int>("--clients") { Description = "clients of the mixed load", DefaultValueFactory = _ => 9, HelpName = "N" };
+        var against = new Option<string?>("--against") { Description = "afterwards the same hand at Debian's ZooKeeper, and both side by side", HelpName = "zookeeper" };
+        var directory = new Option<string?>("--data") { Description = "where the members' data and logs stand; default: a temporary directory. Kept after a breach", HelpName = "DIR" };
+        var keep = new Option<bool>("--keep") { Description = "keep it whatever happens" };
+        var protocol = new Option<string>("--protocol") { Description = "how the members agree", DefaultValueFactory = _ => "raft", HelpName = string.Join('|', GroupProtocol.Names) };
+        var command = new Command("chaos", "Kills, stops, cuts off and fills real members under load, checks every promise, and measures failovers.") { seconds, kills, nodes, protocol, seed, clients, against, directory, keep };
+        command.SetAction(parsed =>
+        {
+            CommandException.Unless(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
+            int least = GroupProtocol.Find(parsed.GetValue(protocol)!, new AgreementOptions())!.MembersForOne, more = (2 * least) - 1; // that bear two
+            int count = parsed.GetValue(nodes) ?? least;
+            if (count != least && count != more) throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"--nodes: must be {least} or {more}"));
+            if (parsed.GetValue(kills) is < 1) throw new CommandException("--kills: must be more than 0");
+            if (parsed.GetValue(seconds) is <= 0) throw new CommandException("--seconds: must be more than 0");
+            if (parsed.GetValue(clients) is < 1 or > 200) throw new CommandException("--clients: must be from 1 to 200");
+            if (parsed.GetValue(against) is { } other && other != "zookeeper") throw new CommandException($"--against: '{other}' is not allowed; it must be zookeeper");
+            if (parsed.GetValue(against) is not null && ZooKeeperEnsemble.Missing() is { } missing) throw new CommandException("--against zookeeper: " + missing);
+            string place = parsed.GetValue(directory) is { } given ? Path.GetFullPath(given) : Directory.CreateTempSubdirectory("quorate-chaos-").FullName;
+            if (Directory.Exists(place) && Directory.EnumerateFileSystemEntries(place).Any()) throw new CommandException($"--data: {place} is not empty");
+            var options = new ChaosOptions
+            {
+                Nodes = count, Protocol = parsed.GetValue(protocol)!, Seed = parsed.GetValue(seed) ?? (ulong)Random.Shared.NextInt64(1_000_000), Clients = parsed.GetValue(clients), Directory = place,
+                Kills = parsed.GetValue(kills) ?? int.MaxValue, Seconds = parsed.GetValue(seconds) ?? (parsed.GetValue(kills) is null ? 60 : double.MaxValue),
+            };
+            return Interrupt.Run(cancelled => Task.FromResult(OnOneThread(() => Run(options, parsed.GetValue(against) is not null, parsed.GetValue(keep), cancelled))));
+        });
+        return command;
+    }
+
+    private static int Run(ChaosOptions options, bool against, bool keep, CancellationToken cancelled)
+    {
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"seed {options.Seed}, {options.Nodes} members, data in {options.Directory}"));
+        var runs = new List<ChaosRun>();
+        Play(new QuorateEnsemble(options.Nodes, Path.Combine(options.Directory, "quorate"), options.Protocol));
+        if (against && !cancelled.IsCancellationRequested) Play(new ZooKeeperEnsemble(options.Nodes, Path.Combine(options.Directory, "zookeeper")));
+        Report.Show(runs);
+        foreach (var run in runs)
+            foreach (var (promise, count, first) in run.Tally.Breaches)
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{run.Ensemble.Name} breaks {promise} ({count} times), seed {options.Seed}: {Shortened(first)}"));
+        bool broken = runs[0].Tally.Breaches.Count > 0;
+        if (broken || keep) Console.WriteLine($"data and logs of every member are kept in {options.Directory}");
+        else Directory.Delete(options.Directory, recursive: true);
+        return broken ? 1 : 0;
+
+        void Play(Ensemble ensemble)
+        {
+            var run = new ChaosRun(ensemble, options, Say, cancelled);
+            runs.Add(run);
+            run.Play();
+            Say("");
+        }
+    }
+
+    /// <summary>A history that nothing explains has hundreds of lines.</summary>
+    private static string Shortened(string text)
+    {
+        string[] lines = text.Split('\n');
+        return lines.Length <= 12 ? text : string.Join('\n', lines.Take(10)) + string.Create(CultureInfo.InvariantCulture, $"\n  and {lines.Length - 10} lines more");
+    }
+
+    private static long s_said;
+
+    // On a terminal one line that changes; in a log a line now and then.
+    private static void Say(string text)
+    {
+        if (!Console.IsErrorRedirected) Console.Error.Write("\r" + text.PadRight(100) + (text.Length == 0 ? "\r" : ""));
+        else if (text.Length > 0 && (s_said == 0 || Stopwatch.GetElapsedTime(s_said).TotalSeconds >= 30))
+        {
+            s_said = Stopwatch.GetTimestamp();
+            Console.Error.WriteLine(text);
+        }
+    }
+
+    /// <summary>The members are children of the thread that started them (<see cref="MemberProcess"/>).</summary>
+    private static int OnOneThread(Func<int> work)
+    {
+        int code = 0;
+        Exception? thrown = null;
+        var thread = new Thread(() =>
+        {
+            try
+            {
+                code = work();
+            }
+            catch (Exception error)
+            {
+                thrown = error; // thrown again where the command is run
+            }
+        }) { Name = "chaos" };
+        thread.Start();
+        thread.Join();
+        if (thrown is not null) System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(thrown);
+        return code;
+    }
+}

@@ -1,0 +1,39 @@
+using Quorate.Simulation.ZooKeeperClients;
+
+namespace Quorate.Lab.Chaos.Clients;
+
+/// <summary>Somebody with a session of ZooKeeper's wire (the pumped client of Quorate.ZooKeeper, the one of the simulated worlds). Lives on the clients' strand.</summary>
+internal abstract class Actor : IClientListener
+{
+    protected Actor(ClientWorld world, ClientOptions options)
+    {
+        World = world;
+        Client = new ZooKeeperClient(world.Network, options, this);
+    }
+
+    public ZooKeeperClient Client { get; }
+
+    /// <summary>It walked away.</summary>
+    public bool Gone { get; protected set; }
+
+    protected ClientWorld World { get; }
+
+    /// <summary>Asks what it wants now; the moment at which it wants to be asked again.</summary>
+    public virtual long Act(long now) => Instant.Never;
+
+    public abstract void OnState(ZooKeeperClient client, ClientState state);
+
+    public abstract void OnReply(ZooKeeperClient client, in ClientReply reply);
+
+    public virtual void OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid)
+    {
+        // Who watches says what it makes of it.
+    }
+
+    public void Leave(bool orderly)
+    {
+        Gone = true;
+        if (orderly) Client.Close();
+        else Client.Abandon();
+    }
+}

@@ -1,0 +1,137 @@
+using System.Globalization;
+using Quorate.Commands;
+using Quorate.Lab.Chaos.Members;
+using Quorate.Simulation.Checkers;
+using Quorate.Simulation.ZooKeeperClients;
+using Quorate.Transport.Sockets;
+
+namespace Quorate.Lab.Chaos.Clients;
+
+/// <summary>
+/// All clients of a run on one strand, so that what they are told has one order, and the checkers of the simulated worlds over it. Everything but <see cref="Do"/> and <see cref="Ask"/> is the strand's.
+/// </summary>
+internal sealed class ClientWorld : IPumped, INotes, IDisposable
+{
+    public const int Locks = 3, SessionMillis = 3_000;
+    public const string Root = "/chaos";
+
+    private readonly List<Actor> _actors = [];
+    private readonly Strand _strand;
+    private readonly Tally _tally;
+    private readonly string[] _servers;
+    private Prng _prng;
+    private int _clients;
+    private long _order, _value;
+
+    public ClientWorld(Ensemble ensemble, Tally tally, ulong seed)
+    {
+        _tally = tally;
+        _prng = new Prng(seed);
+        _servers = [.. Enumerable.Range(0, ensemble.Count).Select(i => ensemble.ProxiedClientOf(i).ToString())];
+        var network = SocketNetwork.ForThisPlatform(this);
+        Network = network;
+        _strand = new Strand(network, this, this, "clients");
+        Steward = new Steward(this, [.. Enumerable.Range(0, ensemble.Count).Select(i => ensemble.ClientOf(i).ToString())]);
+        _actors.Add(Steward);
+        Registers = new KeySpace(6, 300, "/r/", Steward);
+        Flags = new KeySpace(3, 300, null, Steward);
+        Parents = new KeySpace(1, 1_000, "/seq/", Steward);
+        _strand.Start();
+    }
+
+    public INetwork Network { get; }
+    public long Now { get; private set; }
+    public Steward Steward { get; }
+
+    /// <summary>Versioned nodes; nodes that are made and deleted; parents of sequential nodes.</summary>
+    public KeySpace Registers { get; }
+    public KeySpace Flags { get; }
+    public KeySpace Parents { get; }
+    public List<Operation> RegisterHistory { get; } = [];
+    public List<Operation> FlagHistory { get; } = [];
+    public OnceChecker Once { get; } = new();
+    public LockChecker LockOwners { get; } = new(Locks);
+    public EphemeralChecker Ephemerals { get; } = new();
+    public bool Loaded { get; set; }
+    public IEnumerable<ChaosClient> Clients => _actors.OfType<ChaosClient>();
+
+    /// <summary>What ended the strand, when something did.</summary>
+    public Exception? Failure => _strand.Failure;
+
+    public long NextOrder() => ++_order;
+
+    public long NextValue() => ++_value;
+
+    public ulong NextSeed() => _prng.Next();
+
+    public Tally Tally => _tally;
+
+    /// <summary>From any thread.</summary>
+    public void Do(Action action) => _strand.Post(action);
+
+    /// <summary>From any thread but the strand: waits for the answer.</summary>
+    public T Ask<T>(Func<T> question)
+    {
+        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _strand.Post(() => answer.SetResult(question()));
+        while (!answer.Task.Wait(100))
+            if (_strand.Failure is { } failure) throw new CommandException($"the clients' strand ended: {failure}", 1);
+        return answer.Task.Result;
+    }
+
+    public void Add(Actor actor)
+    {
+        _actors.Add(actor);
+        actor.Client.Start(BootClock.Now());
+    }
+
+    public void AddClient() => Add(new ChaosClient(this, ++_clients, _servers, NextSeed()));
+
+    public void Start()
+    {
+        foreach (var actor in _actors)
+            if (actor.Client.State == ClientState.New) actor.Client.Start(BootClock.Now());
+    }
+
+    /// <summary>Any client that is still there.</summary>
+    public ChaosClient? Any()
+    {
+        var present = Clients.Where(c => !c.Gone).ToList();
+        return present.Count == 0 ? null : present[(int)_prng.Below(present.Count)];
+    }
+
+    // Before anything is read: who has heard nothing for too long doubts first, or a long stop of this process would let two clients believe in one lock.
+    public void BeginTurn(Instant now)
+    {
+        Now = now.Micros;
+        for (int i = 0; i < _actors.Count; i++) _actors[i].Client.Pump(now);
+    }
+
+    public long Pump(Instant now)
+    {
+        long wake = Instant.Never;
+        for (int i = 0; i < _actors.Count; i++)
+        {
+            var actor = _actors[i];
+            actor.Client.Pump(now);
+            if (!actor.Gone) wake = Math.Min(wake, actor.Act(now.Micros));
+            wake = Math.Min(wake, actor.Client.NextWake);
+        }
+        return wake;
+    }
+
+    public void Note(NoteKind kind, int level, string text)
+    {
+        if (level >= 3) Console.Error.WriteLine("clients: " + text);
+    }
+
+    public void Dispose() => _strand.Dispose();
+
+    public static string LockPath(int number) => Root + "/locks/" + number.ToString(CultureInfo.InvariantCulture);
+
+    public static string RegisterPath(int key) => Root + "/r/" + key.ToString(CultureInfo.InvariantCulture);
+
+    public static string FlagPath(int key) => Root + "/flags/" + key.ToString(CultureInfo.InvariantCulture);
+
+    public static string ParentPath(int key) => Root + "/seq/" + key.ToString(CultureInfo.InvariantCulture);
+}

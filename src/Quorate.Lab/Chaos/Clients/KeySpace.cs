@@ -1,0 +1,47 @@
+using System.Globalization;
+
+namespace Quorate.Lab.Chaos.Clients;
+
+/// <summary>
+/// A few keys at a time, each used so often and then left for a new one, so that every key's history stays short enough for the search of an order that explains it.
+/// </summary>
+/// <param name="width">Keys in use at once.</param>
+/// <param name="uses">How often each is used, about.</param>
+/// <param name="under">The parent below the root under which the steward makes each key's node before it is used, with a slash; null: they begin absent.</param>
+/// <param name="steward">Makes the nodes.</param>
+internal sealed class KeySpace(int width, int uses, string? under, Steward steward)
+{
+    private const int Ahead = 64;
+    private readonly int[] _keys = [.. Enumerable.Range(0, width)];
+    private readonly int[] _used = new int[width];
+    private readonly HashSet<int> _ready = [];
+    private int _next = width, _wanted;
+
+    /// <summary>Keys that were ever given out are below it.</summary>
+    public int End => _next;
+
+    /// <summary>The first ones are there.</summary>
+    public bool IsReady => under is null || _keys.All(_ready.Contains);
+
+    public void Prepare()
+    {
+        if (under is null) return;
+        for (; _wanted < _next + Ahead; _wanted++)
+        {
+            int key = _wanted;
+            steward.Want(ClientWorld.Root + under + key.ToString(CultureInfo.InvariantCulture), new byte[8], () => _ready.Add(key));
+        }
+    }
+
+    public int Take(ref Prng prng)
+    {
+        int at = (int)prng.Below(_keys.Length);
+        if (++_used[at] > uses && (under is null || _ready.Contains(_next)))
+        {
+            _keys[at] = _next++;
+            _used[at] = 0;
+            if (_next + (Ahead / 2) > _wanted) Prepare();
+        }
+        return _keys[at];
+    }
+}

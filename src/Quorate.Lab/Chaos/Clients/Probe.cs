@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using Quorate.Simulation.ZooKeeperClients;
+using Quorate.ZooKeeper;
+
+namespace Quorate.Lab.Chaos.Clients;
+
+/// <summary>
+/// A client of one member, past the proxy, that writes when it is asked to measure: one write in flight, the next at once when one is answered with an error or its connection is lost, until the first acknowledgement of a write that it sent after the moment.
+/// Where its member hangs up it connects to the same one again, until it can write.
+/// </summary>
+internal sealed class Probe(ClientWorld world, int index, string server)
+    : Actor(world, new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 16, ConnectMillis = 2_000 })
+{
+    private readonly byte[] _path = Encoding.UTF8.GetBytes(PathOf(index));
+    private TaskCompletionSource<(double Millis, bool Reconnected)>? _found;
+    private long _since, _sent, _tag;
+    private bool _reconnected;
+
+    public static string PathOf(int index) => ClientWorld.Root + "/probe/" + index.ToString(CultureInfo.InvariantCulture);
+
+    public bool Ready => Client.State == ClientState.Connected;
+
+    /// <summary>From any thread: the time from this moment (a <see cref="Stopwatch"/>'s) to the acknowledgement.</summary>
+    public Task<(double Millis, bool Reconnected)> FirstAcknowledgementAfter(long since)
+    {
+        var found = new TaskCompletionSource<(double, bool)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        World.Do(() =>
+        {
+            (_found, _since, _reconnected) = (found, since, false);
+            Write();
+        });
+        return found.Task;
+    }
+
+    public override void OnState(ZooKeeperClient client, ClientState state)
+    {
+        if (_found is null) return;
+        if (state == ClientState.Disconnected) _reconnected = true;
+        if (state == ClientState.Connected) Write();
+    }
+
+    public override void OnReply(ZooKeeperClient client, in ClientReply reply)
+    {
+        if (_found is null || reply.Tag != _tag) return;
+        if (reply.Ok && _sent >= _since)
+        {
+            _found.TrySetResult((Stopwatch.GetElapsedTime(_since).TotalMilliseconds, _reconnected));
+            _found = null;
+        }
+        else if (reply.Error is not (ErrorCode.ConnectionLoss or ErrorCode.SessionExpired)) Write();
+    }
+
+    private void Write()
+    {
+        if (Client.State != ClientState.Connected) return;
+        _sent = Stopwatch.GetTimestamp();
+        Client.SetData(_path, "measured"u8, -1, ++_tag);
+    }
+}

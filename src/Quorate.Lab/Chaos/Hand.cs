@@ -1,0 +1,242 @@
+using System.Diagnostics;
+using System.Globalization;
+using Quorate.Lab.Chaos.Clients;
+using Quorate.Lab.Chaos.Members;
+using Quorate.Simulation;
+
+namespace Quorate.Lab.Chaos;
+
+/// <summary>
+/// The hand that strikes members: SIGKILL and SIGSTOP of the leader, of another, of a quorum, of all; a full disk. After each it waits until every member serves again. A strike at the leader is measured: from the signal to the first acknowledgement of a later write at a client of another member;
+/// six of ten of them with every link in order, so that there is a distribution of failovers alone.
+/// </summary>
+internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList<Probe> probes, Weather weather, Tally tally, ChaosOptions options, Action<string> say, CancellationToken cancelled)
+{
+    /// <summary>In which a member must serve again after its last fault, and a failover must be over.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+
+    private readonly long _began = Stopwatch.GetTimestamp();
+    private Prng _prng = new(options.Seed ^ 0xA4D);
+    private bool _fullDiskLeftOut;
+
+    /// <summary>Kills and pauses so far, each strike one, however many members it met.</summary>
+    public int Strikes { get; private set; }
+
+    /// <summary>Signals sent: a strike at all members is several.</summary>
+    public int Signalled { get; private set; }
+
+    /// <summary>Why there was no full disk, if there was none.</summary>
+    public string? LeftOut => _fullDiskLeftOut ? "a full disk: mounting a tmpfs needs root" : null;
+
+    public void Play()
+    {
+        WaitUntilAllServe();
+        for (int fullDisks = 0; Strikes < options.Kills && Elapsed < options.Seconds && !cancelled.IsCancellationRequested;)
+        {
+            // One in twenty-five; the first early, so that a short run has one as well.
+            if (ensemble.IsOurs && fullDisks < 1 + (Strikes / 25) && Strikes >= 5 + (25 * fullDisks))
+            {
+                fullDisks++;
+                FillDisk();
+            }
+            else Strike();
+            if (tally.Breaches.Count > 0 && ensemble.IsOurs) return;
+            say(string.Create(CultureInfo.InvariantCulture, $"{ensemble.Name}: {Strikes} of {options.Kills} kills and pauses, {tally.Acknowledged:#,0} operations, {Elapsed:0} s"));
+        }
+    }
+
+    /// <summary>Throws a breach when they do not.</summary>
+    public void WaitUntilAllServe()
+    {
+        for (long start = Stopwatch.GetTimestamp(); ; Thread.Sleep(20))
+        {
+            int leaders = 0, followers = 0;
+            for (int i = 0; i < ensemble.Count; i++)
+            {
+                if (ensemble.ExitCodeOf(i) is { } code) throw new BreachException("MemberLives", string.Create(CultureInfo.InvariantCulture, $"member {i + 1} ended by itself with code {code}:\n{ensemble.LastWordsOf(i)}"));
+                string role = ensemble.RoleOf(i);
+                if (role == "leader") leaders++;
+                else if (role.Length > 0) followers++;
+            }
+            if (leaders == 1 && leaders + followers == ensemble.Count) return;
+            if (Stopwatch.GetElapsedTime(start) > s_patience) throw new BreachException("Progress", $"not every member serves {s_patience.TotalSeconds} s after the last fault of a process");
+            cancelled.ThrowIfCancellationRequested();
+        }
+    }
+
+    private double Elapsed => Stopwatch.GetElapsedTime(_began).TotalSeconds;
+
+    private void Strike()
+    {
+        int leader = Leader();
+        int other = (leader + 1 + (int)_prng.Below(ensemble.Count - 1)) % ensemble.Count;
+        switch (_prng.Below(20))
+        {
+            case < 8:
+                StrikeLeader(leader, kill: true);
+                break;
+            case < 12:
+                StrikeLeader(leader, kill: false);
+                break;
+            case < 14:
+                Strike("kill -9 of a follower", [other], kill: true);
+                break;
+            case < 15:
+                Strike("SIGSTOP of a follower for a while", [other], kill: false);
+                break;
+            case < 17:
+                Strike("SIGSTOP of the leader for less than it takes to lose it", [leader], kill: false, (int)_prng.Between(10, 200));
+                break;
+            case < 18:
+                Strike("kill -9 of a quorum, the leader among it", [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: true);
+                break;
+            case < 19:
+                Strike("kill -9 of all members", [.. Enumerable.Range(0, ensemble.Count)], kill: true);
+                break;
+            default:
+                Strike("SIGSTOP of a quorum, the leader among it", [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: false, (int)_prng.Between(100, 1_500));
+                break;
+        }
+        WaitUntilAllServe();
+        Thread.Sleep((int)_prng.Between(50, 400));
+    }
+
+    private void StrikeLeader(int leader, bool kill)
+    {
+        bool calm = _prng.Chance(0.6);
+        var probe = probes[(leader + 1 + (int)_prng.Below(ensemble.Count - 1)) % ensemble.Count];
+        if (calm)
+        {
+            weather.Calm();
+            Thread.Sleep(300); // what the weather did is over, and everybody is connected
+            WaitUntilAllServe();
+            leader = Leader();
+            probe = probes[(leader + 1) % ensemble.Count];
+        }
+        WaitFor(() => clients.Ask(() => probe.Ready), "the client that is to measure is not connected");
+        tally.Struck(kill ? "kill -9 of the leader" : "SIGSTOP of the leader");
+        Strikes++;
+        Signalled++;
+        long since = kill ? ensemble.Kill(leader) : ensemble.Stop(leader);
+        try
+        {
+            var found = probe.FirstAcknowledgementAfter(since);
+            if (!found.Wait(s_patience)) throw new BreachException("Progress", $"no write is acknowledged {s_patience.TotalSeconds} s after the leader was struck");
+            tally.Failed(new FailoverTime(kill ? "kill -9" : "SIGSTOP", calm, found.Result.Millis, found.Result.Reconnected));
+            if (calm) weather.Blow();
+            Thread.Sleep((int)_prng.Between(20, 800));
+        }
+        finally
+        {
+            if (calm) weather.Blow();
+            if (!kill) ensemble.Continue(leader);
+        }
+        if (!kill) return;
+        ensemble.WaitForExit(leader);
+        ensemble.Start(leader);
+    }
+
+    private void Strike(string what, int[] members, bool kill, int millis = 0)
+    {
+        tally.Struck(what);
+        Strikes++;
+        Signalled += members.Length;
+        foreach (int member in members) _ = kill ? ensemble.Kill(member) : ensemble.Stop(member);
+        Thread.Sleep(millis > 0 ? millis : (int)_prng.Between(0, 1_200));
+        foreach (int member in members)
+        {
+            if (kill)
+            {
+                ensemble.WaitForExit(member);
+                ensemble.Start(member);
+                // Now and then struck again in the middle of its start.
+                if (_prng.Chance(0.2)) StrikeStart(member);
+            }
+            else ensemble.Continue(member);
+        }
+    }
+
+    private void StrikeStart(int member)
+    {
+        tally.Struck("kill -9 of a member that is starting");
+        Strikes++;
+        Signalled++;
+        Thread.Sleep((int)_prng.Between(50, 400));
+        ensemble.Kill(member);
+        ensemble.WaitForExit(member);
+        ensemble.Start(member);
+    }
+
+    /// <summary>What a full disk has again when it has room: a few segments, and a snapshot.</summary>
+    private const int SpareMebibytes = 160;
+
+    /// <summary>A member's data moves to a small tmpfs while it is down; the room is taken away, large writes go on until they are refused or a while is over, the room comes back, writes must be taken again, and the data moves back.</summary>
+    private void FillDisk()
+    {
+        int member = _prng.Chance(0.5) ? Leader() : (int)_prng.Below(ensemble.Count);
+        string own = ensemble.DataOf(member);
+        using var disk = SmallDisk.Mount(Path.Combine(ensemble.DirectoryOf(member), "small"), SmallDisk.MebibytesOf(own) + SpareMebibytes);
+        if (disk is null)
+        {
+            _fullDiskLeftOut = true;
+            return;
+        }
+        Move(member, own, disk.Path, (member, disk.Path));
+        tally.Struck("a full disk");
+        var bulk = clients.Ask(() =>
+        {
+            var actor = new Bulk(clients, [.. Enumerable.Range(0, ensemble.Count).Select(i => ensemble.ClientOf(i).ToString())]);
+            clients.Add(actor);
+            return actor;
+        });
+        try
+        {
+            disk.Fill(1 << 20);
+            for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start).TotalSeconds < 20 && clients.Ask(() => bulk.Refused) == 0; Thread.Sleep(50))
+                if (ensemble.ExitCodeOf(member) is { } code) throw new BreachException("MemberLives", string.Create(CultureInfo.InvariantCulture, $"member {member + 1} ended with code {code} on a full disk:\n{ensemble.LastWordsOf(member)}"));
+            if (clients.Ask(() => bulk.Refused) > 0) tally.Struck("a full disk: writes refused");
+            Thread.Sleep(500);
+            disk.Empty();
+            WaitFor(() => clients.Ask(() => bulk.LastTaken), "the disk has room again, and writes are not taken");
+            clients.Do(bulk.Clear);
+            WaitFor(() => clients.Ask(() => bulk.Cleared), "the large nodes could not be deleted");
+        }
+        finally
+        {
+            clients.Ask(() =>
+            {
+                bulk.Leave(orderly: true);
+                return true;
+            });
+        }
+        WaitUntilAllServe();
+        Directory.Delete(own, recursive: true);
+        Move(member, disk.Path, own, null);
+    }
+
+    private void Move(int member, string from, string to, (int, string)? moved)
+    {
+        ensemble.Kill(member);
+        ensemble.WaitForExit(member);
+        SmallDisk.Copy(from, to);
+        ensemble.Moved = moved;
+        ensemble.Start(member);
+        WaitUntilAllServe();
+    }
+
+    private int Leader()
+    {
+        int leader = -1;
+        WaitFor(() => (leader = Enumerable.Range(0, ensemble.Count).Cast<int?>().FirstOrDefault(i => ensemble.RoleOf(i!.Value) == "leader") ?? -1) >= 0, "nobody leads");
+        return leader;
+    }
+
+    private void WaitFor(Func<bool> condition, string otherwise)
+    {
+        for (long start = Stopwatch.GetTimestamp(); !condition(); Thread.Sleep(10))
+        {
+            cancelled.ThrowIfCancellationRequested();
+            if (Stopwatch.GetElapsedTime(start) > s_patience) throw new BreachException("Progress", $"{otherwise} after {s_patience.TotalSeconds} s");
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using System.Diagnostics;
+using Quorate.Commands;
+
+namespace Quorate.Lab.Chaos.Members;
+
+/// <summary>
+/// A member's process: its words go to a file, its signals by its own id. Started by the thread that lives as long as the run, it is killed by the kernel when that thread ends, stopped or not (setpriv --pdeathsig), so that a run which is itself killed leaves nothing behind.
+/// </summary>
+internal sealed class MemberProcess : IDisposable
+{
+    private const string SetPriv = "/usr/bin/setpriv";
+    private readonly Process _process;
+
+    public MemberProcess(IReadOnlyList<string> command, string log)
+    {
+        string[] shell = ["/bin/sh", "-c", "exec \"$@\" >>\"$0\" 2>&1", log];
+        string[] all = [.. File.Exists(SetPriv) ? new[] { SetPriv, "--pdeathsig", "KILL" } : [], .. shell, .. command];
+        var start = new ProcessStartInfo(all[0]) { RedirectStandardInput = true, UseShellExecute = false };
+        foreach (string argument in all[1..]) start.ArgumentList.Add(argument);
+        // A setting of this process's environment would be every member's.
+        foreach (string key in start.Environment.Keys.Where(k => k.StartsWith("QUORATE_", StringComparison.Ordinal)).ToArray()) start.Environment.Remove(key);
+        _process = Process.Start(start)!;
+    }
+
+    public bool Running => !_process.HasExited;
+
+    public int ExitCode => _process.ExitCode;
+
+    /// <summary>SIGKILL; the moment at which the system call had returned.</summary>
+    public long Kill()
+    {
+        Signals.Send(_process.Id, Signals.Kill);
+        return Stopwatch.GetTimestamp();
+    }
+
+    /// <summary>SIGSTOP; the moment at which the system call had returned.</summary>
+    public long Stop()
+    {
+        Signals.Send(_process.Id, Signals.Stop);
+        return Stopwatch.GetTimestamp();
+    }
+
+    public void Continue() => Signals.Send(_process.Id, Signals.Continue);
+
+    public void WaitForExit()
+    {
+        if (!_process.WaitForExit(10_000)) throw new CommandException($"process {_process.Id} was killed and does not end", 1);
+    }
+
+    public void Dispose()
+    {
+        if (Running)
+        {
+            Signals.Send(_process.Id, Signals.Kill);
+            WaitForExit();
+        }
+        _process.Dispose();
+    }
+}

@@ -1,0 +1,59 @@
+using System.Globalization;
+using Quorate.Commands;
+using Quorate.Lab.Chaos.Proxy;
+using Quorate.Runtime.Membership;
+using Quorate.Transport;
+
+namespace Quorate.Lab.Chaos.Members;
+
+/// <summary>
+/// Our own members: this very command with `serve`, real directories, fsync. Their --members list names the proxy's ports, so the recorded configuration does too, and --peer says where each really listens.
+/// Segments and snapshots are small, so that both change often under the hand.
+/// </summary>
+internal sealed class QuorateEnsemble : Ensemble
+{
+    private readonly string _protocol;
+
+    // Clients, proxied clients, peers, proxied peers, HTTP: so many ports each.
+    private const int Runs = 5;
+
+    public QuorateEnsemble(int count, string directory, string protocol) : base(count, directory, Runs * count)
+    {
+        _protocol = protocol;
+        if (LocalKeys.AreNeededBy(protocol)) LocalKeys.Make(Keys, count, "disk", DataOf, i => new Address("127.0.0.1", PortOf(3, i)));
+        Routes = [.. Enumerable.Range(0, count).SelectMany(i => new[] { new Route(ProxiedClientOf(i).Port, 0, i + 1, ClientOf(i).Port), new Route(PortOf(3, i), -1, i + 1, PortOf(2, i)) })];
+    }
+
+    public override string Name => _protocol == "raft" ? "Quorate" : "Quorate " + _protocol;
+
+    public override IReadOnlyList<Route> Routes { get; }
+
+    public override bool IsOurs => true;
+
+    public override Func<ReadOnlySpan<byte>, int> WhoDials => DiallerIn;
+
+    protected override IReadOnlyList<string> CommandOf(int index) =>
+    [
+        Environment.ProcessPath!, "serve", "--id", IdOf(index), "--data", DataOf(index), "--zookeeper", ClientOf(index).ToString(), "--http", Loopback(PortOf(4, index)), "--peer", Loopback(PortOf(2, index)),
+        .. LocalKeys.AreNeededBy(_protocol) ? ["--keys", Keys] : new[] { "--members", string.Join(',', Enumerable.Range(0, Count).Select(i => IdOf(i) + "=" + Loopback(PortOf(3, i)))) }, "--until-input-ends", "--protocol", _protocol,
+        "--set", "tickTime=1000", "--set", "segmentBytes=" + SegmentBytes.ToString(CultureInfo.InvariantCulture), "--set", "snapshotDueBytes=2097152",
+    ];
+
+    /// <summary>The least that so many members may have, so that segments change often and a disk is soon full.</summary>
+    private long SegmentBytes => new WindowRoom(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).LeastSegmentBytes(Count);
+
+    private string Keys => Path.Combine(Directory, "group.keys");
+
+    private int PortOf(int run, int index) => FirstPort + (run * Count) + index;
+
+    /// <summary>
+    /// A member's first frame is its greeting: length, checksum and kind, then the magic "QRM1", format (2), cluster (8), its id; in a group with keys the greeting's length (4) stands before it. What dials and says anything else is nobody's.
+    /// </summary>
+    private static int DiallerIn(ReadOnlySpan<byte> bytes)
+    {
+        const int kind = 8, before = 4 + 2 + 8;
+        if (bytes.Length <= kind) return -1;
+        int magic = kind + 1 + (bytes[kind] == (byte)FrameKind.SealedHello ? 4 : 0);
+        return bytes.Length > magic + before && bytes.Slice(magic, 4).SequenceEqual("QRM1"u8) ? bytes[magic + before] : -1;
+    }
+}

@@ -1,0 +1,26 @@
+namespace Quorate.Lab.Chaos.Proxy;
+
+/// <summary>What is wrong with each direction between two places at this moment. Place 0 is every client, places from 1 are the members. The strand of the proxies alone touches it.</summary>
+internal sealed class LinkTable(int members)
+{
+    private readonly long[,] _delay = new long[members + 1, members + 1];
+    private readonly long[,] _stalledUntil = new long[members + 1, members + 1];
+
+    public int Members => members;
+
+    /// <summary>Micros that bytes take longer.</summary>
+    public long DelayOf(int from, int to) => from < 0 ? 0 : _delay[from, to];
+
+    /// <summary>Until this moment nothing passes; it is held, as a network's retransmission holds it.</summary>
+    public long StalledUntil(int from, int to) => from < 0 ? 0 : _stalledUntil[from, to];
+
+    public void Delay(int from, int to, long micros) => _delay[from, to] = micros;
+
+    public void Stall(int from, int to, long until) => _stalledUntil[from, to] = Math.Max(_stalledUntil[from, to], until);
+
+    public void Heal()
+    {
+        Array.Clear(_delay);
+        Array.Clear(_stalledUntil);
+    }
+}

@@ -1,0 +1,141 @@
+namespace Quorate.Lab.Chaos.Proxy;
+
+/// <summary>One connection through the proxy: what comes at one end leaves at the other, later, in order, or not at all.</summary>
+internal sealed class Pipe : IConnectionOwner
+{
+    /// <summary>Above so many bytes on their way nothing more is read, so that a stopped member's peers feel it.</summary>
+    private const int MostBytes = 1024 * 1024;
+
+    private readonly Proxies _proxies;
+    private const long RedialMicros = 5_000;
+    private readonly string _target;
+    private readonly long _dialsUntil;
+    private readonly Connection _down;
+    private Connection _up;
+    private bool _reached;      // the target has answered
+    private long _redialAt = Instant.Never;
+    private readonly Queue<(long Due, byte[] Bytes)>[] _ways = [new(), new()];
+    private readonly int[] _bytes = new int[2];
+    private readonly bool[] _ended = new bool[2];
+    private readonly Func<ReadOnlySpan<byte>, int>? _whoDials;
+
+    /// <param name="proxies">Theirs.</param>
+    /// <param name="down">Who dialled.</param>
+    /// <param name="from">Its place; -1 until its first bytes say so.</param>
+    /// <param name="to">Whom it wants.</param>
+    /// <param name="target">Where that one listens.</param>
+    /// <param name="dialsUntil">Until when it is dialled again while it refuses.</param>
+    /// <param name="whoDials">The place that the first bytes name; -1: not yet.</param>
+    public Pipe(Proxies proxies, Connection down, int from, int to, string target, long dialsUntil, Func<ReadOnlySpan<byte>, int>? whoDials)
+    {
+        _proxies = proxies;
+        _down = down;
+        From = from;
+        To = to;
+        _whoDials = whoDials;
+        _target = target;
+        _dialsUntil = dialsUntil;
+        _up = proxies.Network.Connect(target, this);
+    }
+
+    public int From { get; private set; }
+
+    public int To { get; }
+
+    public bool Gone { get; private set; }
+
+    public void OnConnected(Connection connection) => _reached = true;
+
+    public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        int way = ReferenceEquals(connection, _down) ? 0 : 1;
+        if (From < 0 && way == 0) From = _whoDials!(bytes);
+        var queue = _ways[way];
+        long now = _proxies.Now, delay = _proxies.Links.DelayOf(FromOf(way), ToOf(way));
+        if (queue.Count == 0 && delay == 0 && _reached && !Stalled(way, now)) Write(way, bytes);
+        else
+        {
+            queue.Enqueue((now + delay, bytes.ToArray()));
+            _bytes[way] += bytes.Length;
+        }
+        Throttle(way);
+        return bytes.Length;
+    }
+
+    public void OnClosed(Connection connection, string reason)
+    {
+        int way = ReferenceEquals(connection, _down) ? 0 : 1;
+        if (way == 1 && !_reached && _proxies.Now < _dialsUntil)
+        {
+            _redialAt = _proxies.Now + RedialMicros;
+            return;
+        }
+        _ended[way] = true;
+        if (_ways[way].Count == 0 || !_reached) End();
+    }
+
+    /// <summary>Both ends hear of it at once; what was on its way is lost.</summary>
+    public void Cut()
+    {
+        if (Gone) return;
+        Gone = true;
+        _down.Abort();
+        _up.Abort();
+    }
+
+    /// <summary>Lets go what is due; the next moment at which something will be.</summary>
+    public long Pump(long now)
+    {
+        if (now >= _redialAt)
+        {
+            _redialAt = Instant.Never;
+            _up = _proxies.Network.Connect(_target, this);
+        }
+        long wake = _redialAt;
+        for (int way = 0; way < 2 && !Gone; way++)
+        {
+            var queue = _ways[way];
+            bool stalled = !_reached || Stalled(way, now);
+            while (!stalled && queue.Count > 0 && queue.Peek().Due <= now)
+            {
+                byte[] bytes = queue.Dequeue().Bytes;
+                _bytes[way] -= bytes.Length;
+                Write(way, bytes);
+            }
+            if (queue.Count > 0 && _reached) wake = Math.Min(wake, Math.Max(queue.Peek().Due, _proxies.Links.StalledUntil(FromOf(way), ToOf(way))));
+            else if (queue.Count == 0 && _ended[way]) End();
+            if (!Gone) Throttle(way);
+        }
+        return wake;
+    }
+
+    private int FromOf(int way) => way == 0 ? From : From < 0 ? -1 : To;
+
+    private int ToOf(int way) => way == 0 ? To : From;
+
+    private bool Stalled(int way, long now) => _proxies.Links.StalledUntil(FromOf(way), ToOf(way)) > now;
+
+    private void Write(int way, ReadOnlySpan<byte> bytes)
+    {
+        var to = way == 0 ? _up : _down;
+        to.Output.Bytes(bytes);
+        to.Flush();
+    }
+
+    private void Throttle(int way)
+    {
+        if (_ended[way]) return;
+        var (from, to) = way == 0 ? (_down, _up) : (_up, _down);
+        from.Reading = _bytes[way] + to.Unsent < (from.Reading ? MostBytes : MostBytes / 2);
+    }
+
+    /// <summary>One end is gone and all that it sent was passed on: the other hears it.</summary>
+    private void End()
+    {
+        if (Gone) return;
+        Gone = true;
+        // Close sends what is left first; a second close of the end that is gone does nothing.
+        _down.Close();
+        _up.Close();
+    }
+}

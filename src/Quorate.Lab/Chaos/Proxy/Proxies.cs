@@ -1,0 +1,82 @@
+using System.Globalization;
+using Quorate.Transport.Sockets;
+
+namespace Quorate.Lab.Chaos.Proxy;
+
+/// <summary>A port of the proxy: who is expected there, and whom it leads to.</summary>
+/// <param name="Port">Where it listens on loopback.</param>
+/// <param name="From">The place of those who dial: 0 clients, 1.. a member; -1: their first bytes say so.</param>
+/// <param name="To">The member that it leads to.</param>
+/// <param name="Target">That member's own port.</param>
+/// <param name="DialsMillis">How long the proxy dials a target that does not listen yet. Without it "refused" reaches the dialler as a connection that stands and ends, and who waits for the one but not for the other is slower than without a proxy.</param>
+internal sealed record Route(int Port, int From, int To, int Target, int DialsMillis = 0);
+
+/// <summary>
+/// The network between everybody, on loopback and on a strand of its own: every connection of members with one another and of clients with members goes through it, is cut, delayed, or held in one direction.
+/// It stands on the very sockets that members stand on (Quorate.Transport's doors).
+/// </summary>
+internal sealed class Proxies : IPumped, INotes, IDisposable
+{
+    private readonly List<Pipe> _pipes = [];
+    private readonly Strand _strand;
+    private readonly Func<ReadOnlySpan<byte>, int>? _whoDials;
+
+    public Proxies(int members, IReadOnlyList<Route> routes, Func<ReadOnlySpan<byte>, int>? whoDials)
+    {
+        Links = new LinkTable(members);
+        _whoDials = whoDials;
+        var network = SocketNetwork.ForThisPlatform(this);
+        Network = network;
+        foreach (var route in routes) network.Listen(Text(route.Port), down => Accept(route, down));
+        _strand = new Strand(network, this, this, "proxies");
+        _strand.Start();
+    }
+
+    public INetwork Network { get; }
+
+    public LinkTable Links { get; }
+
+    public long Now { get; private set; }
+
+    /// <summary>What ended it, when something did.</summary>
+    public Exception? Failure => _strand.Failure;
+
+    /// <summary>From any thread: at the beginning of the next turn.</summary>
+    public void Do(Action<LinkTable> change) => _strand.Post(() => change(Links));
+
+    /// <summary>Cuts what stands between two places, both ways; a member's place against 0: all of its clients.</summary>
+    public void Cut(int one, int other) => _strand.Post(() =>
+    {
+        foreach (var pipe in _pipes)
+            if ((pipe.From == one && pipe.To == other) || (pipe.From == other && pipe.To == one)) pipe.Cut();
+    });
+
+    public void BeginTurn(Instant now) => Now = now.Micros;
+
+    public long Pump(Instant now)
+    {
+        long wake = Instant.Never;
+        for (int i = _pipes.Count - 1; i >= 0; i--)
+        {
+            wake = Math.Min(wake, _pipes[i].Pump(now.Micros));
+            if (_pipes[i].Gone) _pipes.RemoveAt(i);
+        }
+        return wake;
+    }
+
+    public void Note(NoteKind kind, int level, string text)
+    {
+        if (level >= 3) Console.Error.WriteLine("proxies: " + text);
+    }
+
+    public void Dispose() => _strand.Dispose();
+
+    private Pipe Accept(Route route, Connection down)
+    {
+        var pipe = new Pipe(this, down, route.From, route.To, Text(route.Target), Now + route.DialsMillis * Instant.MicrosPerMilli, _whoDials);
+        _pipes.Add(pipe);
+        return pipe;
+    }
+
+    private static string Text(int port) => "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,73 @@
+using Quorate.Simulation;
+
+namespace Quorate.Lab.Chaos;
+
+/// <summary>A failover: from the moment at which the signal to the leader had been sent to the first acknowledgement of a later write at a client of another member.</summary>
+/// <param name="What">kill or pause.</param>
+/// <param name="Calm">Nothing else was wrong meanwhile.</param>
+/// <param name="Millis">How long.</param>
+/// <param name="Reconnected">The client was hung up and came back to the same member.</param>
+internal readonly record struct FailoverTime(string What, bool Calm, double Millis, bool Reconnected);
+
+/// <summary>What was struck, asked, told and judged in a run. Written by several threads.</summary>
+internal sealed class Tally
+{
+    private readonly Lock _lock = new();
+    private readonly SortedDictionary<string, int> _faults = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, (int Count, string First)> _breaches = new(StringComparer.Ordinal);
+    private readonly List<FailoverTime> _failovers = [];
+    private long _acknowledged, _unknown, _refused;
+
+    public long Acknowledged => Volatile.Read(ref _acknowledged);
+    public long Unknown => Volatile.Read(ref _unknown);
+    public long Refused => Volatile.Read(ref _refused);
+
+    /// <summary>Each promise with what was judged by it.</summary>
+    public List<(string Promise, string Judged)> Checked { get; } = [];
+
+    public IReadOnlyList<(string What, int Count)> Faults
+    {
+        get
+        {
+            lock (_lock) return [.. _faults.Select(f => (f.Key, f.Value))];
+        }
+    }
+
+    public IReadOnlyList<FailoverTime> Failovers
+    {
+        get
+        {
+            lock (_lock) return [.. _failovers];
+        }
+    }
+
+    public IReadOnlyList<(string Promise, int Count, string First)> Breaches
+    {
+        get
+        {
+            lock (_lock) return [.. _breaches.Select(b => (b.Key, b.Value.Count, b.Value.First))];
+        }
+    }
+
+    public void Struck(string what)
+    {
+        lock (_lock) _faults[what] = _faults.GetValueOrDefault(what) + 1;
+    }
+
+    public void Failed(FailoverTime time)
+    {
+        lock (_lock) _failovers.Add(time);
+    }
+
+    public void Broke(BreachException breach)
+    {
+        lock (_lock) _breaches[breach.Promise] = _breaches.TryGetValue(breach.Promise, out var before) ? (before.Count + 1, before.First) : (1, breach.Message);
+    }
+
+    public void Answered(bool unknown, bool refused)
+    {
+        if (unknown) Interlocked.Increment(ref _unknown);
+        else if (refused) Interlocked.Increment(ref _refused);
+        else Interlocked.Increment(ref _acknowledged);
+    }
+}

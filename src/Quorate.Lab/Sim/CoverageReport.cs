@@ -1,0 +1,110 @@
+using System.Globalization;
+using Quorate.Simulation;
+using Quorate.Simulation.Coverage;
+using Quorate.Simulation.Faults;
+
+namespace Quorate.Lab.Sim;
+
+/// <summary>`quorate sim --coverage`: which numbered rule, and which message in which role, was exercised by how many seeds; what never was, last.</summary>
+internal static class CoverageReport
+{
+    public static int Run(ulong from, ulong to, SimOptions options, int workers, CancellationToken cancelled)
+    {
+        string Text(double number) => number.ToString(CultureInfo.InvariantCulture);
+        if (!PlantedBuild.IsThis) return PlantedBuild.Run(["--coverage", "--seeds", $"{Text(from)}..{Text(to)}", .. options.World switch { WorldKind.Cas => ["--protocol", "caspaxos"], WorldKind.Pbft => ["--protocol", "pbft"], _ => new[] { "--protocol", options.Protocol, "--world", options.World.ToString().ToLowerInvariant() } }, "--fault-seconds", Text(options.FaultMicros / 1e6), "--workers", Text(workers)], cancelled);
+        var tally = new CoverageTally();
+        var broken = new List<SimOutcome>();
+        ulong next = from;
+        var threads = new List<Thread>();
+        for (int i = 0; i < workers; i++)
+        {
+            var thread = new Thread(() =>
+            {
+                ulong seed;
+                while (!cancelled.IsCancellationRequested && (seed = Interlocked.Increment(ref next) - 1) < to)
+                {
+                    var outcome = SimRun.Run(seed, options);
+                    lock (tally)
+                    {
+                        tally.Add(outcome);
+                        if (outcome.Broken is not null) broken.Add(outcome);
+                    }
+                }
+            }, 16 * 1024 * 1024) { Name = "world " + i.ToString(CultureInfo.InvariantCulture) };
+            thread.Start();
+            threads.Add(thread);
+        }
+        foreach (var thread in threads) thread.Join();
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{tally.Seeds} seeds of the world `{options.World.ToString().ToLowerInvariant()}`, {options.FaultMicros / 1e6} s of faults each"));
+        var never = new List<string>();
+        TellRules(tally, options, never);
+        if (tally.Book is not null) TellMessages(tally, never);
+        TellFaults(tally, never);
+        Console.WriteLine($"\n## Never\n\n{(never.Count == 0 ? "nothing of the above was never reached" : string.Join('\n', never.Select(n => "- " + n)))}");
+        foreach (var outcome in broken) Console.WriteLine($"seed {outcome.Seed.ToString(CultureInfo.InvariantCulture)}: {outcome.Broken}: {outcome.Detail.Split('\n')[0]}");
+        return broken.Count == 0 ? 0 : 1;
+    }
+
+    private static void TellRules(CoverageTally tally, SimOptions options, List<string> never)
+    {
+#if MUTANTS
+        string room = "";
+        foreach (var rule in RuleBook.All)
+        {
+            if (!IsOf(options, rule.Room)) continue;
+            if (rule.Room != room) Console.WriteLine($"\n## {room = rule.Room}\n\n| rule | seeds | what it says |\n|---:|---:|---|");
+            int seeds = tally.SeedsOf(rule.Rule);
+            Console.WriteLine($"| {rule.Number.ToString(CultureInfo.InvariantCulture)} | {PlantedBuild.Text(seeds)} | {rule.Text} |");
+            if (seeds == 0) never.Add($"{room.Split(' ')[0]} rule {rule.Number.ToString(CultureInfo.InvariantCulture)}: {rule.Text}");
+        }
+#else
+        never.Add($"{tally.Seeds} seeds of {options.World}: this build counts no rules");
+#endif
+    }
+
+#if MUTANTS
+    /// <summary>Each world has its own protocol's rules and the storage's. The core world has no sessions and no membership service: their rules are the served world's.</summary>
+    private static bool IsOf(SimOptions options, string room) => room.Split(' ')[0] switch
+    {
+        "Storage" => true,
+        "Sessions" => options.World == WorldKind.Served,
+        var protocol => string.Equals(protocol, options.World switch { WorldKind.Cas => "", WorldKind.Pbft => "pbft", _ => options.Protocol }, StringComparison.OrdinalIgnoreCase),
+    };
+#endif
+
+    private static void TellFaults(CoverageTally tally, List<string> never)
+    {
+        var phases = Enum.GetValues<FaultPhase>();
+        Console.WriteLine("\n## Faults: seeds in which they struck, how often in all, and how often in which phase\n\n| fault | seeds | times | " + string.Join(" | ", phases.Select(p => p.ToString())) + " |\n|---|---:|---:|" + string.Concat(Enumerable.Repeat("---:|", phases.Length)));
+        foreach (var kind in FaultTally.Kinds)
+        {
+            Console.WriteLine($"| {FaultTally.NameOf(kind)} | {PlantedBuild.Text(tally.SeedsOf(kind))} | {PlantedBuild.Text(tally.Faults[kind])} | {string.Join(" | ", phases.Select(p => tally.Faults.Of(kind, p) is > 0 and var n ? PlantedBuild.Text(n) : "-"))} |");
+            if (tally.SeedsOf(kind) == 0) never.Add("fault: " + FaultTally.NameOf(kind));
+        }
+    }
+
+    private static void TellMessages(CoverageTally tally, List<string> never)
+    {
+        var names = tally.Book!.Names;
+        // A role that no message ever met is none of this protocol's.
+        int[] roles = [.. Enumerable.Range(0, Sightings.Roles).Where(role => Enumerable.Range(1, names.Count - 1).Any(kind => tally.SeedsOf(kind, (Role)role) > 0))];
+        Console.WriteLine("\n## Messages by the receiver's role: seeds, and the answers that the same step decided (some leave when the disk is done)\n\n| message | " + string.Join(" | ", roles.Select(role => (Role)role)) + " | answers |\n|---|" + string.Concat(Enumerable.Repeat("---:|", roles.Length)) + "---|");
+        for (int kind = 1; kind < names.Count; kind++)
+        {
+            var cells = new List<string>();
+            var answers = new List<string>();
+            foreach (int role in roles)
+            {
+                int seeds = tally.SeedsOf(kind, (Role)role);
+                cells.Add(seeds == 0 ? "-" : PlantedBuild.Text(seeds));
+                if (seeds == 0) never.Add($"{names[kind]} at a {(Role)role}");
+            }
+            for (int answer = 0; answer < names.Count; answer++)
+            {
+                int most = roles.Max(role => tally.SeedsOf(kind, (Role)role, answer));
+                if (most > 0) answers.Add($"{(answer == 0 ? "none" : names[answer])} {PlantedBuild.Text(most)}");
+            }
+            Console.WriteLine($"| {names[kind]} | {string.Join(" | ", cells)} | {string.Join(", ", answers)} |");
+        }
+    }
+}

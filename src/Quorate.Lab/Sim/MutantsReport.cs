@@ -1,0 +1,77 @@
+using System.Globalization;
+using Quorate.Commands;
+using Quorate.Simulation.Planted;
+#if MUTANTS
+using System.Diagnostics;
+#endif
+
+namespace Quorate.Lab.Sim;
+
+/// <summary>`quorate sim --mutants`: every planted bug in the worlds, and how many seeds each one took.</summary>
+internal static class MutantsReport
+{
+    /// <param name="name">One bug, or empty: all of them.</param>
+    /// <param name="workers">Hunts at once.</param>
+    /// <param name="cancelled">Asked to end.</param>
+    public static int Run(string name, int workers, CancellationToken cancelled)
+    {
+        var bugs = name.Length == 0 ? Catalogue.All : [Catalogue.Find(name) ?? throw new CommandException($"--mutants: there is no planted bug '{name}'; docs/evidence/mutants.md lists them")];
+        return PlantedBuild.IsThis ? Hunt(bugs, workers, cancelled) : PlantedBuild.Run(["--mutants", .. name.Length == 0 ? Array.Empty<string>() : [name], "--workers", workers.ToString(CultureInfo.InvariantCulture)], cancelled);
+    }
+
+#if MUTANTS
+    private static int Hunt(IReadOnlyList<PlantedBug> bugs, int workers, CancellationToken cancelled)
+    {
+        long start = Stopwatch.GetTimestamp();
+        var caught = new (Catch? Catch, double Seconds)[bugs.Count];
+        var told = new Lock();
+        int next = -1, shown = 0, missed = 0, simulated = 0, stories = 0;
+        Console.WriteLine($"{"mutant",-28} {"seeds",5} {"seconds",7}  {"caught by",-42} {"promise that broke; whose bug it was"}");
+        void Work()
+        {
+            int at;
+            while (!cancelled.IsCancellationRequested && (at = Interlocked.Increment(ref next)) < bugs.Count)
+            {
+                long began = Stopwatch.GetTimestamp();
+                var found = MutantHunt.Run(bugs[at], seenFirst: false, () => cancelled.IsCancellationRequested);
+                lock (told)
+                {
+                    caught[at] = (found, Stopwatch.GetElapsedTime(began).TotalSeconds);
+                    while (shown < bugs.Count && caught[shown].Catch is { } done) Tell(done, caught[shown++].Seconds);
+                }
+            }
+        }
+
+        void Tell(Catch done, double seconds)
+        {
+            if (done.By is null && !done.Bug.Simulated) stories++;
+            else if (done.By is null || done.Honest is not null) missed++;
+            else simulated++;
+            Console.WriteLine(Line(done, seconds));
+        }
+
+        var threads = new List<Thread>();
+        for (int i = 0; i < workers; i++)
+        {
+            var thread = new Thread(Work, 16 * 1024 * 1024) { Name = "hunt " + i.ToString(CultureInfo.InvariantCulture) };
+            thread.Start();
+            threads.Add(thread);
+        }
+        foreach (var thread in threads) thread.Join();
+        cancelled.ThrowIfCancellationRequested();
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{bugs.Count} planted bugs: {simulated} caught by the simulator, {stories} by tests that tell their schedule, {missed} not caught; {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s"));
+        return missed == 0 ? 0 : 1;
+    }
+
+    private static string Line(Catch done, double seconds)
+    {
+        var bug = done.Bug;
+        string name = done.By is null && !bug.Simulated ? string.Create(CultureInfo.InvariantCulture, $"{bug.Name,-28} {"",5} {"",7}  {"a test: " + bug.Hunts[0].Name}")
+            : string.Create(CultureInfo.InvariantCulture, $"{bug.Name,-28} {(done.By is null ? "-" : done.Seeds.ToString(CultureInfo.InvariantCulture)),5} {seconds,7:0.0}  {(done.By is null ? "NOT CAUGHT" : done.By.ToString()),-42}");
+        string broken = done.Broken is { } b ? b.Length > 60 ? b[..60] + "..." : b : bug.Promise;
+        return $"{name} {broken}; {bug.Whose}{(done.Honest is { } honest ? "; WITHOUT IT, TOO: " + honest : "")}";
+    }
+#else
+    private static int Hunt(IReadOnlyList<PlantedBug> bugs, int workers, CancellationToken cancelled) => throw new InvalidOperationException($"{bugs.Count} bugs, {workers} workers, {cancelled}: this build has none");
+#endif
+}

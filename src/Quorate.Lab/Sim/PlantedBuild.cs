@@ -1,0 +1,75 @@
+using System.Diagnostics;
+using System.Globalization;
+using Quorate.Commands;
+
+namespace Quorate.Lab.Sim;
+
+/// <summary>The configuration with planted bugs and counted rules (-p:Mutants=true): no release has it, so it is built beside, from the checkout that this command was built from, into .build/mutants, and takes the command over.</summary>
+internal static class PlantedBuild
+{
+    /// <summary>Whether this very build is that configuration.</summary>
+    public static bool IsThis =>
+#if MUTANTS
+        true;
+#else
+        false;
+#endif
+
+    /// <summary>Builds it and runs `sim` with these arguments there; its exit code.</summary>
+    public static int Run(IReadOnlyList<string> arguments, CancellationToken cancelled)
+    {
+        string root = Root() ?? throw new CommandException("planted bugs are built from the sources: run this in a checkout of the repository");
+        string folder = Path.Combine(root, ".build", "mutants");
+        Directory.CreateDirectory(folder);
+        using (Lock(Path.Combine(root, ".build", "mutants.lock"), cancelled))
+        {
+            if (!Console.IsErrorRedirected) Console.Error.WriteLine("building the configuration with planted bugs");
+            string log = Path.Combine(root, ".build", "mutants.log");
+            int built = Start("dotnet", ["build", Path.Combine(root, "src", "Quorate.Cli", "Quorate.Cli.csproj"), "-c", "Release", "-p:Mutants=true", "-p:RunAnalyzers=false", "-o", folder, "-v", "quiet", "-nologo", "-nodeReuse:false"], log, cancelled);
+            if (built != 0) throw new CommandException($"the configuration with planted bugs does not build; the log is in {log}");
+        }
+        return Start("dotnet", [Path.Combine(folder, "Quorate.Cli.dll"), "sim", .. arguments], null, cancelled);
+    }
+
+    private static string? Root()
+    {
+        for (string? at = AppContext.BaseDirectory; at is not null; at = Path.GetDirectoryName(at))
+            if (File.Exists(Path.Combine(at, "Quorate.slnx"))) return at;
+        return null;
+    }
+
+    // Two that build at once would write the same files.
+    private static FileStream Lock(string path, CancellationToken cancelled)
+    {
+        while (true)
+        {
+            try
+            {
+                return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            }
+            catch (IOException) when (!cancelled.IsCancellationRequested)
+            {
+                Thread.Sleep(200);
+            }
+        }
+    }
+
+    // Ctrl-C reaches the child as well: it says what it has, and this one waits for its end.
+    private static int Start(string file, IReadOnlyList<string> arguments, string? log, CancellationToken cancelled)
+    {
+        var start = new ProcessStartInfo(file) { UseShellExecute = false, RedirectStandardOutput = log is not null, RedirectStandardError = log is not null };
+        foreach (string argument in arguments) start.ArgumentList.Add(argument);
+        using var process = Process.Start(start) ?? throw new CommandException($"{file} does not start");
+        if (log is not null)
+        {
+            var error = process.StandardError.ReadToEndAsync(CancellationToken.None);
+            File.WriteAllText(log, process.StandardOutput.ReadToEnd() + error.GetAwaiter().GetResult());
+        }
+        process.WaitForExit();
+        cancelled.ThrowIfCancellationRequested();
+        return process.ExitCode;
+    }
+
+    /// <summary>The words of a number in these reports.</summary>
+    public static string Text(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
+}

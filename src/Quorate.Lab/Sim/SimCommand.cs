@@ -1,0 +1,129 @@
+using System.CommandLine;
+using System.Globalization;
+using Quorate.Commands;
+using Quorate.Simulation;
+using Quorate.Simulation.Picture;
+using Quorate.Simulation.Scenarios;
+using Quorate.Simulation.Shrink;
+
+namespace Quorate.Lab.Sim;
+
+/// <summary>`quorate sim`: worlds from seeds, one a core; a seed and its options make the same world every time. Without anything it shows worlds of all kinds going by.</summary>
+internal static class SimCommand
+{
+    public static Command Make()
+    {
+        var seed = new Option<ulong?>("--seed") { Description = "one world, with a line for each event (docs/simulator.md has the legend)", HelpName = "N" };
+        var seeds = new Option<string>("--seeds") { Description = "many worlds: from..to (to is left out)", DefaultValueFactory = _ => "0..400", HelpName = "FROM..TO" };
+        var protocol = new Option<string>("--protocol") { Description = "only worlds of this protocol; default: of raft and caspaxos", HelpName = string.Join('|', SimWorlds.Protocols) };
+        var world = new Option<string>("--world") { Description = "core: protocol and storage, message by message; calm, busy: Raft's with few faults, at 100 operations a second or as many as go; served: whole members and their clients; default: one of four is served", HelpName = string.Join('|', SimWorlds.Names) };
+        var seconds = new Option<double>("--fault-seconds")
+        {
+            Description = "simulated seconds of faults in each world", DefaultValueFactory = _ => 3, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
+        };
+        var workers = new Option<int>("--workers") { Description = "worlds at once; default: one a core", DefaultValueFactory = _ => Environment.ProcessorCount, HelpName = "N" };
+        var scenario = new Option<FileInfo>("--scenario") { Description = "plays a scenario file and prints what comes of it", HelpName = "FILE" };
+        var trace = new Option<bool>("--trace") { Description = "every event, of a scenario too" };
+        var picture = new Option<FileInfo>("--picture") { Description = "draws the one world into this HTML page", HelpName = "FILE" };
+        var output = new Option<DirectoryInfo>("--out") { Description = "where a failing world's scenario and picture are written", DefaultValueFactory = _ => new DirectoryInfo("quorate-sim"), HelpName = "DIR" };
+        var shrink = new Option<double>("--shrink-seconds")
+        {
+            Description = "how long a failing world may be made smaller; 0: not at all", DefaultValueFactory = _ => 60, HelpName = "S",
+            CustomParser = DurationOption.Seconds,
+        };
+        var mutants = new Option<string?>("--mutants") { Description = "hunts planted bugs (all, or one by its name) in a build of its own and prints how many seeds each took", HelpName = "NAME", Arity = ArgumentArity.ZeroOrOne };
+        var coverage = new Option<bool>("--coverage") { Description = "which numbered rule, message, role and fault the seeds exercised (in a build of its own), and what never was" };
+        var command = new Command("sim", "Runs simulated worlds (crashes, partitions, lost and torn disks) and checks every promise in them.") { seed, seeds, protocol, world, seconds, workers, scenario, trace, picture, output, shrink, mutants, coverage };
+        command.SetAction(parsed => Interrupt.Run(cancelled =>
+        {
+            if (parsed.GetResult(mutants) is not null) return Task.FromResult(MutantsReport.Run(parsed.GetValue(mutants) ?? "", Math.Max(1, parsed.GetValue(workers)), cancelled));
+            var wanted = new SimWorlds(parsed.GetValue(protocol), parsed.GetValue(world));
+            bool tracing = parsed.GetValue(trace);
+            if (parsed.GetValue(seconds) is not (> 0 and < 100_000)) throw new CommandException("--fault-seconds: must be more than 0");
+            if (parsed.GetValue(shrink) is not (>= 0 and < 1_000_000)) throw new CommandException("--shrink-seconds: must not be less than 0");
+            if (parsed.GetValue(workers) < 1) throw new CommandException("--workers: must be more than 0");
+            var (from, to) = parsed.GetValue(seed) is { } one ? (one, one + 1) : ParseSeeds(parsed.GetValue(seeds)!);
+            bool single = parsed.GetValue(seed) is not null || tracing;
+            if (tracing && to - from != 1 && parsed.GetValue(scenario) is null) throw new CommandException("--trace: needs one seed");
+            if (parsed.GetValue(picture) is not null && !single && parsed.GetValue(scenario) is null) throw new CommandException("--picture: needs one seed or a scenario of one");
+            if (parsed.GetValue(scenario) is { } file) return Task.FromResult(Play(file, tracing, parsed.GetValue(picture)));
+            var options = new SimOptions { FaultMicros = (long)(parsed.GetValue(seconds) * 1e6) };
+            if (parsed.GetValue(coverage) && parsed.GetValue(protocol) == "swim")
+                throw new CommandException("--coverage: the rules of 'swim' are not counted; name another protocol");
+            if (parsed.GetValue(coverage) && wanted.Of(from, options).World == WorldKind.Commit)
+                throw new CommandException("--coverage: the rules of atomic commit are not counted");
+            if (parsed.GetValue(coverage)) return Task.FromResult(CoverageReport.Run(from, to, options with { Protocol = wanted.Of(from, options).Protocol, World = parsed.GetValue(protocol) == "caspaxos" ? WorldKind.Cas : parsed.GetValue(protocol) == "pbft" ? WorldKind.Pbft : parsed.GetValue(world) == "served" ? WorldKind.Served : WorldKind.Core }, parsed.GetValue(workers), cancelled));
+            var failures = new SimFailures(parsed.GetValue(output)!, parsed.GetValue(shrink), cancelled);
+            return Task.FromResult(single ? Show(from, wanted.Of(from, options), parsed.GetValue(picture), failures) : Hunt(from, to, wanted, options, parsed.GetValue(workers), failures, cancelled));
+        }));
+        return command;
+    }
+
+    internal static (ulong From, ulong To) ParseSeeds(string text)
+    {
+        string[] ends = text.Split("..");
+        if (ends.Length is 1 or 2 && ulong.TryParse(ends[0], NumberStyles.None, CultureInfo.InvariantCulture, out ulong from))
+        {
+            if (ends.Length == 1) return (from, from + 1);
+            if (ulong.TryParse(ends[1], NumberStyles.None, CultureInfo.InvariantCulture, out ulong to) && to > from) return (from, to);
+        }
+        throw new CommandException($"--seeds: '{text}' is not allowed; it must be a number or FROM..TO");
+    }
+
+    private static int Play(FileInfo file, bool trace, FileInfo? picture)
+    {
+        if (!file.Exists) throw new CommandException($"--scenario: there is no file {file.FullName}");
+        string script = File.ReadAllText(file.FullName);
+        if (picture is not null) Draw(file, script, picture);
+        var (text, broken) = Scenario.Play(script, trace ? Console.WriteLine : null);
+        Console.Write(text);
+        if (broken is not null) Console.Error.WriteLine($"{file.Name} does not play to its end: {broken.Split('\n')[0]}");
+        return broken is null ? 0 : 1;
+    }
+
+    private static void Draw(FileInfo file, string script, FileInfo picture)
+    {
+        if (!WorldPlay.Is(script)) throw new CommandException("--picture: only a scenario of a seeded world can be drawn (its first command is 'world')");
+        var story = new Story();
+        try
+        {
+            var play = WorldPlay.Read(script);
+            _ = (play with { Options = play.Options with { Story = story } }).Run(null, out var outcome);
+            SimFailures.Write(picture.FullName, Page.Of(story, outcome, $"A {SimWorlds.NameOf(play.Options)} world, {file.Name}.", $"./quorate sim --scenario {file.Name} --trace"));
+        }
+        catch (ScenarioException e)
+        {
+            throw new CommandException($"--scenario: {e.Message}");
+        }
+    }
+
+    // One world, a line an event.
+    private static int Show(ulong seed, SimOptions options, FileInfo? picture, SimFailures failures)
+    {
+        var story = picture is null ? null : new Story();
+        SimOutcome outcome;
+        using (var log = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 64 * 1024))
+        {
+            log.WriteLine(string.Create(CultureInfo.InvariantCulture, $"# {SimWorlds.NameOf(options)} world of seed {seed}"));
+            outcome = SimRun.Run(seed, options with { Line = log.WriteLine, Story = story });
+            log.WriteLine(string.Create(CultureInfo.InvariantCulture, $"# {outcome.SimulatedMicros / 1e6:0.000} simulated seconds, {outcome.Steps:#,0} steps, {outcome.Faults} faults, {outcome.Operations} operations checked; trace hash {outcome.Hash:x16}; {(outcome.Broken is null ? "every promise held" : outcome.Broken + " is broken")}"));
+        }
+        if (picture is not null)
+        {
+            SimFailures.Write(picture.FullName, Page.Of(story!, outcome, SimFailures.TitleOf(outcome, options), SimFailures.CommandOf(outcome, options)));
+            Console.Error.WriteLine($"drawn: {picture.FullName}");
+        }
+        if (outcome.Broken is null) return 0;
+        failures.Take(outcome, options, Console.WriteLine, text => Console.Error.WriteLine(text));
+        return 1;
+    }
+
+    private static int Hunt(ulong from, ulong to, SimWorlds worlds, SimOptions options, int workers, SimFailures failures, CancellationToken cancelled)
+    {
+        var hunt = new SimHunt(from, to, worlds, options, failures, cancelled);
+        var progress = new SimProgress(hunt);
+        hunt.Run(workers, progress.Watch);
+        return progress.Close();
+    }
+}

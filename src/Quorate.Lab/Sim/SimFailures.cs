@@ -1,0 +1,107 @@
+using System.Diagnostics;
+using System.Globalization;
+using Quorate.Commands;
+using Quorate.Simulation;
+using Quorate.Simulation.Picture;
+using Quorate.Simulation.Shrink;
+
+namespace Quorate.Lab.Sim;
+
+/// <summary>
+/// What becomes of a failing world: it is told by the promise's name with the command that shows it again, at once; then it is made smaller and written as a scenario and as a picture. Whatever goes wrong on the way is told, and takes nothing from the breach.
+/// A promise that breaks in many seeds is made smaller once.
+/// </summary>
+internal sealed class SimFailures(DirectoryInfo folder, double seconds, CancellationToken cancelled)
+{
+    private const int MostTries = 20_000, MostShrunk = 5;
+    private readonly Lock _lock = new();
+    private readonly SortedSet<string> _seen = new(StringComparer.Ordinal);
+
+    /// <summary>Makes one smaller; tests put others in its place.</summary>
+    internal Func<SimOutcome, SimOptions, Func<bool>, Action<WorldSize, int>, Shrunk?> Shrink { get; init; } = (broken, options, enough, progress) => Shrinker.Shrink(broken, options, MostTries, enough, progress);
+
+    public static string CommandOf(SimOutcome outcome, SimOptions options) =>
+        string.Create(CultureInfo.InvariantCulture, $"./quorate sim {SimWorlds.FlagsOf(options)} --seed {outcome.Seed}{(options.FaultMicros == 3_000_000 ? "" : $" --fault-seconds {options.FaultMicros / 1e6:0.######}")}");
+
+    public static string TitleOf(SimOutcome outcome, SimOptions options) => string.Create(CultureInfo.InvariantCulture, $"The {SimWorlds.NameOf(options)} world of seed {outcome.Seed}.");
+
+    /// <param name="outcome">Broken.</param>
+    /// <param name="options">With which it broke.</param>
+    /// <param name="tell">Takes lines that stay.</param>
+    /// <param name="doing">Takes what goes on just now; empty: nothing.</param>
+    public void Take(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
+    {
+        tell(string.Create(CultureInfo.InvariantCulture, $"seed {outcome.Seed}: {outcome.Broken} is broken: {WithoutName(outcome)}"));
+        tell($"  to see it again: {CommandOf(outcome, options)}");
+        if (seconds == 0) return;
+        lock (_lock)
+            if (_seen.Count >= MostShrunk || !_seen.Add($"{options.World} {outcome.Broken}")) return;
+        try
+        {
+            MakeSmaller(outcome, options, tell, doing);
+        }
+#pragma warning disable CA1031 // Whatever goes wrong here, in the code under test or on the disk that the files are written to, the breach is told already and counts.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            tell($"  it could not be made smaller: {e.GetType().Name}: {e.Message}");
+        }
+        finally
+        {
+            doing("");
+        }
+    }
+
+    internal static void Write(string file, string text)
+    {
+        try
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
+            File.WriteAllText(file, text);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"{file}: {e.Message}");
+        }
+    }
+
+    private void MakeSmaller(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
+    {
+        if (options.World == WorldKind.Commit) return; // its trace tells it
+        if (options.World is WorldKind.Pbft or WorldKind.Swim or WorldKind.Convergent or WorldKind.Tree)
+        {
+            Draw(outcome, options, CommandOf(outcome, options), NameOf(outcome, options), tell); // what liars say cannot be left out one by one; peers ask nothing that could be
+            return;
+        }
+        long start = Stopwatch.GetTimestamp();
+        var (shrunk, name) = (Shrink(outcome, options, () => cancelled.IsCancellationRequested || Stopwatch.GetElapsedTime(start).TotalSeconds > seconds, Progress), NameOf(outcome, options));
+        if (shrunk is null)
+        {
+            tell("  it could not be made smaller: what its seed drew, said outright, does not break the same promise");
+            Draw(outcome, options, CommandOf(outcome, options), name, tell);
+            return;
+        }
+        string scenario = Path.Combine(folder.FullName, name + ".txt");
+        Write(scenario, shrunk.Play.Write(string.Create(CultureInfo.InvariantCulture, $"{SimWorlds.NameOf(options)} seed {outcome.Seed}: {outcome.Broken}; {shrunk.Before.To(shrunk.After)}")));
+        tell(string.Create(CultureInfo.InvariantCulture, $"  smaller, in {shrunk.Tries} worlds{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"));
+        tell($"  as a scenario: ./quorate sim --scenario {Relative(scenario)}");
+        Draw(shrunk.Outcome, shrunk.Play.Options, $"./quorate sim --scenario {Relative(scenario)} --trace", name, tell);
+
+        void Progress(WorldSize size, int tries) => doing(string.Create(CultureInfo.InvariantCulture, $"seed {outcome.Seed} becomes smaller: {size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s after {tries} worlds"));
+    }
+
+    private void Draw(SimOutcome outcome, SimOptions options, string command, string name, Action<string> tell)
+    {
+        var story = new Story();
+        var drawn = SimRun.Run(outcome.Seed, options with { Story = story, Line = null, Record = null });
+        string picture = Path.Combine(folder.FullName, name + ".html");
+        Write(picture, Page.Of(story, drawn, TitleOf(outcome, options), command));
+        tell($"  as a picture: {Relative(picture)}");
+    }
+
+    private static string NameOf(SimOutcome outcome, SimOptions options) => string.Create(CultureInfo.InvariantCulture, $"{outcome.Broken}-{SimWorlds.WordOf(options.World)}-{outcome.Seed}");
+
+    private static string Relative(string path) => Path.GetRelativePath(Environment.CurrentDirectory, path);
+
+    private static string WithoutName(SimOutcome outcome) => outcome.Detail.StartsWith(outcome.Broken + ": ", StringComparison.Ordinal) ? outcome.Detail[(outcome.Broken!.Length + 2)..] : outcome.Detail;
+}

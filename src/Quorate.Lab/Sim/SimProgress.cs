@@ -1,0 +1,77 @@
+using System.Globalization;
+using Spectre.Console;
+using Spectre.Console.Rendering;
+
+namespace Quorate.Lab.Sim;
+
+/// <summary>How worlds go by: a table that is drawn anew on a terminal, a line now and then elsewhere; and what came of them at the end.</summary>
+internal sealed class SimProgress(SimHunt hunt)
+{
+    private const int BarWidth = 32, KindsShown = 10;
+
+    public void Watch(Func<bool> done)
+    {
+        if (Console.IsOutputRedirected || !AnsiConsole.Profile.Capabilities.Ansi) WatchInLines(done);
+        else
+            AnsiConsole.Live(Table()).AutoClear(true).Start(context =>
+            {
+                while (!done())
+                {
+                    Thread.Sleep(100);
+                    foreach (string line in hunt.TakeLines()) AnsiConsole.WriteLine(line);
+                    context.UpdateTarget(Table());
+                }
+            });
+        TellLines();
+    }
+
+    /// <summary>Says what came of all, and with which code the command ends.</summary>
+    public int Close()
+    {
+        var f = hunt.Now;
+        if (f.FaultsByKind.Count > 0) Console.WriteLine("faults by kind: " + string.Join(", ", f.FaultsByKind.Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}"))));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.Worlds} worlds, {f.Broken} broken; {f.Faults:#,0} faults, {f.Operations:#,0} operations checked, {f.Undecided} histories undecided; {f.Micros / 1e6:#,0} simulated seconds in {f.Seconds:0.0} s; trace hash {f.Hash:x16}"));
+        bool early = hunt.Cancelled && f.Worlds < f.Wanted;
+        if (early) Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"stopped early: {f.Wanted - f.Worlds:#,0} of {f.Wanted:#,0} worlds were left"));
+        return f.Broken > 0 ? 1 : early ? 130 : 0;
+    }
+
+    // The first line soon, then ever more seldom, so that a long hunt fills no log.
+    private void WatchInLines(Func<bool> done)
+    {
+        double next = 2;
+        while (!done())
+        {
+            Thread.Sleep(100);
+            TellLines();
+            var f = hunt.Now;
+            if (f.Seconds < next) continue;
+            next = Math.Min(next * 2, next + 30);
+            Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.Seconds:0} s: {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {f.Broken} broken, {f.Micros / 1e6:#,0} simulated seconds, {f.Operations:#,0} operations, {f.Faults:#,0} faults{(f.Doing.Length > 0 ? "; " + f.Doing : "")}"));
+        }
+    }
+
+    private void TellLines()
+    {
+        foreach (string line in hunt.TakeLines()) Console.WriteLine(line);
+    }
+
+    private Rows Table()
+    {
+        var f = hunt.Now;
+        double part = f.Wanted == 0 ? 1 : (double)f.Worlds / f.Wanted;
+        int full = (int)(part * BarWidth);
+        double left = f.Worlds == 0 ? 0 : f.Seconds / part - f.Seconds;
+        var rows = new List<IRenderable>
+        {
+            new Markup(string.Create(CultureInfo.InvariantCulture, $"[green]{new string('━', full)}[/][grey]{new string('━', BarWidth - full)}[/] {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {(f.Broken == 0 ? "none broken" : $"[red]{f.Broken} broken[/]")}, {Span(left)} left")),
+            new Markup(string.Create(CultureInfo.InvariantCulture, $"{f.Micros / 1e6:#,0} simulated seconds ({f.Micros / 1e6 / Math.Max(f.Seconds, 0.1):#,0} a second), {f.Operations:#,0} operations checked, {f.Faults:#,0} faults")),
+            new Markup("[grey]" + Markup.Escape(string.Join(", ", f.FaultsByKind.Take(KindsShown).Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}"))) + (f.FaultsByKind.Count > KindsShown ? $" and {f.FaultsByKind.Count - KindsShown} kinds more" : "")) + "[/]"),
+        };
+        if (f.Doing.Length > 0) rows.Add(new Markup("[yellow]" + Markup.Escape(f.Doing) + "[/]"));
+        rows.Add(new Markup("[grey]Ctrl-C ends it[/]"));
+        return new Rows(rows);
+    }
+
+    private static string Span(double seconds) => seconds < 90 ? string.Create(CultureInfo.InvariantCulture, $"{seconds:0} s") : string.Create(CultureInfo.InvariantCulture, $"{seconds / 60:0} min");
+}

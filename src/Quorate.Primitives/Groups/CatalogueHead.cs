@@ -1,0 +1,84 @@
+namespace Quorate.Primitives.Groups;
+
+/// <summary>
+/// The catalogue's head row: which numbers partitions have had, and which of them are over for ever. Every change of the catalogue writes
+/// it, so that its version tells whether anything is new.
+/// <code>
+/// Byte format; Int32 next number; Int32 groups; Int32 a count, and so often Int32 first, Int32 last of the numbers that are gone
+/// </code>
+/// </summary>
+internal sealed class CatalogueHead
+{
+    private const byte Format = 1;
+    private readonly List<(int First, int Last)> _gone = []; // in order, and never side by side
+
+    /// <summary>The number of the next partition; the root has 0.</summary>
+    public int Next { get; private set; } = 1;
+
+    /// <summary>Rows of groups. A reader who finds fewer reads a state that is just being restored.</summary>
+    public int Groups { get; set; }
+
+    public static CatalogueHead Read(ReadOnlySpan<byte> value)
+    {
+        var r = new ByteReader(value);
+        bool isKnown = r.Byte() == Format;
+        var head = new CatalogueHead { Next = r.Int32(), Groups = r.Int32() };
+        for (int left = r.Count(8); left > 0; left--) head._gone.Add((r.Int32(), r.Int32()));
+        return isKnown && r.Ok && r.AtEnd ? head : throw new FunctionException(CatalogueRows.NewerRelease);
+    }
+
+    public byte[] Encode()
+    {
+        var w = new ByteWriter(64);
+        w.Byte(Format);
+        w.Int32(Next);
+        w.Int32(Groups);
+        w.Int32(_gone.Count);
+        foreach (var (first, last) in _gone)
+        {
+            w.Int32(first);
+            w.Int32(last);
+        }
+        return w.Written.ToArray();
+    }
+
+    /// <summary>Between the numbers that are known to be lost and the next one: who is away may have some more.</summary>
+    private const int Apart = 1_000_000;
+
+    /// <summary>Numbers that nobody has had; the first of them.</summary>
+    /// <param name="count">So many.</param>
+    /// <param name="held">
+    /// Above every number that members hold and this catalogue does not know: it was set back, and gave them out before that
+    /// (partitions.md §4.4). 0: there is none.
+    /// </param>
+    public int Take(int count, int held = 0)
+    {
+        if (held > Next) Next = held > int.MaxValue - Apart ? int.MaxValue : held + Apart;
+        if (Next > int.MaxValue - count) throw new FunctionException("the numbers of partitions are used up: no group can begin any more");
+        int first = Next;
+        Mutants.Swap(Mutant.CatalogueNumberTwice, ref count, count - 1);
+        Next += count;
+        return first;
+    }
+
+    public void AddGone(int first, int count)
+    {
+        int last = first + count - 1, at = 0;
+        while (at < _gone.Count && _gone[at].Last < first - 1) at++;
+        while (at < _gone.Count && _gone[at].First <= last + 1)
+        {
+            (first, last) = (Math.Min(first, _gone[at].First), Math.Max(last, _gone[at].Last));
+            _gone.RemoveAt(at);
+        }
+        _gone.Insert(at, (first, last));
+    }
+
+    /// <summary>A number that was never given out is not gone, either: this state may be an old one (partitions.md §4.4).</summary>
+    public bool IsGone(int partition)
+    {
+        bool isGone = false;
+        foreach (var (first, last) in _gone) isGone |= first <= partition && partition <= last;
+        Mutants.Swap(Mutant.CatalogueMissingIsGone, ref isGone, isGone || partition >= Next);
+        return isGone;
+    }
+}

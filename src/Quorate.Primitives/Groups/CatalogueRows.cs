@@ -1,0 +1,125 @@
+using System.Buffers.Binary;
+using System.Text;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Groups;
+
+/// <summary>
+/// The catalogue's rows. Names are in keys in small letters, so that two that differ in these alone are one.
+/// <code>
+/// (the empty key): CatalogueHead
+/// 1, name: GroupRow
+/// 2, name: UInt32 the highest epoch that any group of this name has named; it stays when the group goes. Without a name: of all names
+/// 3, first number of an offer (big-endian): the group's name; once one of its partitions was renewed, there is a row for each of them
+/// 4, number of a primary-backup partition (big-endian): who is primary, and who is in sync, as that protocol has it
+/// </code>
+/// </summary>
+internal static class CatalogueRows
+{
+    public const string NewerRelease = "a newer release wrote the catalogue of groups: upgrade this member";
+
+    private const byte Group = 1, Epoch = 2, Numbers = 3, Views = 4;
+
+    public static CatalogueHead Head(Rows rows) =>
+        rows.TryGet(default, out var head) ? CatalogueHead.Read(head.Value) : new CatalogueHead();
+
+    public static void Put(Rows rows, CatalogueHead head) => rows.Put(default, head.Encode());
+
+    public static GroupRow? Find(Rows rows, string name) =>
+        name.Length > 0 && rows.TryGet(Key(Group, name), out var row) ? Read(row) : null;
+
+    /// <summary>The group that was offered, or serves, this partition.</summary>
+    public static GroupRow? Find(Rows rows, int partition)
+    {
+        if (partition is <= 0 or int.MaxValue) return null;
+        if (!rows.TryGetBefore(Key(partition + 1), out var offer) || offer.Key is not [Numbers, ..]) return null;
+        return Find(rows, Encoding.UTF8.GetString(offer.Value)) is { } group && IndexOf(group, partition) >= 0 ? group : null;
+    }
+
+    /// <summary>The same, when the partition serves.</summary>
+    public static GroupRow? FindListed(Rows rows, int partition) =>
+        Find(rows, partition) is { } group && group.Partitions[IndexOf(group, partition)].StateIn(group) == GroupState.Listed
+        ? group : null;
+
+    public static int IndexOf(GroupRow group, int partition)
+    {
+        for (int i = 0; i < group.Partitions.Count; i++)
+            if (group.Partitions[i].Number == partition) return i;
+        return -1;
+    }
+
+    public static void Put(Rows rows, GroupRow group) => rows.Put(Key(Group, group.Name), group.Encode());
+
+    public static void Delete(Rows rows, GroupRow group) => rows.Delete(Key(Group, group.Name));
+
+    /// <summary>All groups, in order of their names.</summary>
+    public static List<GroupRow> All(Rows rows)
+    {
+        var all = new List<GroupRow>();
+        var scan = rows.Scan([Group]);
+        while (scan.TryNext(out var row) && row.Key[0] == Group) all.Add(Read(row));
+        return all;
+    }
+
+    /// <summary>Null: nothing has changed since the partition began.</summary>
+    public static byte[]? View(Rows rows, int partition) => rows.TryGet(Key(partition, Views), out var row) ? row.Value.ToArray() : null;
+
+    public static void PutView(Rows rows, int partition, byte[] view) => rows.Put(Key(partition, Views), view);
+
+    public static void DeleteViews(Rows rows, GroupRow group)
+    {
+        foreach (var partition in group.Partitions)
+            if (group.Protocol == GroupRow.PrimaryBackup) rows.Delete(Key(partition.Number, Views));
+    }
+
+    /// <summary>0: no group of this name has named any, and none that was forgotten with its cluster can have.</summary>
+    public static uint HighestEpoch(Rows rows, string name)
+    {
+        uint own = rows.TryGet(Key(Epoch, name), out var row) ? BinaryPrimitives.ReadUInt32LittleEndian(row.Value) : 0;
+        return name.Length == 0 ? own : Math.Max(own, HighestEpoch(rows, ""));
+    }
+
+    public static uint HighestEpochOfAll(Rows rows)
+    {
+        rows.LiftBudget(); // there is one row for each name that a group ever had, and recovery must not fail
+        uint highest = 0;
+        var scan = rows.Scan([Epoch]);
+        while (scan.TryNext(out var row) && row.Key[0] == Epoch)
+            highest = Math.Max(highest, BinaryPrimitives.ReadUInt32LittleEndian(row.Value));
+        return highest;
+    }
+
+    public static void PutEpoch(Rows rows, string name, uint epoch)
+    {
+        Span<byte> value = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(value, epoch);
+        rows.Put(Key(Epoch, name), value);
+    }
+
+    public static void AddOffer(Rows rows, GroupRow group) => rows.Put(Key(group.Partitions[0].Number), Encoding.UTF8.GetBytes(group.Name));
+
+    public static void RemoveOffer(Rows rows, GroupRow group)
+    {
+        foreach (var partition in group.Partitions)
+            if (rows.TryGet(Key(partition.Number), out _)) rows.Delete(Key(partition.Number));
+    }
+
+    /// <summary>The numbers of these partitions do not follow one another any more.</summary>
+    public static void AddOfEach(Rows rows, GroupRow group)
+    {
+        foreach (var partition in group.Partitions) rows.Put(Key(partition.Number), Encoding.UTF8.GetBytes(group.Name));
+    }
+
+    private static GroupRow Read(in Row row) =>
+        GroupRow.Decode(row.Value) is { } group ? group with { Version = row.Version } : throw new FunctionException(NewerRelease);
+
+    private static byte[] Key(byte what, string name) => [what, .. Encoding.UTF8.GetBytes(name.ToLowerInvariant())];
+
+    private static byte[] Key(int number, byte what = Numbers)
+    {
+        byte[] key = new byte[1 + sizeof(int)];
+        key[0] = what;
+        BinaryPrimitives.WriteInt32BigEndian(key.AsSpan(1), number);
+        return key;
+    }
+}

@@ -1,0 +1,162 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Groups;
+
+/// <summary>
+/// Replicas move (partitions.md §4.3). A partition has one move at a time, from <see cref="GroupOperation.Move"/> to
+/// <see cref="GroupOperation.Moved"/>. One that was called off ends in the same way before the next begins: a word of the first that is
+/// still on its way would else be taken for one of the second.
+/// </summary>
+internal sealed partial class GroupCatalogue
+{
+    private AnswerCode Move(ref ByteReader r, Rows rows)
+    {
+        int partition = r.Int32();
+        long version = r.Int64();
+        var coming = ClusterConfiguration.Decode(r.Sized());
+        var going = new ReplicaId(r.Byte());
+        if (r.Failed || coming is not { Members.Length: <= 1 }) return AnswerCode.Invalid; // whoever called says so
+        if (CatalogueRows.FindListed(rows, partition) is not { } group || group.Version != version) return AnswerCode.No;
+        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        bool mayResize = rows.Level >= RulesLevel.V1;
+        if (coming.Members is [var newcomer])
+        {
+            if (WhyNot(at, newcomer, going, mayResize) is { } why) throw new FunctionException(why);
+            newcomer = newcomer with { Voter = true, Returning = false };
+            Begin(rows, group, at with { Coming = newcomer, Going = at.Present.Find(going), Moves = at.Moves + 1 });
+            return AnswerCode.Done;
+        }
+        if (mayResize && at is { IsMoving: false, Present.Members.Length: > 1 } && at.Present.Find(going) is { } surplus)
+        {
+            Begin(rows, group, at with { Going = surplus, Moves = at.Moves + 1 });
+            return AnswerCode.Done;
+        }
+        if (at.Coming is not { } left || left.Id != going)
+            throw new FunctionException($"member {going.Value} does not come to partition {partition}: that cannot be called off");
+        Begin(rows, group, at with { Coming = null, Going = left, Moves = at.Moves + 1 });
+        return AnswerCode.Done;
+    }
+
+    private void Begin(Rows rows, GroupRow group, GroupPartition moving)
+    {
+        if (group.Protocol != GroupRow.PrimaryBackup)
+        {
+            Change(rows, group, moving);
+            return;
+        }
+        byte[] view = ViewOf(rows, group, moving);
+        Seat(rows, group, moving, moving.Coming is { } coming ? Views.Admit(view, coming) : view);
+    }
+
+    private static string? WhyNot(GroupPartition at, ConfiguredMember coming, ReplicaId going, bool mayResize)
+    {
+        bool hasLeft = at.HasLeft(coming.Id, coming.Directory);
+        Mutants.Swap(Mutant.MoveTakesFormerDirectory, ref hasLeft, false);
+        return at.IsMoving ? $"a replica of partition {at.Number} is moving: the next one can when it is there"
+            : at.Present.Find(going) is null && !(mayResize && going.IsNone)
+                ? $"member {going.Value} does not hold partition {at.Number}: it cannot give it up"
+            : at.Present.Find(coming.Id) is not null ? $"member {coming.Id.Value} holds partition {at.Number} already"
+            : hasLeft ? $"member {coming.Id.Value} has given partition {at.Number} up under this directory id, which cannot hold it again"
+            : null;
+    }
+
+    private static AnswerCode Moved(ref ByteReader r, Rows rows)
+    {
+        int partition = r.Int32(), move = r.Int32();
+        long index = r.Int64();
+        var present = ClusterConfiguration.Decode(r.Sized());
+        if (r.Failed || present is null) return AnswerCode.Invalid; // whoever called says so
+        if (CatalogueRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
+        if (group.Protocol == GroupRow.PrimaryBackup) return AnswerCode.No; // its row says who holds it
+        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        Mutants.Swap(Mutant.MovedOfAnotherMove, ref move, at.Moves);
+        if (move != at.Moves || index <= at.PresentAt || !at.IsSettledBy(present) || !at.IsNews(present)) return AnswerCode.No;
+        Change(rows, group, at with
+        {
+            Present = present, PresentAt = index, Coming = null, Going = null,
+            Left = at.Going is { } gone ? [.. at.Left, (gone.Id, gone.Directory)] : at.Left,
+        });
+        return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// A member that lost its directory while it was to go: the row knows the old one, and no word named the new one. Its own state of
+    /// the catalogue may be old, so it asks, and is judged by this one.
+    /// </summary>
+    private static AnswerCode Stray(ref ByteReader r, Rows rows)
+    {
+        int partition = r.Int32();
+        var id = new ReplicaId(r.Byte());
+        ulong directory = r.UInt64();
+        if (r.Failed || CatalogueRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
+        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        bool isWanted = at.Names(id);
+        Mutants.Swap(Mutant.StrayBelievesItself, ref isWanted, false);
+        if (isWanted) return AnswerCode.No;
+        if (!at.HasLeft(id, directory)) Change(rows, group, at with { Left = [.. at.Left, (id, directory)] });
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Drain(ref ByteReader r, Rows rows)
+    {
+        byte member = r.Byte();
+        bool drains = r.Bool();
+        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        foreach (var group in CatalogueRows.All(rows))
+        {
+            if (group.Drained.Contains(member) == drains) continue;
+            var others = group.Drained.Where(m => m != member);
+            Change(rows, group with { Drained = [.. drains ? others.Append(member) : others] });
+        }
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode SetReplicas(ref ByteReader r, Rows rows)
+    {
+        var arguments = r;
+        string name = r.Text();
+        int replicas = r.Int32();
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+        var group = CatalogueRows.Find(rows, name);
+        string? why = rows.Level < RulesLevel.V1 ? "not every member is known to run release 0.2.0: upgrade and start all members"
+            : group is null ? "there is no such group; \"quorate groups\" lists them"
+            : group.Name != name ? $"the group is named \"{group.Name}\": use that spelling" // permissions apply to names as written
+            : group.Protocol == GroupRow.Gossip ? "every member holds all of a gossip group"
+            : group.State == GroupState.Leaving ? "the group was deleted"
+            : group.State != GroupState.Listed ? "the group is still being created: wait for it, or delete it"
+            : Refusal(name, group.Protocol, group.PartitionCount, replicas);
+        if (why is not null) throw new FunctionException($"cannot change the replicas of group \"{name}\": {why}");
+        if (rows.GroupChecks!.WhyNot(GroupOperation.SetReplicas, arguments, CatalogueRows.All(rows)) is { } full)
+            throw new FunctionException(full);
+        if (group!.Replicas != replicas) Change(rows, group with { Replicas = replicas });
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Balance(ref ByteReader r, Rows rows)
+    {
+        bool balances = r.Bool();
+        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        foreach (var group in CatalogueRows.All(rows))
+            if (group.Balances != balances) Change(rows, group with { Balances = balances });
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Explain(ref ByteReader r, Rows rows)
+    {
+        string name = r.Text();
+        long version = r.Int64();
+        string why = r.Text();
+        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (CatalogueRows.Find(rows, name) is not { State: GroupState.Listed or GroupState.Leaving } group || group.Version != version)
+            return AnswerCode.No;
+        if (why != group.Trouble) Change(rows, group with { Trouble = why });
+        return AnswerCode.Done;
+    }
+
+    private static void Change(Rows rows, GroupRow group, GroupPartition partition)
+    {
+        var partitions = group.Partitions.ToArray();
+        partitions[CatalogueRows.IndexOf(group, partition.Number)] = partition;
+        Change(rows, group with { Partitions = partitions });
+    }
+}

@@ -1,0 +1,124 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Groups;
+
+/// <summary>
+/// Partitions of the levels mapped and memory that all have forgotten begin anew, empty (partitions.md §4.6).
+/// <code>
+/// 1. Whoever leads the root hears that nobody can go on, and says Lost. From then on the partition is leaving: no member begins it again.
+/// 2. Each member ends what it has of it and says Over, also one whose directory is not known here.
+/// 3. When nobody is left who could confirm anything, and one longest session time-out later, whoever leads the root says Renew: the same
+///    slots get a partition under a new number, above every epoch that the old one can have named.
+/// 4. Its members write down that they hold it, as at the first founding. Then it is listed, and begins.
+/// </code>
+/// </summary>
+internal sealed partial class GroupCatalogue
+{
+    private AnswerCode Lose(ref ByteReader r, Rows rows)
+    {
+        if (FindIn(ref r, rows, GroupState.Listed) is not var (group, at)) return AnswerCode.No;
+        if (!group.IsForgetful)
+            throw new FunctionException($"partition {at.Number} is on disks: it is never given up by itself");
+        if (group.Protocol == GroupRow.PrimaryBackup && SomebodyHasAll(rows, group, at)) return AnswerCode.No;
+        Change(rows, group, at with { State = GroupState.Leaving, Said = [], Emptied = [] });
+        return AnswerCode.Done;
+    }
+
+    /// <summary>By primary-backup's row. Who is being removed from the cluster, and does not run, is not waited for.</summary>
+    private bool SomebodyHasAll(Rows rows, GroupRow group, GroupPartition at) => !IsLeft(rows, group, at with { Said = [] })
+        && views?.IsLeft(ViewOf(rows, group, at), id => !group.Drained.Contains(id.Value)) != false; // somebody else is among them
+
+    private AnswerCode Renew(ref ByteReader r, Rows rows)
+    {
+        var found = FindIn(ref r, rows, GroupState.Leaving, GroupState.Offered);
+        var offered = ClusterConfiguration.Decode(r.Sized());
+        int held = r.AtEnd ? 0 : r.Int32();
+        if (r.Failed || found is not var (group, at)) return AnswerCode.No;
+        if (offered is not { VoterCount: > 0 } planned)
+            throw new FunctionException("what is offered for a partition is no configuration");
+        bool isLeft = at.State == GroupState.Offered || IsLeft(rows, group, at);
+        Mutants.Swap(Mutant.RenewedBesideTheOld, ref isLeft, true);
+        if (!isLeft)
+            throw new FunctionException($"partition {at.Number} of \"{group.Name}\" may still serve: its members must end it first");
+        uint epoch = Math.Max(CatalogueRows.HighestEpoch(rows, group.Name), group.LastEpochOf(at)) + 1;
+        Mutants.Swap(Mutant.RenewedInOldEpoch, ref epoch, group.EpochOf(at));
+        if (epoch >= MostEpoch - group.EpochsAhead)
+            throw new FunctionException($"the versions of \"{group.Name}\" are used up: take another group");
+        var head = CatalogueRows.Head(rows);
+        CatalogueRows.RemoveOffer(rows, group);
+        CatalogueRows.DeleteViews(rows, group with { Partitions = [at] });
+        head.AddGone(at.Number, 1);
+        var partitions = group.Partitions.ToArray();
+        partitions[CatalogueRows.IndexOf(group, at.Number)] = new GroupPartition(head.Take(1, held), planned, [])
+        {
+            State = GroupState.Offered, Epoch = epoch,
+        };
+        group = group with { Partitions = partitions };
+        CatalogueRows.AddOfEach(rows, group);
+        CatalogueRows.PutEpoch(rows, group.Name, epoch);
+        CatalogueRows.Put(rows, head);
+        CatalogueRows.Put(rows, group);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode NameEpoch(ref ByteReader r, Rows rows)
+    {
+        int partition = r.Int32();
+        uint epoch = r.UInt32();
+        if (r.Failed || CatalogueRows.Find(rows, partition) is not { } group) return AnswerCode.No;
+        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        if (epoch >= MostEpoch - group.EpochsAhead || epoch + group.EpochsAhead / 2 <= group.LastEpochOf(at)) return AnswerCode.No;
+        Change(rows, group, at with { LastEpoch = epoch + group.EpochsAhead });
+        return AnswerCode.Done;
+    }
+
+    /// <summary>The group is deleted, and its members may have forgotten which epochs they have named.</summary>
+    private static void KeepEpochs(Rows rows, GroupRow group)
+    {
+        if (!group.IsForgetful) return;
+        uint last = Math.Min(group.Partitions.Max(p => group.LastEpochOf(p)), MostEpoch);
+        if (last > CatalogueRows.HighestEpoch(rows, group.Name)) CatalogueRows.PutEpoch(rows, group.Name, last);
+    }
+
+    /// <summary>Nobody can confirm anything in this partition any more.</summary>
+    private bool IsLeft(Rows rows, GroupRow group, GroupPartition at) =>
+        group.Protocol != GroupRow.PrimaryBackup || views is null ? at.IsLeft
+        : views.IsLeft(ViewOf(rows, group, at), at.HasSaidOver);
+
+    /// <summary>
+    /// A member has ended a partition that it may have forgotten, with another directory than the one that is known: nobody has that any
+    /// more. Null: there is no such member, or the partition is on disks, where the known directory may come back.
+    /// </summary>
+    private static GroupRow? SayEmptied(GroupRow group, int partition, byte member)
+    {
+        int index = CatalogueRows.IndexOf(group, partition);
+        var at = group.Partitions[index];
+        if (!group.IsForgetful || !at.Names(new ReplicaId(member))) return null;
+        if (at.HasSaidOver(new ReplicaId(member))) return group;
+        var partitions = group.Partitions.ToArray();
+        partitions[index] = at with { Emptied = [.. at.Emptied, member] };
+        return group with { Partitions = partitions };
+    }
+
+    /// <summary>The partition is listed when all its members have written down that they hold it.</summary>
+    private static GroupRow BegunAgain(GroupRow group, int partition)
+    {
+        int index = CatalogueRows.IndexOf(group, partition);
+        var at = group.Partitions[index];
+        if (at.State != GroupState.Offered || !at.Formed.Members.All(m => at.Said.Contains(m.Id.Value))) return group;
+        var partitions = group.Partitions.ToArray();
+        partitions[index] = at with { State = GroupState.Listed };
+        return group with { Partitions = partitions };
+    }
+
+    /// <summary>A partition that is in one of these states, in a listed group that has not changed since.</summary>
+    private static (GroupRow, GroupPartition)? FindIn(ref ByteReader r, Rows rows, params ReadOnlySpan<GroupState> states)
+    {
+        int partition = r.Int32();
+        long version = r.Int64();
+        if (r.Failed || CatalogueRows.Find(rows, partition) is not { State: GroupState.Listed } group) return null;
+        if (group.Version != version) return null;
+        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        return states.Contains(at.State) ? (group, at) : null;
+    }
+}

@@ -1,0 +1,80 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Groups;
+
+/// <summary>
+/// The rows of primary-backup partitions, which say who is primary and who is in sync. Such a row is the partition's configuration, too:
+/// a replica moves by changes of it (partitions.md §7).
+/// </summary>
+internal sealed partial class GroupCatalogue
+{
+    /// <summary>What is refused may change the row as well: the answer is the row, and nobody waits for another one.</summary>
+    private AnswerCode ChangeView(ref ByteReader r, Rows rows)
+    {
+        int partition = r.Int32();
+        var request = r.Sized();
+        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (CatalogueRows.FindListed(rows, partition) is not { Protocol: GroupRow.PrimaryBackup } group) return AnswerCode.No;
+        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        if (Views.Judge(ViewOf(rows, group, at), request) is not { } next) return AnswerCode.No;
+        Seat(rows, group, at, next);
+        return AnswerCode.Done;
+    }
+
+    private IViewRules Views => views ?? throw new FunctionException("the leader's release does not know primary-backup");
+
+    private byte[] ViewOf(Rows rows, GroupRow group, GroupPartition at) =>
+        CatalogueRows.View(rows, at.Number) ?? Views.Found(at.Formed, group.IsAsynchronous);
+
+    private AnswerCode Promote(ref ByteReader r, Rows rows)
+    {
+        string name = r.Text();
+        int partition = r.Int32();
+        var member = new ReplicaId(r.Byte());
+        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (CatalogueRows.FindListed(rows, partition) is not { } group || group.Name != name)
+            throw new FunctionException($"the group \"{name}\" has no partition {partition}: quorate groups names those that wait");
+        if (group.Protocol != GroupRow.PrimaryBackup)
+            throw new FunctionException($"{group.Protocol} chooses its leaders by itself: start members until most are there");
+        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        if (!at.Names(member)) throw new FunctionException($"member {member.Value} does not hold partition {partition}");
+        if (Views.Promote(ViewOf(rows, group, at), member, out string refusal) is not { } next)
+            throw new FunctionException($"partition {partition} is not given to member {member.Value}: {refusal}");
+        Seat(rows, group, at, next);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// Writes a row. Who is to go leaves with the first one that does not need him any more: so nobody has to ask for it, and between two
+    /// rows nothing can go wrong.
+    /// </summary>
+    private void Seat(Rows rows, GroupRow group, GroupPartition at, byte[] view)
+    {
+        var next = at;
+        if (at.Going is { } going && Views.Dismiss(view, going.Id, at.Coming) is { } without)
+        {
+            ulong last = Views.DirectoryOf(view, going.Id);
+            var left = at.Left.Append((going.Id, going.Directory));
+            if (last != 0 && last != going.Directory) left = left.Append((going.Id, last));
+            next = at with { Present = at.Wanted, Coming = null, Going = null, Left = [.. left] };
+            view = without;
+        }
+        else if (at is { Going: null, Coming: { } added } && Views.IsInSync(view, added))
+            next = at with { Present = at.Wanted, Coming = null };
+        CatalogueRows.PutView(rows, at.Number, view);
+        next = WithDirectories(next, view);
+        if (!ReferenceEquals(next.Present, at.Present)) next = next with { PresentAt = at.PresentAt + 1 };
+        if (group.Partitions.Contains(next)) CatalogueRows.Put(rows, CatalogueRows.Head(rows)); // its version tells that something is new
+        else Change(rows, group, next);
+    }
+
+    /// <summary>A member may have come back with another directory: what it says when the group is deleted counts by that one.</summary>
+    private GroupPartition WithDirectories(GroupPartition at, byte[] view)
+    {
+        var present = at.Present;
+        foreach (var m in at.Present.Members)
+            if (Views.DirectoryOf(view, m.Id) is not 0 and var known && known != m.Directory)
+                present = present.With(m with { Directory = known });
+        return ReferenceEquals(present, at.Present) ? at : at with { Present = present };
+    }
+}

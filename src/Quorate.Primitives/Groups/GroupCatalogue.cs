@@ -1,0 +1,311 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Groups;
+
+/// <summary>
+/// The catalogue of partition groups (partitions.md §4): which there are, and where each is in its life. <see cref="GroupOperation"/> says
+/// what its commands mean, <see cref="CatalogueRows"/> what it writes.
+/// This part: how groups begin and end. Others: .Moves, .Views, .Renewal, .Recovery.
+/// </summary>
+internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimitive
+{
+    /// <summary>The upper half of a version, which is never below 0.</summary>
+    private const uint MostEpoch = int.MaxValue;
+
+    public static IReadOnlyList<string> Protocols { get; } = ["raft", "multi-paxos", "zab", GroupRow.PrimaryBackup, GroupRow.Gossip];
+
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        ThrowIfElsewhere(rows);
+        if (!rows.IsLed) throw new FunctionException("partition groups need a cluster that one member leads: raft, multi-paxos or zab");
+        return (GroupOperation)operation switch
+        {
+            GroupOperation.Create => Create(ref arguments, rows, answer),
+            GroupOperation.Delete => Delete(ref arguments, rows),
+            GroupOperation.Offer => Offer(ref arguments, rows),
+            GroupOperation.Ready => Ready(ref arguments, rows),
+            GroupOperation.Over => Over(ref arguments, rows),
+            GroupOperation.Forget => Forget(ref arguments, rows),
+            GroupOperation.View => ChangeView(ref arguments, rows),
+            GroupOperation.Move => Move(ref arguments, rows),
+            GroupOperation.Moved => Moved(ref arguments, rows),
+            GroupOperation.Stray => Stray(ref arguments, rows),
+            GroupOperation.Drain => Drain(ref arguments, rows),
+            GroupOperation.Balance => Balance(ref arguments, rows),
+            GroupOperation.Explain => Explain(ref arguments, rows),
+            GroupOperation.Lost => Lose(ref arguments, rows),
+            GroupOperation.Renew => Renew(ref arguments, rows),
+            GroupOperation.Epoch => NameEpoch(ref arguments, rows),
+            GroupOperation.Promote => Promote(ref arguments, rows),
+            GroupOperation.BeginAnew => BeginAnew(ref arguments, rows, answer),
+            GroupOperation.Abandon => Abandon(ref arguments, rows),
+            GroupOperation.SetReplicas => SetReplicas(ref arguments, rows),
+            _ => throw new FunctionException("the leader's release knows no such change of groups"),
+        };
+    }
+
+    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        ThrowIfElsewhere(rows);
+        if ((GroupOperation)operation != GroupOperation.Read)
+            throw new FunctionException("this member's release does not know this question about groups");
+        string name = arguments.Text();
+        var found = name == GroupRow.AllWithHealth ? rows.GroupChecks!.WithHealth()
+            : name.Length == 0 ? CatalogueRows.All(rows) : CatalogueRows.Find(rows, name) is { } one ? [one] : [];
+        answer.Int32(found.Count);
+        foreach (var group in found) answer.Sized(group.Encode());
+        return AnswerCode.Done;
+    }
+
+    public void Ended(in Row row, Rows rows)
+    {
+        // Its rows belong to nobody.
+    }
+
+    /// <summary>There is one catalogue: a second one would give out the same numbers.</summary>
+    private static void ThrowIfElsewhere(Rows rows)
+    {
+        if (!rows.Name.SequenceEqual(GroupRow.CatalogueKey))
+            throw new FunctionException($"the catalogue of groups has the name \"{GroupRow.CatalogueName}\"");
+    }
+
+    private static AnswerCode Create(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        var arguments = r;
+        if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // whoever called says so
+        string name = wanted.Name, protocol = wanted.Protocol;
+        var head = CatalogueRows.Head(rows);
+        if ((Refusal(name, protocol, wanted.PartitionCount, wanted.Replicas) ?? RefusalOf(wanted.Storage)) is { } refusal)
+            throw new FunctionException(refusal);
+        if (wanted.IsAsynchronous && protocol != GroupRow.PrimaryBackup)
+            throw new FunctionException($"{protocol} waits for most replicas, always: only {GroupRow.PrimaryBackup} can be asynchronous");
+        if (CatalogueRows.Find(rows, name) is { } other) throw new FunctionException(Taken(other));
+        if (head.Groups >= GroupRow.MostGroups)
+            throw new FunctionException($"a cluster has at most {GroupRow.MostGroups} groups: delete one that nobody needs");
+        uint highest = CatalogueRows.HighestEpoch(rows, name);
+        Mutants.Swap(Mutant.CatalogueEpochBack, ref highest, 0u);
+        if (highest >= MostEpoch) throw new FunctionException($"the versions of groups named \"{name}\" are used up: take another name");
+        head.Groups++;
+        CatalogueRows.Put(rows, head);
+        if (protocol == GroupRow.Gossip)
+        {
+            CatalogueRows.Put(rows, new GroupRow
+            {
+                Name = name, State = GroupState.Listed, Protocol = protocol, PartitionCount = 0, Replicas = 0, Storage = GroupRow.Memory,
+                Epoch = highest + 1,
+            });
+            answer.Int64(rows.Version);
+            return AnswerCode.Done;
+        }
+        var others = CatalogueRows.All(rows);
+        if (rows.GroupChecks!.WhyNot(GroupOperation.Create, arguments, others) is { } full) throw new FunctionException(full);
+        byte[] drained = [.. others.SelectMany(static g => g.Drained).Distinct()];
+        CatalogueRows.Put(rows, wanted with { Epoch = highest + 1, Drained = drained });
+        answer.Int64(rows.Version);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>Why there can be no such group, in a line; null when there can.</summary>
+    internal static string? Refusal(string name, string protocol, int partitions, int replicas)
+    {
+        bool isName = name.Length is > 0 and <= GroupRow.MostNameBytes;
+        if (!isName || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
+            return $"a group's name has 1 to {GroupRow.MostNameBytes} letters, digits, \"-\", \"_\" and \".\": take such a name";
+        if (name.Equals(GroupRow.DefaultName, StringComparison.OrdinalIgnoreCase))
+            return $"\"{GroupRow.DefaultName}\" is the group that every cluster has: take another name";
+        if (!Protocols.Contains(protocol))
+            return $"a group's protocol is one of {string.Join(", ", Protocols)}, and not \"{protocol}\"";
+        if (partitions is < 1 or > GroupRow.MostPartitions)
+            return $"a group has 1 to {GroupRow.MostPartitions} partitions, and not {partitions}";
+        return replicas is >= 0 and <= GroupRow.MostReplicas ? null
+            : $"a partition has 1 to {GroupRow.MostReplicas} replicas, and not {replicas}; 0 is three, or as many as there are members";
+    }
+
+    internal static string? RefusalOf(string storage) => storage switch
+    {
+        GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory => null,
+        _ => $"a group's storage is \"{GroupRow.Disk}\", \"{GroupRow.Mapped}\" or \"{GroupRow.Memory}\", and not \"{storage}\"",
+    };
+
+    private static string Taken(GroupRow other) => other.State == GroupState.Leaving
+        ? $"the group \"{other.Name}\" was deleted, and its name is being freed: try again in a minute, or take another name"
+        : $"there is a group \"{other.Name}\" already: use it, delete it first, or take another name";
+
+    private static AnswerCode Delete(ref ByteReader r, Rows rows)
+    {
+        string name = r.Text();
+        bool isForced = !r.AtEnd && r.Bool();
+        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (name.Equals(GroupRow.DefaultName, StringComparison.OrdinalIgnoreCase))
+            throw new FunctionException($"\"{GroupRow.DefaultName}\" is the group that every cluster has: it cannot be deleted");
+        if (CatalogueRows.Find(rows, name) is not { } group) return AnswerCode.No;
+        if (group.Name != name) // rights are to names as they are written
+            throw new FunctionException($"the group is named \"{group.Name}\", and not \"{name}\": delete it by that name");
+        if (group.Protocol == GroupRow.Gossip)
+        {
+            CatalogueRows.PutEpoch(rows, group.Name, group.Epoch); // the next one of this name is another group
+            Remove(rows, group);
+            return AnswerCode.Done;
+        }
+        if (group.State == GroupState.Leaving)
+        {
+            if (isForced && !group.IsForced) Change(rows, group with { IsForced = true });
+            return AnswerCode.Done;
+        }
+        if (group.State == GroupState.Listed)
+        {
+            var nobody = group.Partitions.Select(p => p with { Said = [], Emptied = [] });
+            KeepEpochs(rows, group);
+            Change(rows, group with { State = GroupState.Leaving, IsForced = isForced, Trouble = "", Partitions = [.. nobody] });
+        }
+        else Remove(rows, group);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Offer(ref ByteReader r, Rows rows)
+    {
+        string name = r.Text();
+        long version = r.Int64();
+        var planned = new ClusterConfiguration[r.Count(4)];
+        for (int i = 0; i < planned.Length; i++)
+        {
+            planned[i] = ClusterConfiguration.Decode(r.Sized())
+                ?? throw new FunctionException("what is offered for a partition is no configuration");
+        }
+        string why = planned.Length == 0 ? r.Text() : "";
+        int held = r.AtEnd ? 0 : r.Int32();
+        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (CatalogueRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
+        if (group.State is not (GroupState.Wanted or GroupState.Offered))
+            throw new FunctionException($"the group \"{name}\" has its partitions: only one that has not begun is offered");
+        if (planned.Length == 0)
+        {
+            if (why != group.Trouble) Change(rows, group with { Trouble = why });
+            return AnswerCode.Done;
+        }
+        if (planned.Length != group.PartitionCount || planned.Any(p => p.VoterCount == 0))
+            throw new FunctionException($"the group \"{name}\" wants {group.PartitionCount} partitions, each with voters");
+        var head = CatalogueRows.Head(rows);
+        EndNumbers(rows, head, group);
+        int first = head.Take(planned.Length, held);
+        var partitions = planned.Select((p, i) => new GroupPartition(first + i, p, []));
+        group = group with { State = GroupState.Offered, Trouble = "", Partitions = [.. partitions] };
+        CatalogueRows.AddOffer(rows, group);
+        CatalogueRows.Put(rows, head);
+        CatalogueRows.Put(rows, group);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Ready(ref ByteReader r, Rows rows)
+    {
+        int partition = r.Int32();
+        byte member = r.Byte();
+        ulong directory = r.UInt64();
+        if (r.Failed || CatalogueRows.Find(rows, partition) is not { State: GroupState.Offered or GroupState.Listed } group)
+            return AnswerCode.No;
+        if (Say(group, partition, member, directory) is not { } said) return AnswerCode.No;
+        if (ReferenceEquals(said, group)) return AnswerCode.Done;
+        if (group.State == GroupState.Listed)
+        {
+            Change(rows, BegunAgain(said, partition));
+            return AnswerCode.Done;
+        }
+        bool all = said.Partitions.All(p => p.Formed.Members.All(m => p.Said.Contains(m.Id.Value)));
+        Mutants.Swap(Mutant.CatalogueListedEarly, ref all, said.Partitions.All(p => p.MostHaveSaid));
+        Change(rows, all ? said with { State = GroupState.Listed, Trouble = "" } : said);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Over(ref ByteReader r, Rows rows)
+    {
+        int partition = r.Int32();
+        byte member = r.Byte();
+        ulong directory = r.UInt64();
+        uint epoch = r.UInt32();
+        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (CatalogueRows.Find(rows, partition) is not { } group)
+        {
+            return CatalogueRows.Head(rows).IsGone(partition) ? AnswerCode.Done
+                : throw new FunctionException($"there is no partition {partition}: it cannot be over");
+        }
+        if (group.Partitions[CatalogueRows.IndexOf(group, partition)].StateIn(group) != GroupState.Leaving)
+            throw new FunctionException($"partition {partition} belongs to the group \"{group.Name}\", which was not deleted");
+        if (epoch > MostEpoch) throw new FunctionException($"{epoch} is no epoch");
+        if ((Say(group, partition, member, directory) ?? SayEmptied(group, partition, member)) is not { } said) return AnswerCode.No;
+        uint highest = CatalogueRows.HighestEpoch(rows, group.Name), named = Math.Max(epoch, group.Epoch);
+        if (named > highest) CatalogueRows.PutEpoch(rows, group.Name, named);
+        if (named > highest || !ReferenceEquals(said, group)) Change(rows, said);
+        return AnswerCode.Done;
+    }
+
+    private AnswerCode Forget(ref ByteReader r, Rows rows)
+    {
+        string name = r.Text();
+        long version = r.Int64();
+        if (r.Failed || CatalogueRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
+        if (group.State != GroupState.Leaving) throw new FunctionException($"the group \"{name}\" was not deleted: it cannot be forgotten");
+        var living = group.Partitions.FirstOrDefault(p => !IsLeft(rows, group, p));
+        Mutants.Swap(Mutant.CatalogueForgetsEarly, ref living, null);
+        if (living is not null)
+            throw new FunctionException($"partition {living.Number} of \"{name}\" may still serve: its members must end it first");
+        Remove(rows, group);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Abandon(ref ByteReader r, Rows rows)
+    {
+        int partition = r.Int32();
+        long version = r.Int64();
+        if (r.Failed || CatalogueRows.Find(rows, partition) is not { State: GroupState.Leaving } group || group.Version != version)
+            return AnswerCode.No;
+        bool isForced = group.IsForced;
+        Mutants.Swap(Mutant.AbandonedWithoutForce, ref isForced, true);
+        if (!isForced) throw new FunctionException($"\"{group.Name}\" was not deleted by force: its members must end it");
+        // Nobody says any more which epochs it has named, and it may name more while somebody cut off goes on with it.
+        uint highest = CatalogueRows.HighestEpoch(rows, group.Name);
+        foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
+        CatalogueRows.PutEpoch(rows, group.Name, Math.Min(highest + UnknownEpochs, MostEpoch));
+        Change(rows, group, group.Partitions[CatalogueRows.IndexOf(group, partition)].Abandoned);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// The group when this member has said it, too; the same one when it had. Null: it is no member of the partition, or its directory is
+    /// another one than that which was chosen, and what the chosen one wrote down may be lost (storage.md §6.3).
+    /// </summary>
+    private static GroupRow? Say(GroupRow group, int partition, byte member, ulong directory)
+    {
+        int index = CatalogueRows.IndexOf(group, partition);
+        var at = group.Partitions[index];
+        bool isNamed = at.Names(new ReplicaId(member), directory);
+        Mutants.Swap(Mutant.CatalogueAnyDirectory, ref isNamed, at.Names(new ReplicaId(member)));
+        if (!isNamed) return null;
+        if (at.Said.Contains(member)) return group;
+        var partitions = group.Partitions.ToArray();
+        partitions[index] = at with { Said = [.. at.Said, member] };
+        return group with { Partitions = partitions };
+    }
+
+    private static void Change(Rows rows, GroupRow group)
+    {
+        CatalogueRows.Put(rows, CatalogueRows.Head(rows)); // its version tells that something is new
+        CatalogueRows.Put(rows, group);
+    }
+
+    private static void Remove(Rows rows, GroupRow group)
+    {
+        var head = CatalogueRows.Head(rows);
+        EndNumbers(rows, head, group);
+        head.Groups--;
+        CatalogueRows.Put(rows, head);
+        CatalogueRows.Delete(rows, group);
+    }
+
+    private static void EndNumbers(Rows rows, CatalogueHead head, GroupRow group)
+    {
+        if (group.Partitions.Count == 0) return;
+        CatalogueRows.RemoveOffer(rows, group);
+        CatalogueRows.DeleteViews(rows, group);
+        foreach (var partition in group.Partitions) head.AddGone(partition.Number, 1);
+    }
+}

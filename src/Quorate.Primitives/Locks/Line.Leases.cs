@@ -1,0 +1,56 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Locks;
+
+/// <summary>
+/// Locks for callers without a session: what is held belongs to nobody from then on, ends by its time, and is known by its token alone. So
+/// any member can answer its holder (primitives.md §3).
+/// </summary>
+internal sealed partial class Line
+{
+    private const long LongestLeaseMillis = 24L * 60 * 60 * 1000;
+
+    private static AnswerCode Lease(ref ByteReader r, Rows rows)
+    {
+        long number = r.Int64(), token = r.Int64(), millis = LeaseOf(ref r);
+        Span<byte> key = stackalloc byte[LineKeys.EntryBytes];
+        LineKeys.WriteEntry(key, rows.Session, number);
+        if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token) return AnswerCode.No;
+        bool tells = true;
+        Mutants.Swap(Mutant.LeaseEndUntold, ref tells, false);
+        rows.Put(key, row.Value, owner: 0, tells, millis);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Renew(ref ByteReader r, Rows rows)
+    {
+        long token = r.Int64(), millis = LeaseOf(ref r);
+        if (!TryFindLeased(token, rows, out var key, out _)) return AnswerCode.No;
+        rows.SetLife(key, millis);
+        return AnswerCode.Done;
+    }
+
+    private AnswerCode Return(long token, Rows rows)
+    {
+        if (!TryFindLeased(token, rows, out var key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.No;
+        var before = head;
+        TakeOut(ref head, row, rows);
+        rows.Delete(key);
+        LetIn(ref head, rows);
+        WriteHead(before, head, rows);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>A lock has one holder, who came first.</summary>
+    private static bool TryFindLeased(long token, Rows rows, out ReadOnlySpan<byte> key, out Row row)
+    {
+        key = default;
+        row = default;
+        if (!rows.TryGetFrom(LineKeys.FirstPlace, out var first)) return false;
+        key = first.Value;
+        return rows.TryGet(key, out row) && row.LifeMillis != 0 && Decode(row.Value).Token == token;
+    }
+
+    private static long LeaseOf(ref ByteReader r) => r.Int64() is >= 1 and <= LongestLeaseMillis and var millis ? millis
+        : throw new FunctionException($"a lease has 1 to {LongestLeaseMillis} milliseconds");
+}

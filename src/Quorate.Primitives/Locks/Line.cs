@@ -1,0 +1,260 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Locks;
+
+/// <summary>
+/// Locks, read-write locks, semaphores and elections (primitives.md §3): entries in the order in which they came, let in from the head on
+/// as long as the next one fits. The first that does not fit stops it, or a heavy one would starve.
+/// Each entry has a weight, and all holders together may weigh as much as the line's capacity: so an exclusive entry weighs all of it,
+/// and one rule serves every kind.
+/// </summary>
+internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
+{
+    /// <summary>
+    /// Entries that one transaction lets in; the next one goes on. A hundred thousand readers may wait behind one writer.
+    /// </summary>
+    private const int MostAtOnce = 500;
+
+    /// <summary>A reader weighs 1 of it, a writer all.</summary>
+    private const long Everybody = long.MaxValue;
+
+    private const int MaxWhoBytes = 1024;
+
+    /// <summary>Of the answer that names all holders. A larger frame would break its client's connection, again and again.</summary>
+    private const int MostHoldersBytes = 1024 * 1024;
+
+    private readonly ByteWriter _entry = new(128);
+
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) => (LineOperation)operation switch
+    {
+        LineOperation.Join => Join(ref arguments, rows, answer),
+        LineOperation.Leave => Leave(arguments.Int64(), rows),
+        LineOperation.Share when kind == PrimitiveKind.ReaderWriterLock => Share(arguments.Int64(), rows),
+        LineOperation.Lease when kind == PrimitiveKind.Lock => Lease(ref arguments, rows),
+        LineOperation.Renew when kind == PrimitiveKind.Lock => Renew(ref arguments, rows),
+        LineOperation.Return when kind == PrimitiveKind.Lock => Return(arguments.Int64(), rows),
+        _ => Refuse(answer, "a line has no such command"),
+    };
+
+    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
+        (LineOperation)operation == LineOperation.Holders ? Holders(rows, answer) : Refuse(answer, "a line has no such read");
+
+    /// <summary>An entry went with its session, or more of them can be let in.</summary>
+    public void Ended(in Row row, Rows rows)
+    {
+        if (!TryReadHead(rows, out var head)) return;
+        var before = head;
+        if (row.Key.Length == LineKeys.EntryBytes) TakeOut(ref head, row, rows);
+        LetIn(ref head, rows);
+        WriteHead(before, head, rows);
+    }
+
+    private AnswerCode Join(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        int permits = r.Int32(), capacity = r.Int32();
+        bool shared = r.Bool(), waits = r.Bool();
+        var who = r.Sized();
+        if (Refusal(permits, capacity, shared, who) is { } refusal) return Refuse(answer, refusal);
+        TryReadHead(rows, out var head);
+        var before = head;
+        head.Capacity = kind == PrimitiveKind.ReaderWriterLock ? Everybody : capacity;
+        LetIn(ref head, rows); // the capacity may have grown
+        long weight = WeightOf(permits, shared);
+        bool fits = head.Waiting == 0 && weight <= head.Capacity - head.Held;
+        Mutants.Swap(Mutant.LineTryPassesWhoWaits, ref fits, weight <= head.Capacity - head.Held);
+        if (!fits && !waits)
+        {
+            WriteHead(before, head, rows);
+            return AnswerCode.No;
+        }
+        Span<byte> key = stackalloc byte[LineKeys.EntryBytes], place = stackalloc byte[LineKeys.PlaceBytes];
+        LineKeys.WriteEntry(key, rows.Session, rows.Number);
+        LineKeys.WritePlace(place, rows.Version);
+        var entry = new LineEntry { Permits = permits, Shared = shared, Session = rows.Session, Number = rows.Number, Who = who };
+        if (fits) entry = Grant(ref head, entry, rows);
+        else if (head.Waiting++ == 0) head.FirstWaiting = rows.Version;
+        Encode(entry);
+        rows.Put(key, _entry.Written, rows.Session, tellsEnd: true);
+        rows.Put(place, key);
+        WriteHead(before, head, rows);
+        answer.Int64(entry.Token);
+        answer.Sized(key);
+        return AnswerCode.Done;
+    }
+
+    private AnswerCode Leave(long number, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[LineKeys.EntryBytes];
+        LineKeys.WriteEntry(key, rows.Session, number);
+        if (!rows.TryGet(key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.NotHeld;
+        var before = head;
+        TakeOut(ref head, row, rows);
+        rows.Delete(key);
+#if MUTANTS
+        if (!Mutants.On(Mutant.LineGivesUpUnheard) || Decode(row.Value).Token != 0)
+#endif
+        LetIn(ref head, rows);
+        WriteHead(before, head, rows);
+        return AnswerCode.Done;
+    }
+
+    private AnswerCode Share(long number, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[LineKeys.EntryBytes];
+        LineKeys.WriteEntry(key, rows.Session, number);
+        if (!rows.TryGet(key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.NotHeld;
+        var entry = Decode(row.Value);
+        if (entry.Token == 0) return AnswerCode.NotHeld;
+        if (entry.Shared) return AnswerCode.Done;
+        var before = head;
+        long writer = WeightOf(entry.Permits, shared: false), reader = WeightOf(entry.Permits, shared: true);
+        Mutants.Swap(Mutant.LineFreeWhileSharing, ref reader, 0);
+        Mutants.Swap(Mutant.LineSharedForOneOnly, ref reader, writer);
+        head.Held += reader - writer;
+        Encode(With(entry, entry.Token, entry.SinceMillis, shared: true));
+        rows.SetValue(key, _entry.Written);
+        LetIn(ref head, rows);
+        WriteHead(before, head, rows);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Holders(Rows rows, ByteWriter answer)
+    {
+        int at = answer.Length, count = 0;
+        answer.Int32(0);
+        if (!TryReadHead(rows, out var head)) return AnswerCode.Done;
+        Span<byte> place = stackalloc byte[LineKeys.PlaceBytes];
+        LineKeys.WritePlace(place, 0);
+        bool found = rows.TryGetFrom(place, out var next);
+        while (found && (head.Waiting == 0 || LineKeys.PlaceOf(next.Key) < head.FirstWaiting))
+        {
+            if (rows.TryGet(next.Value, out var entry))
+            {
+                answer.Bytes(entry.Value);
+                count++;
+                if (answer.Length - at > MostHoldersBytes) throw new FunctionException("one answer has no room for all who hold it");
+            }
+            found = rows.TryGetAfter(next.Key, out next);
+        }
+        answer.PatchInt32(at, count);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>Lets in from the head on whoever fits.</summary>
+    private void LetIn(ref LineHead head, Rows rows)
+    {
+        Span<byte> from = stackalloc byte[LineKeys.PlaceBytes];
+        for (int most = MostAtOnce; head.Waiting > 0 && head.Held < head.Capacity; most--)
+        {
+            if (most == 0)
+            {
+                rows.Continue(default);
+                return;
+            }
+            LineKeys.WritePlace(from, head.FirstWaiting);
+            if (!rows.TryGetFrom(from, out var place)) return;
+            head.FirstWaiting = LineKeys.PlaceOf(place.Key);
+
+            // Its session ended, and the line has not been told yet. When it is, it goes on from here.
+            if (!rows.TryGet(place.Value, out var row)) return;
+            var entry = Decode(row.Value);
+            long weight = WeightOf(entry.Permits, entry.Shared);
+            bool neverFits = weight > head.Capacity;
+            Mutants.Swap(Mutant.LineHeavyWaitsForever, ref neverFits, false);
+            if (neverFits)
+            {
+                // The capacity fell below it: it would wait for ever, and everybody behind it
+                head.Waiting--;
+                rows.Delete(place.Value);
+                rows.Delete(place.Key);
+                continue;
+            }
+            if (weight > head.Capacity - head.Held) return;
+            head.Waiting--;
+            head.FirstWaiting++;
+            var granted = Grant(ref head, entry, rows);
+#if MUTANTS
+            if (Mutants.On(Mutant.LineTokenOfRequest)) granted = With(granted, row.Created, granted.SinceMillis, granted.Shared);
+#endif
+            Encode(granted);
+            rows.SetValue(place.Value, _entry.Written);
+        }
+    }
+
+    private LineEntry Grant(scoped ref LineHead head, scoped in LineEntry entry, Rows rows)
+    {
+        head.Held += WeightOf(entry.Permits, entry.Shared);
+        head.Holders++;
+        return With(entry, rows.Version, rows.TimeMillis, entry.Shared);
+    }
+
+    /// <summary>The entry gives back what it holds, or its place.</summary>
+    private void TakeOut(ref LineHead head, in Row row, Rows rows)
+    {
+        var entry = Decode(row.Value);
+        if (entry.Token == 0) head.Waiting--;
+        else
+        {
+            head.Holders--;
+            head.Held -= WeightOf(entry.Permits, entry.Shared);
+        }
+        Span<byte> place = stackalloc byte[LineKeys.PlaceBytes];
+        LineKeys.WritePlace(place, row.Created);
+        rows.Delete(place);
+    }
+
+    private string? Refusal(int permits, int capacity, bool shared, ReadOnlySpan<byte> who)
+    {
+        if (who.Length > MaxWhoBytes) return $"who asks may have {MaxWhoBytes} bytes";
+        if (shared && kind != PrimitiveKind.ReaderWriterLock) return "only a read-write lock can be shared";
+        if (kind != PrimitiveKind.Semaphore) return permits == 1 && capacity == 1 ? null : "only a semaphore has permits";
+        if (permits < 1 || capacity < 1) return "permits are counted from 1";
+        return permits <= capacity ? null : $"{permits} permits never fit into {capacity}";
+    }
+
+    private long WeightOf(int permits, bool shared) => kind != PrimitiveKind.ReaderWriterLock ? permits : shared ? 1 : Everybody;
+
+    private static bool TryReadHead(Rows rows, out LineHead head)
+    {
+        bool any = rows.TryGet(default, out var row);
+        head = any ? LineHead.Read(row.Value) : default;
+        return any;
+    }
+
+    private static void WriteHead(in LineHead before, in LineHead head, Rows rows)
+    {
+        if (head == before) return;
+        if (head.IsEmpty)
+        {
+            rows.Delete(default);
+            return;
+        }
+        Span<byte> value = stackalloc byte[LineHead.Bytes];
+        head.Write(value);
+        rows.SetValue(default, value);
+    }
+
+    private static LineEntry With(scoped in LineEntry entry, long token, long sinceMillis, bool shared) => new()
+    {
+        Token = token, Permits = entry.Permits, Shared = shared, Session = entry.Session, Number = entry.Number, SinceMillis = sinceMillis,
+        Who = entry.Who,
+    };
+
+    private static LineEntry Decode(ReadOnlySpan<byte> value)
+    {
+        var r = new ByteReader(value);
+        return LineEntry.Read(ref r);
+    }
+
+    private void Encode(in LineEntry entry)
+    {
+        _entry.Clear();
+        entry.Write(_entry);
+    }
+
+    private static AnswerCode Refuse(ByteWriter answer, string reason)
+    {
+        answer.Text(reason);
+        return AnswerCode.Invalid;
+    }
+}

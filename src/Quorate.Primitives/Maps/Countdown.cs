@@ -1,0 +1,42 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Maps;
+
+/// <summary>
+/// Countdowns (primitives.md §9): a number that falls to zero and stays there. Its row also tells at which version it came to zero last:
+/// whoever waits so hears of a zero that is over already.
+/// </summary>
+internal sealed class Countdown(KeyedData data) : IPrimitive
+{
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        if ((CountdownOperation)operation is not (CountdownOperation.Signal or CountdownOperation.Reset))
+            return data.Command(operation, ref arguments, rows, answer);
+        var mark = FenceMark.Read(ref arguments);
+        long count = arguments.Int64();
+        if (rows.IsFenced(mark)) return AnswerCode.Fenced;
+        if (count < 0)
+        {
+            answer.Text("a countdown begins at 0 or more");
+            return AnswerCode.Invalid;
+        }
+        var before = rows.TryGet(default, out var row) ? CountdownRow.Read(row.Value) : new(count, 0);
+        bool isSignal = (CountdownOperation)operation == CountdownOperation.Signal, isOver = before.Left == 0;
+        Mutants.Swap(Mutant.CountdownPassesZero, ref isOver, false);
+        long left = !isSignal ? count : isOver ? 0 : before.Left - 1, zeroAt = left == 0 && before.Left > 0 ? rows.Version : before.ZeroAt;
+        Mutants.Swap(Mutant.CountdownForgetsZero, ref zeroAt, 0);
+        Span<byte> value = stackalloc byte[CountdownRow.Bytes];
+        new CountdownRow(left, zeroAt).Write(value);
+        if (!isSignal || before.Left > 0) rows.Put(default, value);
+        answer.Int64(left);
+        return AnswerCode.Done;
+    }
+
+    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
+        data.Read(operation, ref arguments, rows, answer);
+
+    public void Ended(in Row row, Rows rows)
+    {
+        // Its row belongs to nobody.
+    }
+}

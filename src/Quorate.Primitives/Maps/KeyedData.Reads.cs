@@ -1,0 +1,87 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Maps;
+
+/// <summary>Reads of data: what was applied here.</summary>
+internal sealed partial class KeyedData
+{
+    /// <summary>Rows that one answer counts: about a millisecond.</summary>
+    private const int MostCounted = 50_000;
+
+    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        var mark = FenceMark.Read(ref arguments);
+        if (rows.IsFenced(mark)) return Fenced(ref arguments);
+        return (DataOperation)operation switch
+        {
+            DataOperation.Get => Get(arguments.Sized(), rows, answer),
+            DataOperation.Read => ReadPage(ref arguments, rows, answer),
+            DataOperation.Count => Count(arguments.Sized(), arguments.Sized(), rows, answer),
+            DataOperation.Family when rows.Families is { } families => Describe(families, rows, answer),
+            _ => Refuse(answer, "data has no such read"),
+        };
+    }
+
+    private static AnswerCode Describe(KeyFamilies families, Rows rows, ByteWriter answer)
+    {
+        families.Describe(rows, answer);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Get(ReadOnlySpan<byte> key, Rows rows, ByteWriter answer)
+    {
+        if (!rows.TryGet(key, out var row)) return AnswerCode.No;
+        answer.Int64(row.Version);
+        answer.Sized(row.Value);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode ReadPage(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        ReadOnlySpan<byte> first = r.Sized(), until = r.Sized();
+        bool backwards = r.Bool(), values = r.Bool();
+        int most = r.Int32(), start = answer.Length, count = 0;
+        if (most < 1) return Refuse(answer, "a page has at least one row");
+        answer.Int32(0);
+        var scan = backwards ? rows.ScanBack(until) : rows.Scan(first);
+        bool more = false;
+        while (scan.TryNext(out var row) && (backwards ? row.Key.SequenceCompareTo(first) >= 0 : IsBefore(row.Key, until)))
+        {
+            if (count == 0) rows.ThrowIfLocked(row);
+            more = row.IsLocked; // the next page waits for it
+            if (more) break;
+            var value = values ? row.Value : default;
+            int bytes = sizeof(int) + row.Key.Length + sizeof(long) + sizeof(int) + value.Length;
+            bool fits = answer.Length - start + bytes < rows.SpaceLimits.PageBytes; // one more byte says whether there are more
+            more = count == most || (count > 0 && !fits);
+            if (more) break;
+            answer.Sized(row.Key);
+            answer.Int64(row.Version);
+            answer.Sized(value);
+            count++;
+        }
+        answer.PatchInt32(start, count);
+        answer.Bool(more);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> until, Rows rows, ByteWriter answer)
+    {
+        long count = 0;
+        ReadOnlySpan<byte> rest = default;
+        var scan = rows.Scan(first);
+        while (scan.TryNext(out var row) && IsBefore(row.Key, until))
+        {
+            if (count == 0) rows.ThrowIfLocked(row);
+            if (count == MostCounted || row.IsLocked)
+            {
+                rest = row.Key;
+                break;
+            }
+            count++;
+        }
+        answer.Int64(count);
+        answer.Sized(rest);
+        return AnswerCode.Done;
+    }
+}

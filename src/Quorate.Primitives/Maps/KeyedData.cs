@@ -1,0 +1,177 @@
+using System.Buffers.Binary;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Maps;
+
+/// <summary>
+/// Maps, variables, counters and all else that is a row by key (<see cref="DataOperation"/>). What a key or a value means is the client's
+/// alone, so one set of functions serves every kind. This part changes; beside it are the reads.
+/// </summary>
+internal sealed partial class KeyedData : IPrimitive
+{
+    /// <summary>Rows that one RemoveRange removes: the watchers of a million would all wait for one version.</summary>
+    private const int MostRemoved = 5_000;
+
+    /// <summary>A thousand years.</summary>
+    private const long LongestLifeMillis = 1_000L * 365 * 24 * 60 * 60 * 1000;
+
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        var mark = FenceMark.Read(ref arguments);
+        if ((DataOperation)operation == DataOperation.Mark && mark.Kind != default)
+            return rows.TryMark(mark) ? AnswerCode.Done : Fenced(ref arguments);
+        if (rows.IsFenced(mark)) return Fenced(ref arguments);
+        return (DataOperation)operation switch
+        {
+            DataOperation.Change => Change(ref arguments, rows, answer),
+            DataOperation.Mark => Refuse(answer, "there is no grant to mark"),
+            _ => Refuse(answer, "data has no such command"),
+        };
+    }
+
+    public void Ended(in Row row, Rows rows)
+    {
+        // No row of data is put so that its end is told.
+    }
+
+    /// <summary>Whatever was asked for is not looked at.</summary>
+    private static AnswerCode Fenced(ref ByteReader arguments)
+    {
+        arguments.Bytes(arguments.Remaining);
+        return AnswerCode.Fenced;
+    }
+
+    /// <summary>
+    /// Conditions are judged on what was there before any of these changes: a client that read some rows says what it read, whatever it
+    /// then changes, and however often.
+    /// </summary>
+    private static AnswerCode Change(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        int count = r.Int32();
+        if (count < 1) return Refuse(answer, "there is nothing to change");
+        var changes = r;
+        for (int i = 0; i < count && r.Ok; i++)
+        {
+            var change = DataChange.Read(ref r);
+            if (Refusal(change) is { } refusal) return Refuse(answer, refusal);
+            if (change.Condition == DataCondition.Always) continue;
+            bool isThere = rows.TryGet(change.Key, out var row);
+            bool holds = Holds(change, isThere, row.Version);
+            Mutants.Swap(Mutant.DataCheckPassed, ref holds, holds || change.Action == DataAction.Check);
+            if (holds) continue;
+            answer.Int32(i);
+            answer.Bool(isThere);
+            answer.Int64(row.Version);
+            answer.Sized(row.Value);
+            while (++i < count && r.Ok) DataChange.Read(ref r);
+            return AnswerCode.No;
+        }
+        for (int i = 0; i < count && changes.Ok; i++)
+        {
+            var change = DataChange.Read(ref changes);
+            if (Do(change, rows, out long number) is { } refusal) return Refuse(answer, refusal);
+            answer.Int64(number);
+        }
+        return AnswerCode.Done;
+    }
+
+    private static bool Holds(in DataChange change, bool isThere, long version) => change.Condition switch
+    {
+        DataCondition.IsAbsent => !isThere,
+        DataCondition.IsThere => isThere,
+        _ => isThere && version == change.Version,
+    };
+
+    private static string? Refusal(in DataChange change)
+    {
+        if (change.Action is < DataAction.Set or > DataAction.Check) return "the leader's release does not know this change";
+        if (change.Condition > DataCondition.HasVersion) return "the leader's release does not know this condition";
+        if (change.Action == DataAction.RemoveRange && change.Condition != DataCondition.Always) return "a range has no condition";
+        if (change.Action == DataAction.Add && change.Value.Length != sizeof(long)) return "only a number of 8 bytes can be added";
+        return change.LifeMillis is >= DataChange.KeepLife and <= LongestLifeMillis
+            ? null : $"a time to live has 1 to {LongestLifeMillis} milliseconds; 0 is for ever";
+    }
+
+    /// <summary>Why it cannot be done; else null.</summary>
+    private static string? Do(in DataChange change, Rows rows, out long number)
+    {
+        number = 0;
+        switch (change.Action)
+        {
+            case DataAction.Set:
+                if (change.Condition != DataCondition.HasVersion && rows.Families?.Admit(rows, change.Family) is { } other) return other;
+                Put(change, change.Value, rows);
+                break;
+            case DataAction.Remove:
+                rows.Delete(change.Key);
+                break;
+            case DataAction.Expire:
+                rows.SetLife(change.Key, LifeOf(change, rows));
+                break;
+            case DataAction.Add:
+                return Add(change, rows, out number);
+            case DataAction.RemoveRange:
+                number = RemoveRange(change, rows);
+                if (number == 0) rows.Families?.ForgetIfEmpty(rows);
+                break;
+        }
+        return null;
+    }
+
+    /// <summary>
+    /// Value, owner and end are the change's from now on: else what this one was told is there would go with another's session.
+    /// </summary>
+    private static void Put(in DataChange change, ReadOnlySpan<byte> value, Rows rows)
+    {
+        long owner = change.IsOwned ? rows.Session : 0;
+#if MUTANTS
+        if (Mutants.On(Mutant.DataOwnerKept) && rows.TryGet(change.Key, out var before)) owner = before.Owner;
+#endif
+        rows.Put(change.Key, value, owner, lifeMillis: LifeOf(change, rows));
+    }
+
+    private static long LifeOf(in DataChange change, Rows rows) => change.LifeMillis != DataChange.KeepLife ? change.LifeMillis
+        : rows.TryGet(change.Key, out var row) ? row.LifeMillis : 0;
+
+    private static string? Add(in DataChange change, Rows rows, out long number)
+    {
+        number = 0;
+        if (rows.TryGet(change.Key, out var row))
+        {
+            if (row.Value.Length != sizeof(long)) return "its value is no number: nothing can be added to it";
+            number = BinaryPrimitives.ReadInt64LittleEndian(row.Value);
+        }
+        number = Math.Max(number, rows.IdFloor.For(rows));
+        long more = BinaryPrimitives.ReadInt64LittleEndian(change.Value), sum = unchecked(number + more);
+        if (((number ^ sum) & (more ^ sum)) < 0) return $"{number} and {more} come to more than a number of 8 bytes holds";
+        number = sum;
+        Span<byte> value = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(value, number);
+        Put(change, value, rows);
+        return null;
+    }
+
+    private static long RemoveRange(in DataChange change, Rows rows)
+    {
+        int removed = 0;
+        bool found = rows.TryGetFrom(change.Key, out var row);
+        while (found && IsBefore(row.Key, change.Value) && removed < MostRemoved && rows.HasRoom)
+        {
+            if (row.IsLocked && removed > 0) break; // what is behind it is removed by the next command
+            rows.Delete(row.Key);
+            removed++;
+            found = rows.TryGetAfter(row.Key, out row);
+        }
+        return removed;
+    }
+
+    /// <param name="key">Some row's.</param>
+    /// <param name="until">The first key that is not wanted any more; empty: all are.</param>
+    private static bool IsBefore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> until) => until.IsEmpty || key.SequenceCompareTo(until) < 0;
+
+    private static AnswerCode Refuse(ByteWriter answer, string reason)
+    {
+        answer.Text(reason);
+        return AnswerCode.Invalid;
+    }
+}

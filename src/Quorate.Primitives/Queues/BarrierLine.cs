@@ -1,0 +1,137 @@
+using System.Buffers.Binary;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Queues;
+
+/// <summary>
+/// Barriers (primitives.md §9): whoever arrives waits until there are as many as take part, and they go on together.
+/// Arrivals are rows of their sessions. That enough are there is judged behind everything that is due already: so whoever's session ended
+/// before the last one arrived is not counted.
+/// </summary>
+internal sealed class BarrierLine : IPrimitive
+{
+    /// <summary>All of a phase go on in one transaction: then nobody can leave in the middle of it.</summary>
+    private const int MostParticipants = 1_000;
+
+    private const byte Head = 1, Arrival = 2, Place = 3;
+    private const int HeadBytes = sizeof(long) + sizeof(int), ArrivalBytes = 1 + 8 + 8, PlaceBytes = 1 + 8;
+
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) => (BarrierOperation)operation switch
+    {
+        BarrierOperation.Arrive => Arrive(arguments.Int32(), rows, answer),
+        BarrierOperation.Leave => Leave(arguments.Int64(), rows),
+        _ => Refuse(answer, "a barrier has no such command"),
+    };
+
+    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
+        Refuse(answer, "a barrier has no reads");
+
+    /// <summary>Somebody's session ended, or enough may have arrived.</summary>
+    public void Ended(in Row row, Rows rows)
+    {
+        if (row.Key[0] == Head) OpenIfComplete(rows);
+        else if (PhaseOf(row) == 0) StopWaiting(row.Created, rows);
+    }
+
+    private static AnswerCode Arrive(int participants, Rows rows, ByteWriter answer)
+    {
+        if (participants is < 1 or > MostParticipants) return Refuse(answer, $"a barrier has 1 to {MostParticipants} participants");
+        Span<byte> key = stackalloc byte[ArrivalBytes], place = stackalloc byte[PlaceBytes], phase = stackalloc byte[sizeof(long)];
+        WriteArrival(key, rows.Session, rows.Number);
+        WritePlace(place, rows.Version);
+        phase.Clear();
+        rows.Put(key, phase, rows.Session, tellsEnd: true);
+        rows.Put(place, key);
+        long waiting = ReadHead(rows).Waiting + 1;
+        WriteHead(waiting, participants, rows);
+        if (waiting >= participants) rows.Continue([Head]);
+        answer.Int64(0);
+        answer.Sized(key);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Leave(long number, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[ArrivalBytes];
+        WriteArrival(key, rows.Session, number);
+        if (!rows.TryGet(key, out var row)) return AnswerCode.NotHeld;
+        rows.Delete(key);
+        if (PhaseOf(row) == 0) StopWaiting(row.Created, rows);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>Unless it went on already, together with others.</summary>
+    private static void StopWaiting(long came, Rows rows)
+    {
+        Span<byte> place = stackalloc byte[PlaceBytes];
+        WritePlace(place, came);
+        if (!rows.TryGet(place, out _)) return;
+        rows.Delete(place);
+        var (waiting, participants) = ReadHead(rows);
+        WriteHead(waiting - 1, participants, rows);
+    }
+
+    /// <summary>The first ones go on, as many as take part.</summary>
+    private static void OpenIfComplete(Rows rows)
+    {
+        var (waiting, participants) = ReadHead(rows);
+        bool isComplete = waiting > 0 && waiting >= participants;
+        Mutants.Swap(Mutant.BarrierCountsWhoLeft, ref isComplete, waiting > 0);
+        if (!isComplete) return;
+        Span<byte> place = stackalloc byte[PlaceBytes], phase = stackalloc byte[sizeof(long)];
+        WritePlace(place, 0);
+        BinaryPrimitives.WriteInt64LittleEndian(phase, rows.Version);
+        bool found = rows.TryGetFrom(place, out var next);
+        for (int left = participants; left > 0 && found; left--)
+        {
+            // One whose session ended a moment ago was there when the last one came, and so counts.
+            if (rows.TryGet(next.Value, out _)) rows.SetValue(next.Value, phase);
+            rows.Delete(next.Key);
+            waiting--;
+            found = rows.TryGetAfter(next.Key, out next);
+        }
+        WriteHead(waiting, participants, rows);
+        if (waiting >= participants) rows.Continue([Head]);
+    }
+
+    private static (long Waiting, int Participants) ReadHead(Rows rows)
+    {
+        if (!rows.TryGet([Head], out var row)) return default;
+        var r = new ByteReader(row.Value);
+        return (r.Int64(), r.Int32());
+    }
+
+    private static void WriteHead(long waiting, int participants, Rows rows)
+    {
+        if (waiting == 0)
+        {
+            rows.Delete([Head]);
+            return;
+        }
+        Span<byte> value = stackalloc byte[HeadBytes];
+        BinaryPrimitives.WriteInt64LittleEndian(value, waiting);
+        BinaryPrimitives.WriteInt32LittleEndian(value[sizeof(long)..], participants);
+        rows.SetValue([Head], value);
+    }
+
+    private static long PhaseOf(in Row row) => BinaryPrimitives.ReadInt64LittleEndian(row.Value);
+
+    private static void WriteArrival(Span<byte> into, long session, long number)
+    {
+        into[0] = Arrival;
+        BinaryPrimitives.WriteInt64BigEndian(into[1..], session);
+        BinaryPrimitives.WriteInt64BigEndian(into[9..], number);
+    }
+
+    private static void WritePlace(Span<byte> into, long came)
+    {
+        into[0] = Place;
+        BinaryPrimitives.WriteInt64BigEndian(into[1..], came);
+    }
+
+    private static AnswerCode Refuse(ByteWriter answer, string reason)
+    {
+        answer.Text(reason);
+        return AnswerCode.Invalid;
+    }
+}

@@ -1,0 +1,126 @@
+using System.Buffers.Binary;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Queues;
+
+/// <summary>
+/// What a part of a queue knows of itself, so that nobody walks along it. Takers of ended sessions count until the queue was told of their
+/// end.
+/// </summary>
+internal record struct QueueHead
+{
+    public const int Bytes = 40;
+
+    /// <summary>
+    /// All that are not completed, and those of them that can be taken now. Where adders wait for room: 0, and the queue's capacity.
+    /// </summary>
+    public long Items, Ready;
+
+    /// <summary>Takers that wait.</summary>
+    public long Waiting;
+
+    /// <summary>No item that can be taken has a smaller id; no taker that waits came at an earlier version.</summary>
+    public long FirstReady, FirstWaiting;
+
+    public readonly bool IsEmpty => Items == 0 && Waiting == 0;
+
+    public static QueueHead Read(ReadOnlySpan<byte> value)
+    {
+        var r = new ByteReader(value);
+        return new QueueHead
+        {
+            Items = r.Int64(), Ready = r.Int64(), Waiting = r.Int64(), FirstReady = r.Int64(), FirstWaiting = r.Int64(),
+        };
+    }
+
+    public readonly void Write(Span<byte> into)
+    {
+        BinaryPrimitives.WriteInt64LittleEndian(into, Items);
+        BinaryPrimitives.WriteInt64LittleEndian(into[8..], Ready);
+        BinaryPrimitives.WriteInt64LittleEndian(into[16..], Waiting);
+        BinaryPrimitives.WriteInt64LittleEndian(into[24..], FirstReady);
+        BinaryPrimitives.WriteInt64LittleEndian(into[32..], FirstWaiting);
+    }
+}
+
+/// <summary>What is known of an item that was taken at least once.</summary>
+internal readonly record struct ItemState(int Attempts, long Token, long Session, long Number)
+{
+    public const int Bytes = 28;
+
+    public static ItemState Read(ReadOnlySpan<byte> value)
+    {
+        var r = new ByteReader(value);
+        return new(r.Int32(), r.Int64(), r.Int64(), r.Int64());
+    }
+
+    public void Write(Span<byte> into)
+    {
+        BinaryPrimitives.WriteInt32LittleEndian(into, Attempts);
+        BinaryPrimitives.WriteInt64LittleEndian(into[4..], Token);
+        BinaryPrimitives.WriteInt64LittleEndian(into[12..], Session);
+        BinaryPrimitives.WriteInt64LittleEndian(into[20..], Number);
+    }
+}
+
+/// <summary>What the rows of a queue are: the first byte of their keys.</summary>
+internal enum QueueRow : byte
+{
+    /// <summary>Part: <see cref="QueueHead"/>.</summary>
+    Head = 1,
+
+    /// <summary>Session, number of the Take: a taker's <see cref="TakenItem"/>, which goes with its session.</summary>
+    Taker = 2,
+
+    /// <summary>Id: the item's value. It is nobody's, and written once, in whichever part the item is.</summary>
+    Value = 3,
+
+    /// <summary>Part, id: <see cref="ItemState"/>.</summary>
+    State = 4,
+
+    /// <summary>Part, id: the item can be taken.</summary>
+    Ready = 5,
+
+    /// <summary>Part, id: the same when this row's time is over.</summary>
+    Delayed = 6,
+
+    /// <summary>
+    /// Part, the version at which a taker came: the key of its row, while it waits, and then its <see cref="FenceMark"/> if it has one.
+    /// That is the order of takers.
+    /// </summary>
+    Place = 7,
+}
+
+/// <summary>Keys within a queue. Numbers are big-endian, so that their order is that of the keys.</summary>
+internal static class QueueKeys
+{
+    public const int HeadBytes = 2, ValueBytes = 1 + 8, NumberedBytes = 2 + 8, TakerBytes = 1 + 8 + 8;
+
+    public static void WriteHead(Span<byte> into, QueuePart part) => (into[0], into[1]) = ((byte)QueueRow.Head, (byte)part);
+
+    public static void WriteTaker(Span<byte> into, long session, long number)
+    {
+        into[0] = (byte)QueueRow.Taker;
+        BinaryPrimitives.WriteInt64BigEndian(into[1..], session);
+        BinaryPrimitives.WriteInt64BigEndian(into[9..], number);
+    }
+
+    /// <summary>The number of the Take that made a taker's row.</summary>
+    public static long TakeOf(ReadOnlySpan<byte> taker) => BinaryPrimitives.ReadInt64BigEndian(taker[9..]);
+
+    public static void WriteValue(Span<byte> into, long id)
+    {
+        into[0] = (byte)QueueRow.Value;
+        BinaryPrimitives.WriteInt64BigEndian(into[1..], id);
+    }
+
+    public static void Write(Span<byte> into, QueueRow row, QueuePart part, long number)
+    {
+        (into[0], into[1]) = ((byte)row, (byte)part);
+        BinaryPrimitives.WriteInt64BigEndian(into[2..], number);
+    }
+
+    public static QueuePart PartOf(ReadOnlySpan<byte> key) => (QueuePart)key[1];
+
+    public static long NumberOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[2..]);
+}

@@ -1,0 +1,246 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Queues;
+
+/// <summary>How items come to takers, and back; and reads.</summary>
+internal sealed partial class WorkQueue
+{
+    /// <summary>
+    /// Items that one transaction gives out; the next one goes on. They gather while the queue has not been told that the first taker's
+    /// session ended.
+    /// </summary>
+    private const int MostAtOnce = 500;
+
+    /// <summary>Bytes of the largest value that comes with its item. Larger ones are not written a second time for each attempt.</summary>
+    private const int LargestInRow = 4 * 1024;
+
+    /// <summary>Delays are doubled up to here.</summary>
+    private const long LongestPauseMillis = 24L * 60 * 60 * 1000;
+
+    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        var mark = FenceMark.Read(ref arguments);
+        if (rows.IsFenced(mark)) return Fenced(ref arguments);
+        switch ((QueueOperation)operation)
+        {
+            case QueueOperation.Count:
+                var part = (QueuePart)arguments.Byte();
+                if (part == QueuePart.Items) rows.ThrowIfAdding();
+                answer.Int64(HeadOf(part, rows).Items);
+                return AnswerCode.Done;
+            case QueueOperation.Get:
+                Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
+                QueueKeys.WriteValue(key, arguments.Int64());
+                if (!rows.TryGet(key, out var row)) return AnswerCode.No;
+                answer.Sized(row.Value);
+                return AnswerCode.Done;
+            default: return Refuse(answer, "a work queue has no such read");
+        }
+    }
+
+    /// <summary>The item can be taken, now or after a delay.</summary>
+    private void PutIn(ref QueueHead head, QueuePart part, long id, long delayMillis, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        if (delayMillis > 0)
+        {
+            QueueKeys.Write(key, QueueRow.Delayed, part, id);
+            rows.Put(key, default, tellsEnd: true, lifeMillis: delayMillis);
+            return;
+        }
+        QueueKeys.Write(key, QueueRow.Ready, part, id);
+        rows.Put(key, default);
+        head.FirstReady = head.Ready++ == 0 ? id : Math.Min(head.FirstReady, id);
+        GiveOut(ref head, part, rows);
+    }
+
+    private void GiveOut(QueuePart part, Rows rows)
+    {
+        var head = HeadOf(part, rows);
+        GiveOut(ref head, part, rows);
+        SetHead(part, head, rows);
+    }
+
+    /// <summary>Gives items to those who wait, both from the first on.</summary>
+    private void GiveOut(ref QueueHead head, QueuePart part, Rows rows)
+    {
+        for (int most = MostAtOnce; head.Ready > 0 && head.Waiting > 0; most--)
+        {
+            if (most == 0 || !rows.HasRoom)
+            {
+                Continue(part, rows);
+                return;
+            }
+            var turn = TakeFirst(ref head, part, rows, out var key, out var taker);
+            if (turn == WaiterTurn.SessionEnded) return;
+            if (turn == WaiterTurn.Served) Give(ref head, key, taker.Owner, Decode(taker.Value).Terms, rows);
+        }
+    }
+
+    /// <summary>The first item is this taker's from now on.</summary>
+    private void Give(ref QueueHead head, ReadOnlySpan<byte> taker, long session, in TakeTerms terms, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, QueueRow.Ready, terms.Part, head.FirstReady);
+        if (!rows.TryGetFrom(key, out var ready))
+            throw new FunctionException("the queue counts items that are not there, which is a fault of the members: please report it");
+        long id = QueueKeys.NumberOf(ready.Key);
+        rows.Delete(ready.Key);
+        head.Ready--;
+        head.FirstReady = id + 1;
+        TryGetState(terms.Part, id, rows, out var state);
+        state = new ItemState(state.Attempts + 1, rows.Version, session, QueueKeys.TakeOf(taker));
+        SetState(terms.Part, id, state, rows);
+        QueueKeys.WriteValue(key, id);
+        rows.TryGet(key[..QueueKeys.ValueBytes], out var value);
+        bool isSmall = value.Value.Length <= LargestInRow;
+        Encode(new TakenItem
+        {
+            Token = state.Token, Id = id, Attempt = state.Attempts, HasValue = isSmall, Value = isSmall ? value.Value : default,
+            Terms = terms,
+        });
+        rows.Put(taker, _taken.Written, session, tellsEnd: true, lifeMillis: terms.LifeMillis);
+    }
+
+    /// <summary>Who had the item has it no more, and did not complete it.</summary>
+    /// <param name="taken">What the taker's row said; it is gone.</param>
+    /// <param name="hasFailed">Else the item is as if nobody had taken it.</param>
+    /// <param name="rows">The queue's.</param>
+    /// <param name="delayMillis">Until the next attempt; below 0: as the terms say.</param>
+    private void GoBack(scoped in TakenItem taken, bool hasFailed, Rows rows, long delayMillis = -1)
+    {
+        var part = taken.Terms.Part;
+        if (!TryGetState(part, taken.Id, rows, out var state) || state.Token != taken.Token) return; // it was completed, or removed
+        Mutants.Swap(Mutant.QueueGivingUpCounts, ref hasFailed, true);
+        if (hasFailed && part == QueuePart.Items && state.Attempts >= taken.Terms.MaxAttempts)
+        {
+            Move(taken, QueuePart.DeadLetters, state.Attempts, 0, rows);
+            return;
+        }
+        if (!hasFailed) SetState(part, taken.Id, state with { Attempts = state.Attempts - 1 }, rows);
+        if (!hasFailed) delayMillis = 0;
+        else if (delayMillis < 0) delayMillis = PauseBefore(state.Attempts + 1, taken.Terms.RetryMillis);
+        var head = HeadOf(part, rows);
+        PutIn(ref head, part, taken.Id, delayMillis, rows);
+        SetHead(part, head, rows);
+    }
+
+    private static long PauseBefore(int attempt, long retryMillis)
+    {
+        long longest = Math.Max(LongestPauseMillis, retryMillis);
+        int doublings = Math.Min(attempt - 2, 62);
+        Mutants.Swap(Mutant.QueueRetriesInStep, ref doublings, 0);
+        return retryMillis > longest >> doublings ? longest : retryMillis << doublings;
+    }
+
+    /// <summary>From one part into the other. The value stays where it is.</summary>
+    private void Move(scoped in TakenItem taken, QueuePart to, int attempts, long delayMillis, Rows rows)
+    {
+        var from = taken.Terms.Part;
+        if (!TryGetState(from, taken.Id, rows, out var state) || state.Token != taken.Token) return;
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, QueueRow.State, from, taken.Id);
+        rows.Delete(key);
+        var head = HeadOf(from, rows);
+        head.Items--;
+        SetHead(from, head, rows);
+        SetState(to, taken.Id, state with { Attempts = attempts }, rows);
+        head = HeadOf(to, rows);
+        head.Items++;
+        PutIn(ref head, to, taken.Id, delayMillis, rows);
+        SetHead(to, head, rows);
+        LetIn(rows);
+    }
+
+    private void EndDelay(QueuePart part, long id, Rows rows)
+    {
+        if (!TryGetState(part, id, rows, out _)) return; // it was completed or removed meanwhile
+        var head = HeadOf(part, rows);
+        PutIn(ref head, part, id, 0, rows);
+        SetHead(part, head, rows);
+    }
+
+    /// <summary>The item is gone, whatever it waits for.</summary>
+    private static void Remove(ref QueueHead head, QueuePart part, long id, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, QueueRow.Ready, part, id);
+        if (rows.TryGet(key, out _))
+        {
+            rows.Delete(key);
+            head.Ready--;
+        }
+        QueueKeys.Write(key, QueueRow.Delayed, part, id);
+        rows.Delete(key);
+        QueueKeys.Write(key, QueueRow.State, part, id);
+        rows.Delete(key);
+        QueueKeys.WriteValue(key, id);
+        rows.Delete(key[..QueueKeys.ValueBytes]);
+        head.Items--;
+    }
+
+    /// <summary>Where the item is, if nobody got it behind this token.</summary>
+    private static bool TryFind(long id, long token, Rows rows, out QueuePart part, out ItemState state)
+    {
+        part = QueuePart.Items;
+        if (!TryGetState(part, id, rows, out state) && !TryGetState(part = QueuePart.DeadLetters, id, rows, out state)) return false;
+        bool isIts = token > 0 && state.Token == token;
+        Mutants.Swap(Mutant.QueueCompletedByAnybody, ref isIts, true);
+        return isIts;
+    }
+
+    /// <summary>The row of whoever holds the item under this token, and its key.</summary>
+    private static bool TryFindTaker(long id, long token, Span<byte> key, Rows rows, out Row row)
+    {
+        row = default;
+        if (!TryFind(id, token, rows, out _, out var state)) return false;
+        QueueKeys.WriteTaker(key, state.Session, state.Number);
+        return rows.TryGet(key, out row);
+    }
+
+    private static bool TryGetState(QueuePart part, long id, Rows rows, out ItemState state)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, QueueRow.State, part, id);
+        bool isThere = rows.TryGet(key, out var row);
+        state = isThere ? ItemState.Read(row.Value) : default;
+        return isThere;
+    }
+
+    private static void SetState(QueuePart part, long id, in ItemState state, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes], value = stackalloc byte[ItemState.Bytes];
+        QueueKeys.Write(key, QueueRow.State, part, id);
+        state.Write(value);
+        rows.SetValue(key, value);
+    }
+
+    private static QueueHead HeadOf(QueuePart part, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes];
+        QueueKeys.WriteHead(key, part);
+        return rows.TryGet(key, out var row) ? QueueHead.Read(row.Value) : default;
+    }
+
+    private static void SetHead(QueuePart part, in QueueHead head, Rows rows)
+    {
+        if (head == HeadOf(part, rows)) return;
+        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes], value = stackalloc byte[QueueHead.Bytes];
+        QueueKeys.WriteHead(key, part);
+        head.Write(value);
+        if (head.IsEmpty) rows.Delete(key);
+        else rows.SetValue(key, value);
+    }
+
+    private static TakenItem Decode(ReadOnlySpan<byte> value)
+    {
+        var r = new ByteReader(value);
+        return TakenItem.Read(ref r);
+    }
+
+    private void Encode(scoped in TakenItem taken)
+    {
+        _taken.Clear();
+        taken.Write(_taken);
+    }
+}

@@ -1,0 +1,94 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Queues;
+
+/// <summary>
+/// Queues with a capacity: whoever adds to a full one waits in a line of its own, with the value in the row that waits. One of them is let
+/// in by each transaction, since an item's id is the version at which it came.
+/// </summary>
+internal sealed partial class WorkQueue
+{
+    private readonly byte[] _place = new byte[QueueKeys.NumberedBytes];
+
+    private AnswerCode Put(ref ByteReader r, in FenceMark fence, Rows rows, ByteWriter answer)
+    {
+        int capacity = r.Int32();
+        var value = r.Sized();
+        if (capacity < 1) return Refuse(answer, "a queue has room for 1 item at least");
+        Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
+        QueueKeys.WriteTaker(key, rows.Session, rows.Number);
+        var line = HeadOf(QueuePart.Room, rows);
+        bool fits = line.Waiting == 0;
+        Mutants.Swap(Mutant.QueueAdderPassesWhoWaits, ref fits, true);
+        fits = fits && HeadOf(QueuePart.Items, rows).Items < capacity;
+        if (fits) AddItem(QueuePart.Items, 0, value, rows);
+        else
+        {
+            line.Ready = capacity;
+            var terms = new TakeTerms(QueuePart.Room, 0, 1, 0);
+            Wait(ref line, key, new TakenItem { HasValue = true, Value = value, Terms = terms }, fence, rows);
+            SetHead(QueuePart.Room, line, rows);
+            LetIn(rows); // the capacity may have grown
+        }
+        answer.Int64(fits ? rows.Version : 0);
+        answer.Sized(key);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>The first of those who wait for room gets it, if there is any.</summary>
+    private void LetIn(Rows rows)
+    {
+        var line = HeadOf(QueuePart.Room, rows);
+        if (line.Waiting == 0 || HeadOf(QueuePart.Items, rows).Items >= line.Ready) return;
+        var turn = TakeFirst(ref line, QueuePart.Room, rows, out var key, out var row);
+        if (turn == WaiterTurn.SessionEnded) return;
+        SetHead(QueuePart.Room, line, rows);
+        if (turn == WaiterTurn.Served)
+        {
+            var waited = Decode(row.Value);
+            Encode(new TakenItem { Token = rows.Version, Terms = waited.Terms });
+            rows.Put(key, _taken.Written, row.Owner, tellsEnd: true);
+            AddItem(QueuePart.Items, 0, waited.Value, rows);
+        }
+        if (line.Waiting > 0 && HeadOf(QueuePart.Items, rows).Items < line.Ready) Continue(QueuePart.Room, rows);
+    }
+
+    private static void Continue(QueuePart part, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes];
+        QueueKeys.WriteHead(key, part);
+        rows.Continue(key);
+    }
+
+    /// <summary>Removes the first waiter from the wait queue, unless its session has ended.</summary>
+    private WaiterTurn TakeFirst(ref QueueHead head, QueuePart part, Rows rows, out ReadOnlySpan<byte> key, out Row row)
+    {
+        QueueKeys.Write(_place, QueueRow.Place, part, head.FirstWaiting);
+        key = default;
+        row = default;
+        if (!rows.TryGetFrom(_place, out var place)) return WaiterTurn.SessionEnded;
+        head.FirstWaiting = QueueKeys.NumberOf(place.Key);
+        key = place.Value[..QueueKeys.TakerBytes];
+        if (!rows.TryGet(key, out row)) return WaiterTurn.SessionEnded;
+        head.Waiting--;
+        head.FirstWaiting++;
+        var fence = new ByteReader(place.Value[QueueKeys.TakerBytes..]);
+        bool passes = fence.AtEnd || rows.StillPasses(FenceMark.Read(ref fence));
+        Mutants.Swap(Mutant.QueueWaiterUnfenced, ref passes, true);
+        rows.Delete(place.Key);
+        if (passes) return WaiterTurn.Served;
+        rows.Delete(key);
+        return WaiterTurn.Fenced;
+    }
+
+    private enum WaiterTurn
+    {
+        Served,
+
+        /// <summary>Its fence no longer passes, and its row is deleted. Its client then sends the call again to be judged.</summary>
+        Fenced,
+
+        /// <summary>The queue continues when the due list reports the end of that session.</summary>
+        SessionEnded,
+    }
+}

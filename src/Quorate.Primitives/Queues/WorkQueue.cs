@@ -1,0 +1,225 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Queues;
+
+/// <summary>
+/// Work queues (primitives.md §9). An item is given to one taker at a time, the oldest item to whoever waits longest. The taker's row is
+/// owned by its session and has a time to live; the item's rows are nobody's, and so outlive whoever works on it. When the taker's row ends
+/// before the item was completed the due list brings it here, and the item is tried again.
+/// This part: what takers and workers ask for. Beside it: how items are given out, and reads.
+/// </summary>
+internal sealed partial class WorkQueue : IPrimitive
+{
+    /// <summary>Items that one Clear removes.</summary>
+    private const int MostCleared = 1_000;
+
+    /// <summary>A thousand years.</summary>
+    private const long LongestMillis = 1_000L * 365 * 24 * 60 * 60 * 1000;
+
+    private const string NoPart = "the leader's release does not know this part of a queue";
+
+    private readonly ByteWriter _taken = new(256);
+
+    public void TrimBuffers(int most) => _taken.Trim(most);
+
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        // Whoever gives up or gives back is never too late for that.
+        if ((QueueOperation)operation == QueueOperation.Leave) return Leave(arguments.Int64(), arguments.Bool(), rows, answer);
+        var mark = FenceMark.Read(ref arguments);
+        if ((QueueOperation)operation == QueueOperation.Mark && mark.Kind != default)
+            return rows.TryMark(mark) ? AnswerCode.Done : Fenced(ref arguments);
+        if (rows.IsFenced(mark)) return Fenced(ref arguments);
+        switch ((QueueOperation)operation)
+        {
+            case QueueOperation.Take: return Take(TakeTerms.Read(ref arguments), mark, rows, answer);
+            case QueueOperation.Add: return Add(ref arguments, rows, answer);
+            case QueueOperation.Put: return Put(ref arguments, mark, rows, answer);
+            case QueueOperation.Complete: return Complete(arguments.Int64(), arguments.Int64(), rows);
+            case QueueOperation.Retry: return Retry(ref arguments, rows, answer);
+            case QueueOperation.Extend: return Extend(arguments.Int64(), arguments.Int64(), rows);
+            case QueueOperation.Clear: return Clear((QueuePart)arguments.Byte(), rows, answer);
+            default: return Refuse(answer, "a work queue has no such command");
+        }
+    }
+
+    /// <summary>A taker's time or its session is over, a delay is, or there is more to give out than fitted into one transaction.</summary>
+    public void Ended(in Row row, Rows rows)
+    {
+        switch ((QueueRow)row.Key[0])
+        {
+            case QueueRow.Taker: EndTaker(row, rows); break;
+            case QueueRow.Delayed: EndDelay(QueueKeys.PartOf(row.Key), QueueKeys.NumberOf(row.Key), rows); break;
+            case QueueRow.Head when QueueKeys.PartOf(row.Key) == QueuePart.Room: LetIn(rows); break;
+            case QueueRow.Head: GiveOut(QueueKeys.PartOf(row.Key), rows); break;
+        }
+    }
+
+    private AnswerCode Add(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        var part = (QueuePart)r.Byte();
+        long delay = r.Int64();
+        var value = r.Sized();
+        if (part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
+        if (delay is < 0 or > LongestMillis) return Refuse(answer, $"a delay has 0 to {LongestMillis} milliseconds");
+        AddItem(part, delay, value, rows);
+        answer.Int64(rows.Version);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>Its id is the version at which it came.</summary>
+    private void AddItem(QueuePart part, long delayMillis, ReadOnlySpan<byte> value, Rows rows)
+    {
+        long id = rows.Version;
+        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
+        QueueKeys.WriteValue(key, id);
+        rows.Put(key, value);
+        var head = HeadOf(part, rows);
+        head.Items++;
+        if (delayMillis > 0) SetState(part, id, default, rows);
+        PutIn(ref head, part, id, delayMillis, rows);
+        SetHead(part, head, rows);
+    }
+
+    private AnswerCode Take(in TakeTerms terms, in FenceMark fence, Rows rows, ByteWriter answer)
+    {
+        if (terms.Part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
+        if (terms.MaxAttempts < 1 || terms.LifeMillis is < 0 or > LongestMillis || terms.RetryMillis is < 0 or > LongestMillis)
+            return Refuse(answer, $"attempts are counted from 1, and times have 0 to {LongestMillis} milliseconds");
+        Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
+        QueueKeys.WriteTaker(key, rows.Session, rows.Number);
+        var head = HeadOf(terms.Part, rows);
+        bool isNext = head.Waiting == 0; // else somebody was here before
+        Mutants.Swap(Mutant.QueueTakerPassesWhoWaits, ref isNext, true);
+        bool isGiven = isNext && head.Ready > 0;
+        if (isGiven) Give(ref head, key, rows.Session, terms, rows);
+        else Wait(ref head, key, new TakenItem { Terms = terms }, fence, rows);
+        SetHead(terms.Part, head, rows);
+        answer.Int64(isGiven ? rows.Version : 0);
+        answer.Sized(key);
+        if (isGiven) answer.Bytes(_taken.Written[sizeof(long)..]);
+        return AnswerCode.Done;
+    }
+
+    private void Wait(ref QueueHead head, ReadOnlySpan<byte> key, scoped in TakenItem waits, in FenceMark fence, Rows rows)
+    {
+        Span<byte> place = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(place, QueueRow.Place, waits.Terms.Part, rows.Version);
+        if (head.Waiting++ == 0) head.FirstWaiting = rows.Version;
+        Encode(waits);
+        rows.Put(key, _taken.Written, rows.Session, tellsEnd: true);
+        _taken.Clear();
+        _taken.Bytes(key);
+        if (fence.Kind != default && rows.Level >= RulesLevel.V2) fence.Write(_taken);
+        rows.Put(place, _taken.Written);
+    }
+
+    private AnswerCode Leave(long number, bool hasFailed, Rows rows, ByteWriter answer)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
+        QueueKeys.WriteTaker(key, rows.Session, number);
+        if (!rows.TryGet(key, out var row)) return AnswerCode.NotHeld;
+        rows.Delete(key);
+        var taken = Decode(row.Value);
+        if (taken.Terms.Part == QueuePart.Room && rows.Level >= RulesLevel.V2) answer.Bool(taken.Token != 0);
+        if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
+        else GoBack(taken, hasFailed, rows);
+        return AnswerCode.Done;
+    }
+
+    private void EndTaker(in Row row, Rows rows)
+    {
+        var taken = Decode(row.Value);
+        if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
+        else GoBack(taken, hasFailed: true, rows);
+    }
+
+    private void StopWaiting(QueuePart part, long came, Rows rows)
+    {
+        Span<byte> place = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(place, QueueRow.Place, part, came);
+        rows.Delete(place);
+        var head = HeadOf(part, rows);
+        head.Waiting--;
+        if (part != QueuePart.Room) GiveOut(ref head, part, rows);
+        SetHead(part, head, rows);
+        if (part == QueuePart.Room) LetIn(rows);
+    }
+
+    /// <summary>
+    /// The token alone decides. It is the item's as long as nobody else got it, whatever has become of the session under which it was given
+    /// out: work that is done need not be done again.
+    /// </summary>
+    private AnswerCode Complete(long id, long token, Rows rows)
+    {
+        if (!TryFind(id, token, rows, out var part, out var state)) return AnswerCode.No;
+        Span<byte> taker = stackalloc byte[QueueKeys.TakerBytes];
+        QueueKeys.WriteTaker(taker, state.Session, state.Number);
+        rows.Delete(taker);
+        var head = HeadOf(part, rows);
+        Remove(ref head, part, id, rows);
+        SetHead(part, head, rows);
+        LetIn(rows);
+        return AnswerCode.Done;
+    }
+
+    private AnswerCode Retry(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        long id = r.Int64(), token = r.Int64(), delay = r.Int64();
+        if (delay is < 0 or > LongestMillis) return Refuse(answer, $"a delay has 0 to {LongestMillis} milliseconds");
+        Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
+        if (!TryFindTaker(id, token, key, rows, out var row)) return AnswerCode.No;
+        rows.Delete(key);
+        var taken = Decode(row.Value);
+        if (taken.Terms.Part == QueuePart.DeadLetters) Move(taken, QueuePart.Items, attempts: 0, delay, rows);
+        else GoBack(taken, hasFailed: true, rows, delay);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Extend(long id, long token, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
+        if (!TryFindTaker(id, token, key, rows, out var row)) return AnswerCode.No;
+        rows.SetLife(key, row.LifeMillis);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>Each item can be taken, or has a state, or both: delayed ones have one from the beginning.</summary>
+    private AnswerCode Clear(QueuePart part, Rows rows, ByteWriter answer)
+    {
+        if (part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
+        var head = HeadOf(part, rows);
+        int left = MostCleared;
+        Clear(ref head, QueueRow.Ready, part, ref left, rows);
+        Clear(ref head, QueueRow.State, part, ref left, rows);
+        SetHead(part, head, rows);
+        if (left < MostCleared) LetIn(rows);
+        answer.Int64(MostCleared - left);
+        return AnswerCode.Done;
+    }
+
+    private static void Clear(ref QueueHead head, QueueRow kind, QueuePart part, ref int left, Rows rows)
+    {
+        Span<byte> first = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(first, kind, part, kind == QueueRow.Ready ? head.FirstReady : 0);
+        bool found = rows.TryGetFrom(first, out var row);
+        while (found && row.Key.StartsWith(first[..QueueKeys.HeadBytes]) && left > 0 && rows.HasRoom)
+        {
+            Remove(ref head, part, QueueKeys.NumberOf(row.Key), rows);
+            left--;
+            found = rows.TryGetAfter(row.Key, out row);
+        }
+    }
+
+    private static AnswerCode Fenced(ref ByteReader arguments)
+    {
+        arguments.Bytes(arguments.Remaining);
+        return AnswerCode.Fenced;
+    }
+
+    private static AnswerCode Refuse(ByteWriter answer, string reason)
+    {
+        answer.Text(reason);
+        return AnswerCode.Invalid;
+    }
+}

@@ -1,0 +1,62 @@
+using System.Text;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>Answers one request to a user's own primitive. Whatever it throws takes back what it changed.</summary>
+internal delegate byte[] OwnFunction(byte[] request, Rows rows);
+
+/// <summary>
+/// Primitives whose functions users have written (primitives.md §11). They run at the leader only: so members may have other builds of
+/// one, or none, and their rows are the same.
+/// </summary>
+internal sealed class OwnPrimitives(IReadOnlyDictionary<string, OwnFunction> functions) : IPrimitive
+{
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        var mark = FenceMark.Read(ref arguments);
+        byte[] request = arguments.Sized().ToArray();
+        if ((OwnOperation)operation != OwnOperation.Ask) throw new FunctionException("it can only be asked");
+        if (arguments.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (rows.IsFenced(mark)) return AnswerCode.Fenced;
+        string kind = KindOf(rows.Name);
+        bool isLed = rows.IsLed;
+        Mutants.Swap(Mutant.OwnRunsEverywhere, ref isLed, true);
+        if (!isLed) throw new FunctionException("users' own primitives need a protocol with a leader that is trusted: not totem, not pbft");
+        if (!functions.TryGetValue(kind, out var function))
+        {
+            throw new FunctionException(
+                $"no primitive \"{kind}\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive");
+        }
+        byte[] told = Run(kind, function, request, rows);
+        rows.Spend(0); // the function may have gone on after it was told that it does too much
+        answer.Sized(told);
+        return AnswerCode.Done;
+    }
+
+    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
+        throw new FunctionException("a user's own primitive has no reads");
+
+    public void Ended(in Row row, Rows rows)
+    {
+        // Its rows belong to nobody.
+    }
+
+    private static byte[] Run(string kind, OwnFunction function, byte[] request, Rows rows)
+    {
+        try
+        {
+            return function(request, rows);
+        }
+        catch (Exception failed) when (failed is not FunctionException)
+        {
+            throw new FunctionException($"the primitive \"{kind}\" failed, and nothing changed: {failed.GetType().Name}: {failed.Message}");
+        }
+    }
+
+    private static string KindOf(ReadOnlySpan<byte> name)
+    {
+        int slash = name.IndexOf((byte)'/');
+        return Encoding.UTF8.GetString(slash < 0 ? name : name[..slash]);
+    }
+}

@@ -1,0 +1,325 @@
+using Quorate.Primitives.Tree;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// The leader's transactions that are prepared and not yet applied, as they leave the rows that they change: whole, in order, each with the
+/// sequence number of its last change, so that a row may go from here as soon as that was applied.
+/// A request's changes count only with <see cref="Commit"/>; <see cref="Rollback"/> takes them back.
+/// </summary>
+internal sealed class PendingRows(RowTable applied)
+{
+    /// <summary>The most bytes that a change takes in a log entry in addition to its key and value.</summary>
+    public const int ChangeBytes = 34;
+
+    private readonly RowTable _rows = new(findsEnds: false);
+    private readonly StructPool<Side> _sides = new();
+    private readonly Dictionary<long, long> _ended = []; // sessions whose end is prepared, and its sequence number
+    private readonly Queue<(long Sequence, long Session)> _ends = new();
+    private Touched[] _touched = new Touched[16];
+    private (uint Piece, int Length)[] _aside = new (uint, int)[16];
+    private int _touchedCount, _asideCount, _oldest, _newest;
+
+    /// <summary>
+    /// Beside each row: when it was changed last, its neighbours by that, and its place (from 1) among what the present request touched.
+    /// </summary>
+    private struct Side
+    {
+        public long Sequence;
+        public int Older, Newer, Touched;
+    }
+
+    /// <summary>A row that the present request changes, and how it was before.</summary>
+    private struct Touched
+    {
+        public int Row;
+        public bool IsNew, Existed;
+        public RowChanges What;
+        public SpaceRow Before;
+    }
+
+    public int Count => _rows.Count;
+
+    public RowTable Rows => _rows;
+
+    /// <summary>Gets an upper bound of the bytes that the present request's changes take in its log entry.</summary>
+    public long RequestBytes { get; private set; }
+
+    /// <summary>Gets or sets the work of all functions so far: one for a row that is visited, and ten or more for a change.</summary>
+    public long Work { get; set; }
+
+    /// <summary>Adds the numbers of the pending rows that a session owns.</summary>
+    public void CollectOwned(long session, List<int> into)
+    {
+        for (int row = _oldest; row != 0; row = _sides[row].Newer)
+            if (_rows[row].Owner == session) into.Add(row);
+    }
+
+    /// <summary>Whether this row, of here or of the applied ones, will be there.</summary>
+    public bool IsThere(in SpaceRow row) =>
+        (row.Marks & RowMarks.Gone) == 0 && (row.Owner == 0 || _ended.Count == 0 || !_ended.ContainsKey(row.Owner));
+
+    /// <summary>Value, owner and end are these from now on, whatever they were.</summary>
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, RowMarks marks, RowEnd end, long version)
+    {
+        int row = Touch(key);
+        Change(row, value, owner, marks, RowChanges.Value | RowChanges.Owner, version);
+        _rows.SetEnd(row, end);
+    }
+
+    /// <summary>The value is this from now on, and the rest stays; without such a row it is made, as nobody's.</summary>
+    public void SetValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long version)
+    {
+        int row = Touch(key);
+        ref var r = ref _rows[row];
+        if (IsThere(r)) Change(row, value, r.Owner, r.Marks & RowMarks.TellsEnd, RowChanges.Value, version);
+        else Change(row, value, 0, RowMarks.None, RowChanges.Value, version);
+    }
+
+    /// <summary>The end of a row that is there is this from now on; the rest stays, its version too.</summary>
+    /// <param name="key">Whole.</param>
+    /// <param name="value">The one that it has.</param>
+    /// <param name="end">The new one.</param>
+    public void SetEnd(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RowEnd end)
+    {
+        int row = Touch(key);
+        SetAside(_rows[row].Value, _rows[row].ValueLength);
+        _rows.SetValueAside(row, value);
+        _rows.SetEnd(row, end);
+    }
+
+    /// <param name="key">Whole.</param>
+    /// <param name="isTold">Its time is over, and its primitive is told if it asked for that.</param>
+    public void Delete(ReadOnlySpan<byte> key, bool isTold = false)
+    {
+        int row = Touch(key);
+        _rows[row].Marks |= RowMarks.Gone;
+        _touched[_sides[row].Touched - 1].What = isTold ? RowChanges.Gone | RowChanges.Told : RowChanges.Gone;
+    }
+
+    /// <summary>
+    /// The row stays when its session ends. Apply does the same by itself, so nothing is written of it.
+    /// </summary>
+    public void Disown(ReadOnlySpan<byte> key, long session)
+    {
+        int above = _rows.Find(key), below = above == 0 ? applied.Find(key) : 0;
+        if (above == 0 && below == 0) return;
+        ref var last = ref above != 0 ? ref _rows[above] : ref applied[below];
+        if (last.Owner != session || !IsThere(last)) return;
+        var value = above != 0 ? _rows.Value(above) : applied.Value(below);
+        int row = Touch(key);
+        SetAside(_rows[row].Value, _rows[row].ValueLength);
+        _rows.SetValueAside(row, value);
+        _rows.SetOwner(row, SpaceRow.Left);
+    }
+
+    /// <summary>From here on, what the session owns is gone.</summary>
+    public void End(long sequence, long session)
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.SpaceEndUnforeseen)) return;
+#endif
+        _ended[session] = sequence;
+        _ends.Enqueue((sequence, session));
+    }
+
+    /// <summary>Appends what the present request changes.</summary>
+    /// <param name="scope">What most of its keys begin with.</param>
+    /// <param name="transaction">Where to.</param>
+    public void Write(ReadOnlySpan<byte> scope, ByteWriter transaction)
+    {
+        for (int t = 0; t < _touchedCount; t++) Write(_touched[t], scope, transaction);
+    }
+
+    /// <summary>What the present request changes counts from here on, until <paramref name="sequence"/> was applied.</summary>
+    public void Commit(long sequence)
+    {
+        for (int t = 0; t < _touchedCount; t++)
+        {
+            ref var touched = ref _touched[t];
+            if (!touched.IsNew) _rows.Free(touched.Before.Value, touched.Before.ValueLength);
+            ref var side = ref _sides[touched.Row];
+            side.Sequence = sequence;
+            side.Touched = 0;
+            Unqueue(touched.Row);
+            Queue(touched.Row);
+        }
+        _touchedCount = 0;
+        RequestBytes = 0;
+        FreeAside();
+    }
+
+    public void Rollback()
+    {
+        while (_touchedCount > 0)
+        {
+            ref var touched = ref _touched[--_touchedCount];
+            _sides[touched.Row].Touched = 0;
+            if (touched.IsNew)
+            {
+                Drop(touched.Row);
+                continue;
+            }
+            ref var row = ref _rows[touched.Row];
+            _rows.Free(row.Value, row.ValueLength);
+            _rows.SetPiece(touched.Row, touched.Before.Value, touched.Before.ValueLength);
+            row = touched.Before;
+        }
+        RequestBytes = 0;
+        FreeAside();
+    }
+
+    /// <summary>Drops every row whose last change is at or below this sequence: it is applied.</summary>
+    public void Release(long sequence)
+    {
+        while (_oldest != 0 && _sides[_oldest].Sequence <= sequence) Drop(_oldest);
+        while (_ends.Count > 0 && _ends.Peek().Sequence <= sequence) _ended.Remove(_ends.Dequeue().Session);
+    }
+
+    public void Clear()
+    {
+        Rollback();
+        while (_oldest != 0) Drop(_oldest);
+        _ended.Clear();
+        _ends.Clear();
+    }
+
+    /// <summary>The row with this key as the present request finds it, ready to be changed.</summary>
+    private int Touch(ReadOnlySpan<byte> key)
+    {
+        int row = _rows.Find(key);
+        bool isNew = row == 0;
+        if (isNew) row = Copy(key);
+        ref var side = ref _sides[row];
+        if (side.Touched == 0)
+        {
+            if (_touchedCount == _touched.Length) Array.Resize(ref _touched, _touchedCount * 2);
+            _touched[_touchedCount++] = new Touched { Row = row, IsNew = isNew, Existed = IsThere(_rows[row]), Before = _rows[row] };
+            side.Touched = _touchedCount;
+            RequestBytes += key.Length + ChangeBytes;
+            if (!isNew) _rows.SetPiece(row, 0, 0); // the piece is the touched one's now
+        }
+        return row;
+    }
+
+    /// <summary>The applied row as a pending one; without its value, since whoever touches a row deletes it or gives it another.</summary>
+    private int Copy(ReadOnlySpan<byte> key)
+    {
+        int below = applied.Find(key), row = _rows.Add(key, default, 0);
+        _sides.Cover(row);
+        _sides[row] = default;
+        ref var r = ref _rows[row];
+        if (below == 0) r.Marks |= RowMarks.Gone;
+        else
+        {
+            ref var a = ref applied[below];
+            (r.Owner, r.Version, r.Created, r.Marks, r.Ends, r.Life) = (a.Owner, a.Version, a.Created, a.Marks, a.Ends, a.Life);
+        }
+        Queue(row);
+        _sides[row].Sequence = long.MaxValue;
+        return row;
+    }
+
+    private void Change(int row, ReadOnlySpan<byte> value, long owner, RowMarks marks, RowChanges what, long version)
+    {
+        ref var touched = ref _touched[_sides[row].Touched - 1];
+        ref var r = ref _rows[row];
+        if (!IsThere(r))
+        {
+            r.Created = version;
+            r.Ends = r.Life = 0;
+            touched.What = RowChanges.New;
+        }
+        SetAside(r.Value, r.ValueLength);
+        _rows.SetValueAside(row, value);
+        (r.Owner, r.Marks, r.Version) = (owner, RowMarks.Taken | marks, version);
+        touched.What |= what;
+        RequestBytes += value.Length;
+    }
+
+    private void Write(in Touched touched, ReadOnlySpan<byte> scope, ByteWriter into)
+    {
+        ref var row = ref _rows[touched.Row];
+        var what = touched.What;
+        bool isGone = (what & RowChanges.Gone) != 0, isNew = (what & RowChanges.New) != 0;
+        var end = isNew ? default : (touched.Before.Ends, touched.Before.Life);
+        if (!isGone && (row.Ends, row.Life) != end) what |= RowChanges.End;
+        if (what == RowChanges.None || (isGone && !touched.Existed)) return;
+        var key = _rows.Key(touched.Row);
+        bool within = key.StartsWith(scope);
+        into.Byte((byte)(within ? what : what | RowChanges.WholeKey));
+        into.Sized(within ? key[scope.Length..] : key);
+        if ((what & RowChanges.Value) != 0) into.Sized(_rows.Value(touched.Row));
+        if ((what & (RowChanges.Owner | RowChanges.New)) != 0)
+        {
+            into.Int64(row.Owner);
+            into.Bool((row.Marks & RowMarks.TellsEnd) != 0);
+        }
+        if ((what & RowChanges.End) == 0) return;
+        into.Int64(row.Ends);
+        into.Int64(row.Life);
+    }
+
+    /// <summary>A function may still hold a span of it.</summary>
+    private void SetAside(uint piece, int length)
+    {
+        if (length == 0) return;
+        if (_asideCount == _aside.Length) Array.Resize(ref _aside, _asideCount * 2);
+        _aside[_asideCount++] = (piece, length);
+    }
+
+    private void FreeAside()
+    {
+        while (_asideCount > 0)
+        {
+            var (piece, length) = _aside[--_asideCount];
+            _rows.Free(piece, length);
+        }
+    }
+
+    private void Drop(int row)
+    {
+        Unqueue(row);
+        _rows.Remove(row);
+    }
+
+    private void Queue(int row)
+    {
+        ref var side = ref _sides[row];
+        (side.Older, side.Newer) = (_newest, 0);
+        if (_newest != 0) _sides[_newest].Newer = row;
+        else _oldest = row;
+        _newest = row;
+    }
+
+    private void Unqueue(int row)
+    {
+        var (older, newer) = (_sides[row].Older, _sides[row].Newer);
+        if (older != 0) _sides[older].Newer = newer;
+        else _oldest = newer;
+        if (newer != 0) _sides[newer].Older = older;
+        else _newest = older;
+    }
+}
+
+/// <summary>What a change in a transaction does to its row; what it does not name stays as it is.</summary>
+[Flags]
+internal enum RowChanges : byte
+{
+    None = 0,
+
+    /// <summary>It is a new row, whatever was there before.</summary>
+    New = 1,
+    Value = 2,
+    Owner = 4,
+    Gone = 8,
+
+    /// <summary>Its key is written whole, and not within the primitive that the transaction names.</summary>
+    WholeKey = 16,
+
+    /// <summary>When it goes by itself.</summary>
+    End = 32,
+
+    /// <summary>It goes because its time is over: its primitive is told, as at the end of its owner's session.</summary>
+    Told = 64,
+}

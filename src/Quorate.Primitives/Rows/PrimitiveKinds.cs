@@ -1,0 +1,44 @@
+using Quorate.Primitives.Groups;
+using Quorate.Primitives.Locks;
+using Quorate.Primitives.Maps;
+using Quorate.Primitives.Queues;
+using Quorate.Primitives.Transactions;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>Which functions each kind has.</summary>
+internal static class PrimitiveKinds
+{
+    /// <param name="own">Users' own functions, by their kind.</param>
+    /// <param name="views">Of the protocol primary-backup; null: no group has it.</param>
+    public static Dictionary<PrimitiveKind, IPrimitive> All(IReadOnlyDictionary<string, OwnFunction>? own = null, IViewRules? views = null)
+    {
+        var data = new KeyedData();
+        var work = new WorkQueue();
+        var all = new Dictionary<PrimitiveKind, IPrimitive>
+        {
+            [PrimitiveKind.Lock] = new Line(PrimitiveKind.Lock),
+            [PrimitiveKind.ReaderWriterLock] = new Line(PrimitiveKind.ReaderWriterLock),
+            [PrimitiveKind.Semaphore] = new Line(PrimitiveKind.Semaphore),
+            [PrimitiveKind.Election] = new Line(PrimitiveKind.Election),
+            [PrimitiveKind.Map] = data,
+            [PrimitiveKind.Variable] = data,
+            [PrimitiveKind.Counter] = data,
+            [PrimitiveKind.IdGenerator] = data,
+            [PrimitiveKind.Set] = data,
+            [PrimitiveKind.Multimap] = data,
+            [PrimitiveKind.Tree] = data,
+            [PrimitiveKind.Countdown] = new Countdown(data),
+            [PrimitiveKind.WorkQueue] = work,
+            [PrimitiveKind.Queue] = work,
+            [PrimitiveKind.Barrier] = new BarrierLine(),
+            [PrimitiveKind.Topic] = new Records(data, keepsAll: false),
+            [PrimitiveKind.Log] = new Records(data, keepsAll: true),
+            [PrimitiveKind.Groups] = new GroupCatalogue(views),
+        };
+        all.Add(PrimitiveKind.Transaction, new Transaction(all));
+        all.Add(PrimitiveKind.Own, new OwnPrimitives(own ?? new Dictionary<string, OwnFunction>()));
+        return all;
+    }
+}

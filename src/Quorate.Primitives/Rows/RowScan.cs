@@ -1,0 +1,71 @@
+namespace Quorate.Primitives;
+
+/// <summary>
+/// One primitive's rows in order, forwards or backwards: the applied ones, and over them those that are pending. It never passes a row
+/// that a transaction has in hand, whether that is there or will be: it ends with <see cref="Row.IsLocked"/> there.
+/// </summary>
+internal ref struct RowScan
+{
+    private readonly Rows _rows;
+    private readonly RowTable _applied;
+    private readonly RowTable? _pending;
+    private readonly bool _backwards;
+    private readonly ReadOnlySpan<byte> _locked;
+    private SortedRows<AllRows>.Place _a, _p;
+
+    /// <param name="rows">Whose rows, and how they are shown.</param>
+    /// <param name="applied">The rows below.</param>
+    /// <param name="pending">Those above; null: only what is applied counts.</param>
+    /// <param name="key">Whole. The first row is the next one from here on, or backwards the last one before it.</param>
+    /// <param name="backwards">From the last one to the first.</param>
+    internal RowScan(Rows rows, RowTable applied, PendingRows? pending, ReadOnlySpan<byte> key, bool backwards)
+    {
+        (_rows, _applied, _pending, _backwards) = (rows, applied, pending?.Rows, backwards);
+        _a = applied.Seek(key);
+        if (_pending is not null) _p = _pending.Seek(key);
+        _locked = rows.Locks is { } locks ? locks.Next(rows, key, backwards) : default;
+        if (!backwards) return;
+        _a = applied.Previous(_a);
+        if (_pending is not null) _p = _pending.Previous(_p);
+    }
+
+    public bool TryNext(out Row row) => TryNext(default, out row);
+
+    /// <summary>
+    /// Gets the next row, and ends at the first key without this prefix. Unlike a test by the caller, this also ends at rows whose deletion
+    /// is pending, of which there can be any number.
+    /// </summary>
+    public bool TryNext(scoped ReadOnlySpan<byte> prefix, out Row row)
+    {
+        row = default;
+        while (true)
+        {
+            _rows.Spend(1);
+            int applied = _applied.At(_a), pending = _pending?.At(_p) ?? 0;
+            if (applied == 0 && pending == 0) return EndsAtLock(out row);
+            int order = applied == 0 ? 1 : pending == 0 ? -1 : _applied.Key(applied).SequenceCompareTo(_pending!.Key(pending));
+            if (_backwards && applied != 0 && pending != 0) order = -order;
+            var (table, found) = order < 0 ? (_applied, applied) : (_pending!, pending);
+            var key = table.Key(found);
+            if (!key.StartsWith(_rows.Scope) || IsBehindLock(key)) return EndsAtLock(out row);
+            if (!prefix.IsEmpty && !key[_rows.Scope.Length..].StartsWith(prefix)) return false;
+            if (order <= 0) _a = Step(_applied, _a);
+            if (order >= 0) _p = Step(_pending!, _p);
+            if (!_rows.IsThere(table[found])) continue;
+            row = _rows.Show(table, found);
+            return true;
+        }
+    }
+
+    private readonly bool IsBehindLock(ReadOnlySpan<byte> key) =>
+        !_locked.IsEmpty && (_backwards ? key.SequenceCompareTo(_locked) <= 0 : key.SequenceCompareTo(_locked) >= 0);
+
+    private readonly bool EndsAtLock(out Row row)
+    {
+        row = _locked.IsEmpty ? default : new Row { Key = _locked[_rows.Scope.Length..], IsLocked = true };
+        return row.IsLocked;
+    }
+
+    private readonly SortedRows<AllRows>.Place Step(RowTable table, SortedRows<AllRows>.Place place) =>
+        _backwards ? table.Previous(place) : table.Next(place);
+}

@@ -1,0 +1,226 @@
+using System.Buffers.Binary;
+using Quorate.Primitives.Tree;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// Applying: changes that were judged, so nothing can fail. No primitive's code runs here: members of two releases make the same rows.
+/// </summary>
+internal sealed partial class RowSpace
+{
+    /// <summary>Transactions that were made for another version than they got: skipped by everybody, as behind a fence.</summary>
+    internal long Skipped { get; private set; }
+
+    /// <summary>Changes that found their row otherwise than they were made for. Always 0, or prepare saw wrongly.</summary>
+    internal long Misfits { get; private set; }
+
+    internal void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, ByteWriter result)
+    {
+        var r = new ByteReader(transaction);
+        r.Byte();
+        long version = r.Int64(), number = r.Int64(), confirmed = r.Int64();
+        var answer = r.Sized();
+        var scope = r.Sized();
+        bool counts = version == context.Zxid, waits = version == Waits, changes = !r.AtEnd;
+        Mutants.Swap(Mutant.SpaceVersionUnchecked, ref counts, true);
+        if (counts && !WasUsed) Insert(SpaceKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowMarks.None);
+        while (counts && !r.AtEnd && r.Ok) ApplyChange(context.Zxid, scope, ref r);
+        if (r.Failed)
+            throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are no transaction");
+        if (!counts && !waits) Skip();
+        else if (counts && context.Session != 0) Keep(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
+        if (!context.WantsResult) return;
+        result.Int64(number);
+        if ((counts || waits) && answer.Length > 0) result.Bytes(answer);
+        else result.Byte((byte)(counts ? AnswerCode.Done : AnswerCode.Busy));
+    }
+
+    /// <inheritdoc cref="IIdIssuingMachine.SetFirstEpoch"/>
+    internal void SetFirstEpoch(uint epoch) => _view.IdFloor.FirstEpoch = epoch;
+
+    /// <inheritdoc cref="IIdIssuingMachine.RecordRecovery"/>
+    internal void RecordRecovery(uint epoch)
+    {
+        long version = (long)epoch << 32;
+        Span<byte> value = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(value, epoch);
+        if (!WasUsed) Insert(SpaceKeys.WasUsed, default, version, version, 0, RowMarks.None);
+        if (_rows.Find(SpaceKeys.RecoveredEpoch) is not 0 and var earlier) Remove(earlier, version);
+        Insert(SpaceKeys.RecoveredEpoch, value, version, version, 0, RowMarks.None);
+    }
+
+    private void Skip()
+    {
+        Skipped++;
+        _dueTaken.Clear(); // it may have been one of these
+        _timeTaken = 0;
+    }
+
+    /// <summary>
+    /// Deletes what the session owns, in order of keys, and what is kept for it; at most so many rows at a time. True: nothing is left.
+    /// </summary>
+    internal bool ApplySessionEnd(in ApplyContext context, long session, int most)
+    {
+        for (; FirstOf(session) is not 0 and var row; most--)
+        {
+            if (most <= 0) return false;
+            bool stays = LockVersionOf(_rows.Key(row)) != 0;
+            Mutants.Swap(Mutant.LockedRowEnds, ref stays, false);
+            if (stays)
+            {
+                Leave(row);
+                continue;
+            }
+            PutOnDueList(row, context.Zxid);
+            Remove(row, context.Zxid);
+        }
+        return true;
+    }
+
+    /// <summary>
+    /// A transaction has the row in hand, and it goes with the end of that (transactions.md §3). Nothing else about it changes.
+    /// </summary>
+    private void Leave(int row)
+    {
+        BeforeChange(row);
+        _digest -= PrintOf(row);
+        _rows.SetOwner(row, SpaceRow.Left);
+        _digest += PrintOf(row);
+    }
+
+    /// <summary>The row ends, by its session or its time. Its primitive is told soon, if it asked for that.</summary>
+    private void PutOnDueList(int row, long version)
+    {
+        bool tells = (_rows[row].Marks & RowMarks.TellsEnd) != 0;
+        Mutants.Swap(Mutant.SpaceEndUntold, ref tells, false);
+        if (!tells) return;
+        _due.Clear();
+        SpaceKeys.WriteDue(_due, version, _rows.Key(row));
+        Insert(_due.Written, _rows.Value(row), version, _rows[row].Created, 0, RowMarks.None);
+    }
+
+    private void ApplyChange(long version, ReadOnlySpan<byte> scope, ref ByteReader r)
+    {
+        var what = (RowChanges)r.Byte();
+        var key = r.Sized();
+        if ((what & RowChanges.WholeKey) == 0)
+        {
+            _key.Clear();
+            _key.Bytes(scope);
+            _key.Bytes(key);
+            key = _key.Written;
+        }
+        var value = (what & RowChanges.Value) != 0 ? r.Sized() : default;
+        bool owns = (what & (RowChanges.Owner | RowChanges.New)) != 0;
+        long owner = owns ? r.Int64() : 0;
+        var marks = owns && r.Bool() ? RowMarks.TellsEnd : RowMarks.None;
+        var end = (what & RowChanges.End) != 0 ? new RowEnd(r.Int64(), r.Int64()) : default;
+        if (r.Failed || key.IsEmpty) return;
+        int row = _rows.Find(key);
+        if (row == 0 && (what & RowChanges.New) == 0) Misfits++;
+        if (row != 0 && (what & RowChanges.Told) != 0) PutOnDueList(row, version);
+        if (row != 0 && (what & (RowChanges.New | RowChanges.Gone)) != 0) Remove(row, version);
+        if ((what & RowChanges.Gone) != 0) return;
+        if (row == 0 || (what & RowChanges.New) != 0) row = Insert(key, value, version, version, owner, marks, end);
+        else Change(row, what, value, version, owner, marks, end);
+        if (IsChange(what)) Tell(key, version, isThere: true, _rows.Value(row));
+    }
+
+    /// <summary>A life that only begins anew is nobody's news: who said what he has seen of a row is still right.</summary>
+    private static bool IsChange(RowChanges what) => (what & (RowChanges.New | RowChanges.Value | RowChanges.Owner)) != 0;
+
+    private int Insert(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long version, long created, long owner, RowMarks marks, RowEnd end = default)
+    {
+        _bucketWatcher?.Changing(BucketOf(Hash64.Of(key, 0)));
+        int row = _rows.Add(key, value, owner);
+        BornDuringSnapshot(row);
+        ref var r = ref _rows[row];
+        (r.Version, r.Created) = (version, created);
+        r.Marks |= marks;
+        if (end != default) _rows.SetEnd(row, end);
+        _digest += PrintOf(row);
+        return row;
+    }
+
+    private void Change(int row, RowChanges what, ReadOnlySpan<byte> value, long version, long owner, RowMarks marks, RowEnd end = default)
+    {
+        BeforeChange(row);
+        _digest -= PrintOf(row);
+        if ((what & RowChanges.Value) != 0) _rows.SetValue(row, value);
+        if ((what & RowChanges.Owner) != 0)
+        {
+            _rows.SetOwner(row, owner);
+            _rows[row].Marks = RowMarks.Taken | marks;
+        }
+        if ((what & RowChanges.End) != 0) _rows.SetEnd(row, end);
+        if (IsChange(what)) _rows[row].Version = version;
+        _digest += PrintOf(row);
+    }
+
+    private void Remove(int row, long version)
+    {
+        BeforeChange(row);
+        _digest -= PrintOf(row);
+        Tell(_rows.Key(row), version, isThere: false, default);
+        _rows.Remove(row);
+    }
+
+    private void Tell(ReadOnlySpan<byte> full, long version, bool isThere, ReadOnlySpan<byte> value)
+    {
+        if (Watcher is null || !SpaceKeys.TrySplit(full, out var kind, out var name, out var key)) return;
+        Watcher.Changed(new RowChange { Kind = kind, Name = name, Key = key, Version = version, IsThere = isThere, Value = value });
+    }
+
+    // ---- What is kept for a session: the number of its last command, and the answers that it has not confirmed (primitives.md §5)
+
+    // These rows go with their session by their keys. They have no owner, which each command would pay for.
+
+    private int FirstOf(long session)
+    {
+        int owned = _rows.FirstOwned(session);
+        if (owned != 0) return owned;
+        Span<byte> key = stackalloc byte[SpaceKeys.SessionBytes];
+        SpaceKeys.WriteSession(key, session);
+        int kept = _rows.At(_rows.Seek(key));
+        return kept != 0 && _rows.Key(kept).StartsWith(key) ? kept : 0;
+    }
+
+    /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>
+    private bool IsKeptUnchanged(ReadOnlySpan<byte> answer) => answer.Length <= LargeAnswers.KeptBytes || Level < RulesLevel.V1;
+
+    /// <summary>Collects the rows in batches, because a removal invalidates a place and each search costs as much as a removal.</summary>
+    private void RemoveConfirmed(in ApplyContext context, ReadOnlySpan<byte> firstKey, long confirmed)
+    {
+        Span<int> batch = stackalloc int[32];
+        for (int count = batch.Length; count == batch.Length;)
+        {
+            count = 0;
+            for (var place = _rows.Seek(firstKey); count < batch.Length && _rows.At(place) is not 0 and var row; place = _rows.Next(place))
+            {
+                if (!SpaceKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) || kept > confirmed) break;
+                batch[count++] = row;
+            }
+            foreach (int row in batch[..count]) Remove(row, context.Zxid);
+        }
+    }
+
+    private void Keep(in ApplyContext context, long number, long confirmed, ReadOnlySpan<byte> answer)
+    {
+        Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
+        SpaceKeys.WriteAnswer(key, context.Session, 0);
+        RemoveConfirmed(context, key, confirmed);
+        if (number <= 0) return;
+        Span<byte> last = stackalloc byte[8];
+        BinaryPrimitives.WriteInt64LittleEndian(last, number);
+        int session = _rows.Find(key[..SpaceKeys.SessionBytes]);
+        if (session == 0) Insert(key[..SpaceKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowMarks.None);
+        else Change(session, RowChanges.Value, last, context.Zxid, 0, RowMarks.None);
+        bool isKept = !answer.IsEmpty; // otherwise it only confirmed, or can be repeated
+        Mutants.Swap(Mutant.SpaceAnswerNotKept, ref isKept, false);
+        if (!isKept) return;
+        SpaceKeys.WriteAnswer(key, context.Session, number);
+        Insert(key, answer, context.Zxid, context.Zxid, 0, RowMarks.None);
+    }
+}

@@ -1,0 +1,48 @@
+namespace Quorate.Primitives;
+
+/// <summary>
+/// The rows by bucket of their keys' hash, where a quorum certifies them (pbft.md §17 H5): kept only where somebody watches.
+/// </summary>
+internal sealed partial class RowSpace
+{
+    private const int BucketShift = 64 - 14; // as many as the tree has
+    private IBucketWatcher? _bucketWatcher;
+
+    internal void Watch(IBucketWatcher watcher)
+    {
+        _bucketWatcher = watcher;
+        _rows.OrderBuckets();
+        TellBuckets();
+    }
+
+    /// <summary>Appends the bucket's rows, sorted; nothing for an empty one.</summary>
+    internal void WriteBucket(int bucket, ByteWriter into)
+    {
+        var place = _rows.SeekBucket(bucket);
+        if (!IsIn(bucket, place)) return;
+        into.Int32(SliceMark);
+        for (; IsIn(bucket, place); place = _rows.NextInBuckets(place)) Encode(_rows.AtBucket(place), into);
+    }
+
+    internal void RestoreBucket(ReadOnlySpan<byte> rows)
+    {
+        _restoredBuckets = true;
+        var r = new ByteReader(rows);
+        while (!_restoreBad && !r.AtEnd) _restoreBad = !RestoreRow(ref r);
+    }
+
+    private bool IsIn(int bucket, SortedRows<RowsByBucket>.Place place) =>
+        _rows.AtBucket(place) is not 0 and var row && BucketOf(_rows[row].Hash) == bucket;
+
+    private void TellBuckets()
+    {
+        int last = -1;
+        for (var place = _rows.SeekBucket(0); _rows.AtBucket(place) is not 0 and var row; place = _rows.NextInBuckets(place))
+        {
+            int bucket = BucketOf(_rows[row].Hash);
+            if (bucket != last) _bucketWatcher!.Changing(last = bucket);
+        }
+    }
+
+    internal static int BucketOf(ulong hash) => (int)(hash >> BucketShift);
+}

@@ -1,0 +1,288 @@
+using Quorate.Primitives.Fencing;
+using Quorate.Primitives.Transactions;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// Judging: a request becomes a transaction of row changes and an answer (primitives.md §2). It is made for one version, which apply
+/// checks.
+/// <code>
+/// transaction: Byte mark; Int64 version; Int64 number (0: nobody's); Int64 confirmed; Sized answer; Sized scope; then changes
+/// One whose version is <see cref="Waits"/> changes nothing, and its number stays free: the answer is Locked or Unconfirmed.
+/// change: Byte what; Sized key, behind the scope unless it says WholeKey; Sized value with Value; Int64 owner, Bool tells its end with
+/// Owner or New; Int64 when it ends and Int64 its time to live with End
+/// </code>
+/// </summary>
+internal sealed partial class RowSpace
+{
+    /// <summary>In place of a version.</summary>
+    private const long Waits = -1;
+
+    /// <summary>No transaction of the tree begins with it.</summary>
+    internal const byte TransactionMark = 0xF0;
+
+    private const string NoRequest =
+        "this is no request to a primitive: it needs a kind, a name of 1 to 512 bytes without a zero, and an operation";
+    private const string UnknownKind = "the leader's release does not know this kind of primitive";
+    private const string WrongArguments = "the arguments are not those of this operation";
+    private const string TooLarge = "what it changes and answers does not fit into one log entry";
+
+    private readonly Dictionary<long, (long Number, long Sequence)> _numbers = []; // of the sessions that have commands under way
+    private readonly Queue<(long Sequence, long Session)> _numbered = new();
+    private readonly ByteWriter _answer = new(256), _dueTaken = new(64);
+    private readonly LargeAnswers _largeAnswers = new();
+
+    internal void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
+    {
+        _answer.Clear();
+        _waits = false;
+        _view.BeginCommand(context, default, default, 0, 0);
+        if (context.Session == 0 && context.Key.IsNone)
+        {
+            End(context, 0, 0, PrepareDue(context, request), transaction);
+            return;
+        }
+        if (FenceConfirmation.TryRead(request, out var confirmation))
+        {
+            Confirm(context, confirmation);
+            End(context, FenceConfirmation.Number, 0, default, transaction);
+            return;
+        }
+        bool isRequest = SpaceRequest.TryRead(request, out var command);
+        long number = command.Number;
+        if (!isRequest) Refuse(NoRequest);
+        else if (number <= LastTakenOf(context.Session))
+        {
+            Refuse($"command {number} came behind command {LastTakenOf(context.Session)} of the same session");
+            number = 0;
+        }
+        else PrepareCommand(context, command);
+        End(context, isRequest ? number : 0, command.Confirmed, default, transaction);
+    }
+
+    private void PrepareCommand(in PrepareContext context, in SpaceRequest command)
+    {
+        Run(context, command);
+        // No transaction locks this row, so the client's member tells it at once to send the command again.
+        if (!_waits && _view.IsLed && _pending.RequestBytes == 0 && !_largeAnswers.TryAdd(context.Sequence, _answer.Length))
+            Postpone([(byte)AnswerCode.Locked, .. SpaceKeys.WasUsed]);
+        if (!_waits) Take(context, command.Number);
+    }
+
+    private void Run(in PrepareContext context, in SpaceRequest command)
+    {
+        if (command.Kind == PrimitiveKind.Session) return; // it only confirms, and nothing is kept of it
+        if (!SpaceKeys.IsName(command.Name) || !_primitives.TryGetValue(command.Kind, out var primitive))
+        {
+            Refuse(SpaceKeys.IsName(command.Name) ? UnknownKind : NoRequest);
+            return;
+        }
+        _view.BeginCommand(context, command.Kind, command.Name, command.Number, BeginOfLife(context));
+        RaiseLevel(command.Level, context.Zxid);
+        var arguments = new ByteReader(command.Arguments);
+        _answer.Byte(0);
+        try
+        {
+            var code = primitive.Command(command.Operation, ref arguments, _view, _answer);
+            _answer.Array[0] = (byte)code;
+            if (arguments.Failed || (!arguments.AtEnd && code != AnswerCode.Invalid)) Refuse(WrongArguments);
+            else if (code == AnswerCode.Invalid) _pending.Rollback();
+        }
+        catch (FunctionException e)
+        {
+            Refuse(e.Message);
+        }
+        catch (LockedException)
+        {
+            Postpone([(byte)AnswerCode.Locked, .. _locks.Met.Written]);
+        }
+        catch (UnconfirmedFenceException unconfirmed)
+        {
+            Postpone(unconfirmed.Answer);
+        }
+    }
+
+    /// <summary>Creates or raises a fence's mark at the request of a member (primitives.md §4).</summary>
+    private void Confirm(in PrepareContext context, in FenceConfirmation confirmation)
+    {
+        RaiseLevel(RulesLevel.V1, context.Zxid);
+        try
+        {
+            _answer.Byte((byte)Fences.Confirm(confirmation, _view));
+        }
+        catch (FunctionException e)
+        {
+            Refuse(e.Message);
+        }
+        catch (LockedException)
+        {
+            Postpone([(byte)AnswerCode.Busy]);
+        }
+    }
+
+    private void RaiseLevel(RulesLevel level, long version)
+    {
+        // The first test spares a lookup in the usual case.
+        if (level > Level && level > _view.Level) _pending.SetValue(SpaceKeys.WasUsed, [(byte)level], version);
+    }
+
+    /// <summary>Takes back what the request changed and leaves its number free, so that the client can send it again.</summary>
+    private void Postpone(ReadOnlySpan<byte> answer)
+    {
+        _pending.Rollback();
+        _waits = true;
+        _answer.Clear();
+        _answer.Bytes(answer);
+    }
+
+    private bool _waits; // for a row that the present request needs
+
+    private void Refuse(string reason)
+    {
+#if MUTANTS
+        if (!Mutants.On(Mutant.SpaceRefusedKeepsChanges))
+#endif
+        _pending.Rollback();
+        _answer.Clear();
+        _answer.Byte((byte)AnswerCode.Invalid);
+        _answer.Text(reason);
+    }
+
+    /// <param name="due">What is taken off the due list, whatever became of its function: else it would come again for ever.</param>
+    private void End(in PrepareContext context, long number, long confirmed, ReadOnlySpan<byte> due, ByteWriter transaction)
+    {
+        if (due.Length > 0) _pending.Delete(due);
+        int start = transaction.Length;
+        Write(context, number, confirmed, transaction);
+        if (transaction.Length - start > context.MaxBytes)
+        {
+            Refuse(TooLarge);
+            if (due.Length > 0) _pending.Delete(due);
+            transaction.Length = start;
+            Write(context, number, confirmed, transaction);
+        }
+        _pending.Commit(context.Sequence);
+    }
+
+    private void Write(in PrepareContext context, long number, long confirmed, ByteWriter transaction)
+    {
+        transaction.Byte(TransactionMark);
+        transaction.Int64(_waits ? Waits : context.Zxid);
+        transaction.Int64(number);
+        transaction.Int64(confirmed);
+        transaction.Sized(_answer.Written);
+        transaction.Sized(_view.Scope);
+        _pending.Write(_view.Scope, transaction);
+    }
+
+    internal void PrepareSessionEnd(long sequence, long session)
+    {
+        if (_rows.Locks + _pending.Rows.Locks > 0)
+        {
+            _view.BeginCommand(default, default, default, 0, 0);
+            _locks.KeepRowsOf(_view, session);
+            _pending.Commit(sequence);
+        }
+        _pending.End(sequence, session);
+    }
+
+    internal void ReleasePending(long sequence)
+    {
+        _pending.Release(sequence);
+        _largeAnswers.Release(sequence);
+        ReleaseTime(sequence);
+        while (_numbered.Count > 0 && _numbered.Peek().Sequence <= sequence)
+        {
+            long session = _numbered.Dequeue().Session;
+            if (_numbers.TryGetValue(session, out var last) && last.Sequence <= sequence) _numbers.Remove(session);
+        }
+    }
+
+    internal void ResetPending()
+    {
+        _pending.Clear();
+        _largeAnswers.Release(long.MaxValue);
+        ResetTime();
+        _numbers.Clear();
+        _numbered.Clear();
+#if MUTANTS
+        if (Mutants.On(Mutant.SpaceDueKeptAcrossTerms)) return;
+#endif
+        _dueTaken.Clear();
+    }
+
+    private long LastTakenOf(long session)
+    {
+        long number = _numbers.TryGetValue(session, out var last) ? last.Number : LastNumberOf(session);
+        Mutants.Swap(Mutant.SpaceNumberTwice, ref number, 0);
+        return number;
+    }
+
+    private void Take(in PrepareContext context, long number)
+    {
+        _numbers[context.Session] = (number, context.Sequence);
+        _numbered.Enqueue((context.Sequence, context.Session));
+    }
+
+    // ---- The due list
+
+    /// <summary>Some row's end waits for its primitive, or its time is over, and nobody has asked for it yet.</summary>
+    internal bool HasDue(long clockMillis) => IsTimeDue(RunningAt(clockMillis)) | IsDue(_rows.At(FirstDue()));
+
+    /// <summary>Adds at most so many requests, each of which runs the function of one row that ended.</summary>
+    internal void CollectDue(int max, List<byte[]> requests)
+    {
+        if (IsTimeDue(_now.Running)) requests.Add(TimeRequest());
+        for (var place = FirstDue(); max > 0 && _rows.At(place) is var row && IsDue(row); place = _rows.Next(place), max--)
+        {
+            var w = new ByteWriter(128);
+            w.Int32(SpaceRequest.Marker);
+            w.Sized(_rows.Key(row));
+            requests.Add(w.Written.ToArray());
+        }
+    }
+
+    private SortedRows<AllRows>.Place FirstDue()
+    {
+        if (_dueTaken.Length == 0) return _rows.Seek(SpaceKeys.FirstDue);
+        var place = _rows.Seek(_dueTaken.Written);
+        int row = _rows.At(place);
+        return row != 0 && _rows.Key(row).SequenceEqual(_dueTaken.Written) ? _rows.Next(place) : place;
+    }
+
+    private bool IsDue(int row) => row != 0 && SpaceKeys.IsDue(_rows.Key(row));
+
+    /// <summary>
+    /// Runs the function of a row that ended. Returns the row's key on the due list; empty when that was done already, or is about to be.
+    /// </summary>
+    private ReadOnlySpan<byte> PrepareDue(in PrepareContext context, ReadOnlySpan<byte> request)
+    {
+        var r = new ByteReader(request);
+        r.Int32();
+        var due = r.Sized();
+        if (r.Ok && due.SequenceEqual(SpaceKeys.RunningTime))
+        {
+            PrepareTime(context, asked: r.Int64(), before: r.Int64());
+            return default;
+        }
+        int row = r.Ok && SpaceKeys.IsDue(due) ? _rows.Find(due) : 0;
+        if (row == 0 || _pending.Rows.Find(due) != 0) return default;
+        _dueTaken.Clear();
+        _dueTaken.Bytes(due);
+        SpaceKeys.TrySplit(SpaceKeys.OfDue(due), out var kind, out var name, out var key);
+        if (!_primitives.TryGetValue(kind, out var primitive)) return default; // a newer release's: its next leader does it
+        _view.BeginCommand(context, kind, name, 0, BeginOfLife(context));
+        _view.LiftBudget(); // a refusal would drop the work for good
+        ref var ended = ref _rows[row];
+        try
+        {
+            primitive.Ended(new Row { Key = key, Value = _rows.Value(row), Version = ended.Version, Created = ended.Created }, _view);
+        }
+        catch (FunctionException e)
+        {
+            Refuse(e.Message);
+        }
+        return due;
+    }
+}

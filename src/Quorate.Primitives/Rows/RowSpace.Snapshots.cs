@@ -1,0 +1,172 @@
+using System.Numerics;
+using Quorate.Primitives.Tree;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// Snapshots while rows change, as the tree makes them (storage.md §4.1): one bit a row says that the frozen view needs nothing more of it.
+/// Rows are written with whole keys and come back in any order. A piece of a snapshot that is the space's begins with
+/// <see cref="SliceMark"/>, where the tree's have a row number; an empty space writes none.
+/// </summary>
+internal sealed partial class RowSpace
+{
+    internal const int SliceMark = -1;
+    private const int RowBytes = 41;
+    private readonly RowsAhead _ahead = new();
+    private ulong[] _settled = [];
+    private int _frozenLimit, _cursor, _frozenCount;
+    private ulong _frozenDigest;
+    private bool _snapshotting, _headed;
+
+    /// <summary>What the slices come to, about.</summary>
+    internal long EncodedBytes => _rows.Count == 0 ? 0 : (long)_rows.Count * RowBytes + _rows.Bytes + 64;
+
+    /// <summary>Rows that were written before their change, and that no slice took yet.</summary>
+    internal long AheadBytes => _ahead.Length;
+
+    /// <summary>Rows of the frozen view are still to be written.</summary>
+    internal bool IsSnapshotting => _snapshotting;
+
+    internal void BeginSnapshot()
+    {
+        AbandonSnapshot();
+        if (_rows.Count == 0) return;
+        _snapshotting = true;
+        _headed = false;
+        (_frozenLimit, _cursor, _frozenCount, _frozenDigest) = (_rows.Limit, 1, _rows.Count, _digest);
+        int words = (_frozenLimit + 63) >> 6;
+        if (_settled.Length < words) _settled = new ulong[words + words / 4];
+        else Array.Clear(_settled, 0, words);
+    }
+
+    /// <summary>Appends rows until at least so many bytes were appended or all are written (then true).</summary>
+    internal bool WriteSnapshotSlice(int bytes, ByteWriter into)
+    {
+        int start = into.Length;
+        into.Int32(SliceMark);
+        into.Int32(0);
+        if (!_headed)
+        {
+            into.UInt64(_frozenDigest);
+            into.Int32(_frozenCount);
+            _headed = true;
+        }
+        int rows = into.Length;
+        bool isLevel = _ahead.MoveTo(into);
+        // The header does not count towards the size, so that each slice makes progress.
+        while (isLevel && _cursor < _frozenLimit && into.Length - rows < bytes)
+        {
+            // Whole words of rows that need nothing are passed at once.
+            ulong open = ~_settled[_cursor >> 6] >> (_cursor & 63);
+            if (open == 0)
+            {
+                _cursor = (_cursor | 63) + 1;
+                continue;
+            }
+            _cursor += BitOperations.TrailingZeroCount(open);
+            if (_cursor >= _frozenLimit) break;
+            if (_rows.IsTaken(_cursor)) Encode(_cursor, into);
+            Settle(_cursor++);
+        }
+        into.PatchInt32(start + 4, into.Length - start - 8);
+        _snapshotting = _cursor < _frozenLimit;
+        return !_snapshotting;
+    }
+
+    internal void AbandonSnapshot()
+    {
+        _snapshotting = false;
+        _ahead.Clear();
+    }
+
+    /// <summary>Called before a row is changed or deleted.</summary>
+    private void BeforeChange(int row)
+    {
+        _bucketWatcher?.Changing(BucketOf(_rows[row].Hash));
+#if MUTANTS
+        if (Mutants.On(Mutant.SpaceRowEncodedLate)) return;
+#endif
+        if (!_snapshotting || row >= _frozenLimit || IsSettled(row)) return;
+        Encode(row, _ahead.NextRow());
+        Settle(row);
+    }
+
+    private void BornDuringSnapshot(int row)
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.SpaceBornRowEncoded)) return;
+#endif
+        if (_snapshotting && row < _frozenLimit) Settle(row);
+    }
+
+    private bool IsSettled(int row) => (_settled[row >> 6] >> (row & 63) & 1) != 0;
+
+    private void Settle(int row) => _settled[row >> 6] |= 1UL << (row & 63);
+
+    private void Encode(int row, ByteWriter into)
+    {
+        ref var r = ref _rows[row];
+        into.Sized(_rows.Key(row));
+        into.Sized(_rows.Value(row));
+        into.Int64(r.Version);
+        into.Int64(r.Created);
+        into.Int64(r.Owner);
+        into.Byte((byte)(r.Marks & RowMarks.TellsEnd | (r.Ends != 0 ? RowMarks.HasEnd : RowMarks.None)));
+        if (r.Ends == 0) return;
+        into.Int64(r.Ends);
+        into.Int64(r.Life);
+    }
+
+    // ---- Restoring
+
+    private bool _restoreBegun, _restoreBad, _restoredBuckets;
+    private ulong _restoreDigest;
+    private int _restoreCount;
+
+    internal void BeginRestore()
+    {
+        AbandonSnapshot();
+        ResetPending();
+        if (_bucketWatcher is not null) TellBuckets();
+        _rows.Clear();
+        _digest = _restoreDigest = 0;
+        _restoreCount = 0;
+        _restoreBegun = _restoreBad = _restoredBuckets = false;
+    }
+
+    /// <summary>Takes what <see cref="WriteSnapshotSlice"/> appended, behind its mark and its length.</summary>
+    internal bool RestoreSlice(ReadOnlySpan<byte> slice)
+    {
+        var r = new ByteReader(slice);
+        if (!_restoreBegun)
+        {
+            _restoreBegun = true;
+            _restoreDigest = r.UInt64();
+            _restoreCount = r.Int32();
+        }
+        while (!_restoreBad && !r.AtEnd) _restoreBad = !RestoreRow(ref r);
+        return !_restoreBad && r.Ok;
+    }
+
+    /// <summary>False when it is not whole. What comes by buckets was certified, and has no header.</summary>
+    internal bool EndRestore()
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.LocksUncountedAfterRestart)) _rows.ForgetLocks();
+#endif
+        return !_restoreBad && (_restoredBuckets || (_rows.Count == _restoreCount && _digest == _restoreDigest));
+    }
+
+    private bool RestoreRow(ref ByteReader r)
+    {
+        var key = r.Sized();
+        var value = r.Sized();
+        long version = r.Int64(), created = r.Int64(), owner = r.Int64();
+        var marks = (RowMarks)r.Byte();
+        var end = (marks & RowMarks.HasEnd) != 0 ? new RowEnd(r.Int64(), r.Int64()) : default;
+        if (r.Failed || key.IsEmpty || key.Length > Limits.MaxEntryBytes) return false;
+        if ((marks & ~(RowMarks.TellsEnd | RowMarks.HasEnd)) != 0 || _rows.Find(key) != 0) return false;
+        Insert(key, value, version, created, owner, marks & RowMarks.TellsEnd, end);
+        return true;
+    }
+}

@@ -1,0 +1,248 @@
+using System.Buffers.Binary;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// Times to live (primitives.md §2) count by running time: a number in the state that grows by the monotone clock of whoever leads, and
+/// never by a wall clock, which may be a year ahead for a moment. While some row has an end the leader writes the number down now and then;
+/// the next one goes on from there, so that a change of leaders makes lives a little longer and never shorter.
+/// Where nobody leads every member judges by the written number alone. Whoever does the chores writes it each second, in small steps.
+/// Where members may lie each of them says how far it has counted, and the number goes as far as one at least that does not lie.
+/// </summary>
+internal sealed partial class RowSpace
+{
+    private const long WriteMillis = 30_000, StepMillis = 1_000;
+
+    /// <summary>
+    /// A step where nobody leads is never larger. A life that begins there is longer by as much: so long ago the number may have been
+    /// written.
+    /// </summary>
+    private const long LongestStepMillis = 2_000;
+
+    /// <summary>Rows that end in one transaction.</summary>
+    private const int MostEnded = 1_000;
+
+    private const int EndedBytes = 16;
+
+    /// <summary>
+    /// Of the row that holds it: the running time; behind it what members have said since it was written, each with its id.
+    /// </summary>
+    private const int TimeBytes = 8, WordBytes = 1 + 8;
+
+    private (long Running, long Clock) _seen; // the written number, and the own clock when that was so; no clock: it has not led since
+    private (long Running, long Clock) _asked; // what it wrote itself
+    private (long Running, long Clock) _now;
+    private long _askedBefore = -1; // what was written when it asked last
+    private long _timeTaken; // the sequence of the transaction that writes it down and is under way; 0: none is
+    private bool _isLed = true;
+
+    /// <summary>Some row will go by itself.</summary>
+    internal bool HasEnds => _rows.AtEnding(_rows.FirstEnding) != 0;
+
+    internal long WrittenRunning => _rows.Find(SpaceKeys.RunningTime) is not 0 and var row
+        ? BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row)) : 0;
+
+    /// <summary>
+    /// The running time by the clock of this member, which leads or does the chores: the written number, and what passed since this member
+    /// saw it first. So no two members count the same time, and none goes on from what only it believed.
+    /// </summary>
+    private long RunningAt(long clockMillis)
+    {
+        long written = WrittenRunning;
+        Mutants.Swap(Mutant.LifeSetBackByLeader, ref written, 0);
+        if (_seen.Clock == 0) _seen = (written, BeganAt(written, clockMillis) - Math.Max(0, LastReservedAt() - written));
+        else if (written != _seen.Running) _seen = (written, BeganAt(written, clockMillis));
+        _now = (written + clockMillis - _seen.Clock, clockMillis);
+        return _now.Running;
+    }
+
+    /// <summary>
+    /// Gets the running time at which the newest reservation was made. An earlier leader has counted that far, so a new one continues from
+    /// there. From the written number alone, a reservation would block others for up to <see cref="WriteMillis"/> longer than promised.
+    /// </summary>
+    private long LastReservedAt()
+    {
+        long last = 0;
+        byte[] prefix = [.. SpaceKeys.Reservations, Transactions.Reservations.Reservation];
+        for (var at = _rows.Seek(prefix); _rows.At(at) is not 0 and var row && _rows.Key(row).StartsWith(prefix); at = _rows.Next(at))
+            last = Math.Max(last, _rows[row].Ends - _rows[row].Life);
+        return last;
+    }
+
+    /// <summary>
+    /// The own clock when the running time was what is written now. Where nobody leads that may be another one's number, and the own count
+    /// goes on; but never from further ahead than a life that began meanwhile allows for.
+    /// </summary>
+    private long BeganAt(long written, long clockMillis)
+    {
+        if (_asked.Clock == 0) return clockMillis;
+        if (_isLed) return written == _asked.Running ? _asked.Clock : clockMillis;
+        long counted = _asked.Running + clockMillis - _asked.Clock;
+        bool goesOn = written > _askedBefore && written <= counted && counted - _askedBefore <= LongestStepMillis;
+        return goesOn ? clockMillis - (counted - written) : clockMillis;
+    }
+
+    /// <summary>From when on a time to live counts that this request begins.</summary>
+    private long BeginOfLife(in PrepareContext context)
+    {
+        _isLed = context.ClockMillis != 0;
+        long begin = _isLed ? RunningAt(context.ClockMillis) : WrittenRunning + LongestStepMillis;
+        Mutants.Swap(Mutant.LifeByWallClock, ref begin, context.TimeMillis);
+        return begin;
+    }
+
+    /// <summary>A row whose time is over waits for a transaction that has it in hand; so long nobody looks again.</summary>
+    private const long LockedMillis = 50;
+
+    private readonly ByteWriter _resumeKey = new(64);
+    private long _endsAgainAt, _resumeEnds;
+
+    private bool IsTimeDue(long running) =>
+        _timeTaken == 0 && running >= _endsAgainAt && _rows.AtEnding(_rows.FirstEnding) is not 0 and var first
+        && (_rows[first].Ends <= running || running - WrittenRunning >= (_isLed ? WriteMillis : StepMillis)) && MayAsk(running);
+
+    /// <summary>
+    /// Where nobody leads a request may be under way, or may have moved nothing: the batches' time stands while clocks that were set back
+    /// catch up. Asked again in each turn it would fill the log.
+    /// </summary>
+    private bool MayAsk(long running) => _isLed || WrittenRunning != _askedBefore || running - _asked.Running >= StepMillis;
+
+    private byte[] TimeRequest()
+    {
+        (_asked, _askedBefore) = (_now, WrittenRunning);
+        var w = new ByteWriter(32);
+        w.Int32(SpaceRequest.Marker);
+        w.Sized(SpaceKeys.RunningTime);
+        w.Int64(_now.Running);
+        w.Int64(WrittenRunning);
+        return w.Written.ToArray();
+    }
+
+    /// <summary>Writes the running time down, and ends some of the rows whose time is over.</summary>
+    /// <param name="context">What prepare was told.</param>
+    /// <param name="asked">What it is for whoever asked: the leader itself, or who does the chores where nobody leads.</param>
+    /// <param name="before">
+    /// What stood there when that was asked. Where nobody leads several may ask for the same span, and each would count it once more.
+    /// </param>
+    private void PrepareTime(in PrepareContext context, long asked, long before)
+    {
+        _isLed = context.ClockMillis != 0;
+        long written = WrittenRunning, now = asked;
+        if (!_isLed && before != written) now = written;
+        else if (!_isLed) now = Math.Clamp(Witnessed(context, asked), written, written + LongestStepMillis);
+        Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
+        _timeTaken = context.Sequence;
+        if (_isLed || before == written) WriteTime(context, now); // else what passed since it was written would count for nothing
+        EndRows(context, now);
+    }
+
+    /// <summary>
+    /// Deletes some of the rows whose time is over. Locked rows stay at the head of the order, so after meeting one the next call resumes
+    /// where this one stopped. Otherwise, enough locked rows would keep all other rows from expiring.
+    /// </summary>
+    private void EndRows(in PrepareContext context, long now)
+    {
+        int bytes = context.MaxBytes / 2;
+        bool metLock = _resumeEnds != 0;
+        var place = metLock ? _rows.SeekEnding(_resumeEnds, _resumeKey.Written) : _rows.FirstEnding;
+        _resumeEnds = 0;
+        for (int most = MostEnded; _rows.AtEnding(place) is not 0 and var row && _rows[row].Ends <= now; place = _rows.NextEnding(place))
+        {
+            if (most-- == 0 || bytes < 0)
+            {
+                if (metLock) ResumeAt(row);
+                return;
+            }
+            if (!IsOver(row, now)) continue;
+            bool stays = _locks.IsHeld(_view, _rows.Key(row));
+            Mutants.Swap(Mutant.LockedLifeEnds, ref stays, false);
+            metLock |= stays;
+            if (stays) continue;
+            bytes -= _rows[row].KeyLength + EndedBytes;
+            ForgetOutcome(context, row);
+            _pending.Delete(_rows.Key(row), isTold: true);
+        }
+        if (metLock) _endsAgainAt = now + LockedMillis;
+    }
+
+    /// <summary>
+    /// If the row is the outcome of a transaction, records in the same entry that it is dropped. The due list does that only in a later
+    /// entry, and until then the missing outcome would mean that the transaction was aborted (transactions.md §5).
+    /// </summary>
+    private void ForgetOutcome(in PrepareContext context, int row)
+    {
+        bool isEnabled = _isLed || _view.Level >= RulesLevel.V1;
+        Mutants.Swap(Mutant.OutcomeForgottenLate, ref isEnabled, false);
+        if (!isEnabled || !SpaceKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key)) return;
+        if (kind != PrimitiveKind.Transaction || (_rows[row].Marks & RowMarks.TellsEnd) == 0) return;
+        _view.BeginCommand(context, kind, name, 0, 0);
+        Transactions.Decisions.Forget(new Row { Key = key, Created = _rows[row].Created }, _view);
+        _view.BeginCommand(context, default, default, 0, 0);
+    }
+
+    private void ResumeAt(int row)
+    {
+        _resumeEnds = _rows[row].Ends;
+        _resumeKey.Clear();
+        _resumeKey.Bytes(_rows.Key(row));
+    }
+
+    private void WriteTime(in PrepareContext context, long now)
+    {
+        int words = now > WrittenRunning ? 0 : _words.Count; // each counts from the written number, and none beyond the next one
+        Span<byte> value = stackalloc byte[TimeBytes + words * WordBytes];
+        BinaryPrimitives.WriteInt64LittleEndian(value, now);
+        for (int i = 0; i < words; i++)
+        {
+            var word = value[(TimeBytes + i * WordBytes)..];
+            word[0] = _words[i].Member;
+            BinaryPrimitives.WriteInt64LittleEndian(word[1..], _words[i].Running);
+        }
+        _pending.Put(SpaceKeys.RunningTime, value, 0, RowMarks.None, default, context.Zxid);
+    }
+
+    private readonly List<(byte Member, long Running)> _words = []; // of the request that is looked at
+
+    /// <summary>
+    /// How far one at least has counted that does not lie, with what this one says. As many as may lie can end no life with that, and keep
+    /// none: the others are enough without them.
+    /// </summary>
+    private long Witnessed(in PrepareContext context, long asked)
+    {
+        _words.Clear();
+        int witnesses = context.Witnesses;
+        Mutants.Swap(Mutant.LifeEndedByOneThatLies, ref witnesses, 1);
+        if (witnesses == 1) return asked;
+        if (_rows.Find(SpaceKeys.RunningTime) is not 0 and var row)
+            for (var said = _rows.Value(row)[TimeBytes..]; said.Length >= WordBytes; said = said[WordBytes..])
+                if (said[0] != context.Member) _words.Add((said[0], BinaryPrimitives.ReadInt64LittleEndian(said[1..])));
+        _words.Add((context.Member, asked));
+        if (_words.Count < witnesses) return 0;
+        Span<long> counted = stackalloc long[_words.Count];
+        for (int i = 0; i < counted.Length; i++) counted[i] = _words[i].Running;
+        counted.Sort();
+        return counted[^witnesses];
+    }
+
+    /// <summary>Something under way may have given the row more time, or have deleted it.</summary>
+    private bool IsOver(int row, long now)
+    {
+        int above = _pending.Rows.Find(_rows.Key(row));
+        ref var last = ref above != 0 ? ref _pending.Rows[above] : ref _rows[row];
+        return _pending.IsThere(last) && last.Ends != 0 && last.Ends <= now;
+    }
+
+    /// <summary>Who does not lead counts nothing.</summary>
+    private void ResetTime()
+    {
+        _timeTaken = _endsAgainAt = _resumeEnds = 0;
+        _seen = _asked = default;
+        _askedBefore = -1;
+    }
+
+    private void ReleaseTime(long sequence)
+    {
+        if (_timeTaken <= sequence) _timeTaken = 0;
+    }
+}

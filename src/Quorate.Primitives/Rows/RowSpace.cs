@@ -1,0 +1,242 @@
+using System.Buffers.Binary;
+using Quorate.Primitives.Fencing;
+using Quorate.Primitives.Transactions;
+using Quorate.Primitives.Tree;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// What typed primitives are kept in (README.md): rows in order of kind, name and key. This part: the state, and what a face asks of it
+/// at the member's applied position. Beside it prepare, apply and snapshots.
+/// </summary>
+internal sealed partial class RowSpace
+{
+    private readonly RowTable _rows = new(findsEnds: true);
+    private readonly PendingRows _pending;
+    private readonly RowLocks _locks;
+    private readonly Rows _view;
+    private readonly Dictionary<PrimitiveKind, IPrimitive> _primitives;
+    private readonly ByteWriter _key = new(256), _due = new(256);
+
+    /// <summary>The member may read through this view in the middle of a function, which uses the other one.</summary>
+    private readonly Rows _memberView;
+
+    private ulong _digest;
+
+    /// <param name="primitives">The functions of each kind; by default those of this release.</param>
+    /// <param name="limits">The limits; by default those of the product.</param>
+    public RowSpace(Dictionary<PrimitiveKind, IPrimitive>? primitives = null, SpaceLimits? limits = null)
+    {
+        limits ??= SpaceLimits.Default;
+        _primitives = primitives ?? PrimitiveKinds.All();
+        _pending = new PendingRows(_rows);
+        _locks = new RowLocks(new Rows(_rows, _pending, limits), _rows, _pending);
+        Fences = new Fences(new Rows(_rows, _pending, limits), _locks);
+        _memberView = new Rows(_rows, _pending, limits, _locks, Fences);
+        _view = new Rows(_rows, _pending, limits, _locks, Fences)
+        {
+            Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks), GroupChecks = GroupChecks,
+            Families = new Maps.KeyFamilies(new Rows(_rows, _pending, limits)),
+        };
+    }
+
+    public Fences Fences { get; }
+
+    public Groups.GroupChecks GroupChecks { get; } = new();
+
+    /// <summary>
+    /// Hears of each changed row, in the order of the log and within one version in the order of keys; a session's end included.
+    /// </summary>
+    public IRowWatcher? Watcher { get; set; }
+
+    /// <summary>
+    /// Some typed command was applied, whatever is left of it: a release without the space cannot read this partition's log. One row
+    /// stays for ever, so that members which start again without hearing of each other know it.
+    /// </summary>
+    public bool WasUsed => _rows.Count > 0;
+
+    /// <summary>Gets the level of rules as applied at this member (primitives.md §12).</summary>
+    public RulesLevel Level => Rows.LevelIn(_rows);
+
+    /// <summary>Answers a read. What it shows are the rows as applied here.</summary>
+    /// <param name="question">Kind, name, operation and arguments, as <see cref="ClientFrame.Ask"/> has them.</param>
+    /// <param name="answer">
+    /// Takes the <see cref="AnswerCode"/> and what belongs to it. Behind Locked it is the whole key of a row: <see cref="LockOf"/>.
+    /// </param>
+    /// <param name="since">For a read that has waited for a lock, the version that was applied when it first ran.</param>
+    public void Ask(ReadOnlySpan<byte> question, ByteWriter answer, long since = long.MaxValue)
+    {
+        var r = new ByteReader(question);
+        var kind = (PrimitiveKind)r.Byte();
+        var name = r.Sized();
+        byte operation = r.Byte();
+        int start = answer.Length;
+        answer.Byte((byte)AnswerCode.Done);
+        string? refusal = r.Failed || !SpaceKeys.IsName(name) ? NoRequest : !_primitives.ContainsKey(kind) ? UnknownKind : null;
+        try
+        {
+            if (refusal is null)
+            {
+                _view.BeginRead(kind, name, since);
+                var code = _primitives[kind].Read(operation, ref r, _view, answer);
+                answer.Array[start] = (byte)code; // which may be another array than before
+                if (r.Failed || !r.AtEnd) refusal = WrongArguments;
+            }
+        }
+        catch (FunctionException e)
+        {
+            refusal = e.Message;
+        }
+        catch (UnconfirmedFenceException unconfirmed)
+        {
+            answer.Length = start;
+            answer.Bytes(unconfirmed.Answer);
+            return;
+        }
+        catch (LockedException)
+        {
+            answer.Length = start;
+            answer.Byte((byte)AnswerCode.Locked);
+            answer.Bytes(_locks.Met.Written);
+            return;
+        }
+        if (refusal is null) return;
+        answer.Length = start;
+        answer.Byte((byte)AnswerCode.Invalid);
+        answer.Text(refusal);
+    }
+
+    /// <summary>Determines whether a session, as applied here, owns a row of a primitive whose kind and name match.</summary>
+    public bool Owns(long session, Func<PrimitiveKind, ReadOnlySpan<byte>, bool> match)
+    {
+        for (var place = _rows.SeekOwned(session); _rows.AtOwned(place) is not 0 and var row; place = _rows.NextOwned(place))
+        {
+            if (_rows[row].Owner != session) break;
+            if (SpaceKeys.TrySplit(_rows.Key(row), out var kind, out var name, out _) && match(kind, name)) return true;
+        }
+        return false;
+    }
+
+    /// <summary>Gets one row as applied here, even if a transaction has locked it. A watch begins with it.</summary>
+    public bool TryGetRow(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, out Row row)
+    {
+        row = default;
+        if (!SpaceKeys.IsName(name)) return false;
+        return RowsOf(kind, name).TryGet(key, out row);
+    }
+
+    /// <summary>
+    /// A number that differs when somebody else has this row in hand, or nobody any more (0). For whoever waits for that.
+    /// </summary>
+    /// <param name="key">The whole key of a locked row, or of a reservation.</param>
+    public long LockOf(ReadOnlySpan<byte> key)
+    {
+        if (!key.StartsWith(SpaceKeys.Reservations)) return LockVersionOf(key);
+        return _rows.Find(key) is not 0 and var reservation ? _rows[reservation].Created : 0;
+    }
+
+    private long LockVersionOf(ReadOnlySpan<byte> key) =>
+        _rows.Locks == 0 ? 0 : _locks.VersionOf(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), key);
+
+    /// <summary>Transactions that wait for their decision here, prepared at this version at the latest.</summary>
+    public void CollectPrepared(long newest, List<TransactionId> into)
+    {
+        if (_rows.Locks > 0) _locks.Collect(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), newest, into);
+    }
+
+    /// <summary>Gets a value indicating whether any transaction waits for its decision here.</summary>
+    public bool HasPrepared => _rows.Locks > 0;
+
+    public bool IsPrepared(in TransactionId id)
+    {
+        if (_rows.Locks == 0) return false;
+        _view.BeginRead(PrimitiveKind.Transaction, TransactionLog.Key);
+        return _locks.TryGet(_view, id, out _, out _);
+    }
+
+    /// <summary>The number of the session's last command that took effect, as applied here; 0 when none did.</summary>
+    public long LastNumberOf(long session)
+    {
+        Span<byte> key = stackalloc byte[SpaceKeys.SessionBytes];
+        SpaceKeys.WriteSession(key, session);
+        int row = _rows.Find(key);
+        return row == 0 ? 0 : BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row));
+    }
+
+    /// <summary>
+    /// Appends the session's answers to commands above <paramref name="confirmed"/>, as <see cref="MemberFrame.Welcome"/> has them: a
+    /// count, then number and answer of each.
+    /// </summary>
+    public void WriteUnconfirmed(long session, long confirmed, ByteWriter into)
+    {
+        int at = into.Length, count = 0;
+        into.Int32(0);
+        Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
+        SpaceKeys.WriteAnswer(key, session, Math.Max(confirmed, 0) + 1);
+        for (var place = _rows.Seek(key); _rows.At(place) is not 0 and var row; place = _rows.Next(place))
+        {
+            if (!SpaceKeys.IsAnswerOf(_rows.Key(row), session, out long number)) break;
+            into.Int64(number);
+            into.Int64(_rows[row].Version);
+            into.Sized(_rows.Value(row));
+            count++;
+        }
+        into.PatchInt32(at, count);
+    }
+
+    /// <summary>Finds the first answer that is kept for a session's command with this number or a higher one.</summary>
+    public bool TryFindAnswer(long session, long from, out long number, out int bytes)
+    {
+        Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
+        SpaceKeys.WriteAnswer(key, session, from);
+        int row = _rows.At(_rows.Seek(key));
+        (number, bytes) = (0, row == 0 ? 0 : _rows[row].ValueLength);
+        return row != 0 && SpaceKeys.IsAnswerOf(_rows.Key(row), session, out number);
+    }
+
+    /// <summary>Gets the rows of one primitive as applied here, for the member's own work: without a budget, and ignoring locks.</summary>
+    internal Rows RowsOf(PrimitiveKind kind, ReadOnlySpan<byte> name)
+    {
+        _memberView.BeginMemberRead(kind, name);
+        return _memberView;
+    }
+
+    internal int Count => _rows.Count;
+
+    internal int PendingCount => _pending.Count;
+
+    /// <summary>The sum of the prints of all rows: 0 when there is none.</summary>
+    internal ulong Digest => _digest;
+
+    private ulong PrintOf(int row)
+    {
+        ref var r = ref _rows[row];
+        ulong h = Hash64.Mix(r.Hash, (ulong)r.Version);
+        h = Hash64.Mix(h, (ulong)r.Created);
+        h = Hash64.Mix(h, (ulong)r.Owner);
+        if (r.Ends != 0) h = Hash64.Mix(Hash64.Mix(h, (ulong)r.Ends), (ulong)r.Life);
+        return Hash64.Of(_rows.Value(row), Hash64.Mix(h, (ulong)(r.Marks & RowMarks.TellsEnd)));
+    }
+}
+
+/// <summary>Hears of rows that change.</summary>
+internal interface IRowWatcher
+{
+    void Changed(in RowChange change);
+}
+
+/// <summary>A row after its change.</summary>
+internal readonly ref struct RowChange
+{
+    public PrimitiveKind Kind { get; init; }
+    public ReadOnlySpan<byte> Name { get; init; }
+    public ReadOnlySpan<byte> Key { get; init; }
+
+    /// <summary>The version that the change has.</summary>
+    public long Version { get; init; }
+
+    /// <summary>False: it is gone, and has no value.</summary>
+    public bool IsThere { get; init; }
+    public ReadOnlySpan<byte> Value { get; init; }
+}

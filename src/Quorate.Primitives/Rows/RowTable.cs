@@ -1,0 +1,313 @@
+using Quorate.Primitives.Tree;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>Rows with their bytes, by key, in the order of their keys, and by what ends them.</summary>
+internal sealed class RowTable : IMeasuredState
+{
+    /// <summary>Bytes of a row's slot, of its share of the index and the orders, and of both.</summary>
+    private const int SlotMemory = 64, IndexMemory = 24, RowMemory = SlotMemory + IndexMemory;
+
+    /// <summary>Shrinking begins when the free slots exceed a quarter of the rows by this number.</summary>
+    private const int LeastFreeSlots = 1_024;
+
+    /// <summary>The slots that one step of shrinking releases, and the most rows whose indexes it rebuilds.</summary>
+    private const int SlotsPerStep = 2_048, MostReindexed = 8_192;
+
+    /// <summary>The bytes that a table takes for its first row.</summary>
+    private const int FirstBytes = 128 * 1024;
+
+    private readonly StructPool<SpaceRow> _rows = new();
+    private readonly ByteSlabs _bytes = new();
+    private readonly HashIndex<SpaceRow> _index;
+    private readonly SortedRows<AllRows> _order;
+    private readonly SortedRows<RowsByOwner>? _owned;
+    private readonly SortedRows<RowsByEnd>? _ending;
+    private SortedRows<RowsByBucket>? _buckets;
+    private int _free;
+    private int _indexed; // the highest limit before shrinking: the index and the orders keep that size until they are rebuilt
+    private bool _isShrinking;
+    private long _coordination;
+
+    /// <param name="findsEnds">Keeps an order by owner, too, and one by time.</param>
+    public RowTable(bool findsEnds)
+    {
+        _index = new HashIndex<SpaceRow>(_rows);
+        _order = new SortedRows<AllRows>(_rows, _bytes);
+        if (!findsEnds) return;
+        _owned = new SortedRows<RowsByOwner>(_rows, _bytes);
+        _ending = new SortedRows<RowsByEnd>(_rows, _bytes);
+    }
+
+    public int Count { get; private set; }
+
+    /// <summary>How many rows say what transactions have in hand (Transactions/RowLocks.cs).</summary>
+    public int Locks { get; private set; }
+
+#if MUTANTS
+    public void ForgetLocks() => Locks = 0;
+#endif
+
+    /// <summary>Bytes of all keys and values.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>One more than the highest number of a row or a free slot.</summary>
+    public int Limit => _rows.Limit;
+
+    public MemoryUse Memory => new((long)Count * RowMemory + _bytes.Live,
+        (long)Limit * SlotMemory + (long)Math.Max(Limit, _indexed) * IndexMemory + _bytes.Held, _coordination);
+
+    private int FreeSlots => Limit - 1 - Count;
+
+    /// <summary>Runs one step of compaction. It is not for a table whose owner sets pieces aside.</summary>
+    public bool Compact()
+    {
+        if (!_bytes.BeginStep()) return false;
+        while (_bytes.NextRow(Limit) is not 0 and var row)
+        {
+            ref var r = ref _rows[row];
+            r.Key = _bytes.Relocate(r.Key, r.KeyLength);
+            r.Value = _bytes.Relocate(r.Value, r.ValueLength);
+        }
+        return true;
+    }
+
+    /// <summary>
+    /// Runs one step of releasing the slots of deleted rows, which gives other numbers to the last rows. Call it only after
+    /// <see cref="Compact"/> has returned false: a round of compaction visits rows by number, and would miss one that has moved.
+    /// </summary>
+    /// <returns><see langword="false"/> if there was nothing to do.</returns>
+    public bool Shrink()
+    {
+        if (!_isShrinking && FreeSlots <= Count / 4 + LeastFreeSlots) return false;
+        _indexed = Math.Max(_indexed, Limit);
+        for (int left = Math.Min(SlotsPerStep, FreeSlots); left > 0; left--) RemoveLastSlot();
+        _isShrinking = FreeSlots > 0;
+        if (!_isShrinking && Count <= MostReindexed && _indexed > 2 * Limit + SlotsPerStep) Reindex();
+        return true;
+    }
+
+    /// <summary>Releases the memory of an empty table that has grown by more than the specified bytes.</summary>
+    public void Trim(int most)
+    {
+        if (Count == 0 && _bytes.Reserved + (long)Limit * RowMemory - FirstBytes > most) Clear();
+    }
+
+    private void RemoveLastSlot()
+    {
+        int last = Limit - 1;
+        ref var r = ref _rows[last];
+        if (IsTaken(last))
+        {
+            int to = _free;
+            _free = _rows[to].Next;
+            Unindex(last);
+            _rows[to] = r;
+            Index(to);
+        }
+        else if (last == _free) _free = r.Next;
+        else
+        {
+            _rows[r.Previous].Next = r.Next;
+            if (r.Next != 0) _rows[r.Next].Previous = r.Previous;
+        }
+        _rows.RemoveLast();
+    }
+
+    /// <summary>Rebuilds the index and the orders, which never shrink by themselves. No slot may be free.</summary>
+    private void Reindex()
+    {
+        ClearIndexes();
+        for (int row = 1; row < Limit; row++) Index(row);
+    }
+
+    private void Index(int row)
+    {
+        _index.Add(row);
+        _order.Add(row);
+        if (_rows[row].Owner != 0) _owned?.Add(row);
+        if (_rows[row].Ends != 0) _ending?.Add(row);
+        _buckets?.Add(row);
+    }
+
+    private void Unindex(int row)
+    {
+        _index.Remove(row);
+        _order.Remove(row);
+        if (_rows[row].Owner != 0) _owned?.Remove(row);
+        if (_rows[row].Ends != 0) _ending?.Remove(row);
+        _buckets?.Remove(row);
+    }
+
+    private void ClearIndexes()
+    {
+        _index.Clear();
+        _order.Clear();
+        _owned?.Clear();
+        _ending?.Clear();
+        _buckets?.Clear();
+        _indexed = 0;
+    }
+
+    /// <summary>Returns the bytes of a row of a session, a lock, a barrier, a decision or the space itself, and 0 for data.</summary>
+    private long CoordinationOf(int row)
+    {
+        ref var r = ref _rows[row];
+        bool coordinates = _owned is not null && (r.Owner != 0
+            || Key(row) is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier or (byte)PrimitiveKind.Transaction, ..]);
+        return coordinates ? RowMemory + r.KeyLength + r.ValueLength : 0;
+    }
+
+    public ref SpaceRow this[int row] => ref _rows[row];
+
+    public bool IsTaken(int row) => _rows.IsCovered(row) && (_rows[row].Marks & RowMarks.Taken) != 0;
+
+    public ReadOnlySpan<byte> Key(int row) => _bytes.Span(_rows[row].Key, _rows[row].KeyLength);
+
+    public ReadOnlySpan<byte> Value(int row) => _bytes.Span(_rows[row].Value, _rows[row].ValueLength);
+
+    public int Find(ReadOnlySpan<byte> key)
+    {
+        if (Count == 0) return 0;
+        ulong hash = Hash64.Of(key, 0);
+        int probe = 0;
+        while (_index.Find(hash, ref probe) is not 0 and var row)
+            if (Key(row).SequenceEqual(key)) return row;
+        return 0;
+    }
+
+    /// <summary>The place of the first row that is not before this key. Places hold until a row comes or goes.</summary>
+    public SortedRows<AllRows>.Place Seek(ReadOnlySpan<byte> key) => _order.Seek(0, key);
+
+    public int At(SortedRows<AllRows>.Place place) => _order.At(place);
+
+    public SortedRows<AllRows>.Place Next(SortedRows<AllRows>.Place place) => _order.Next(place);
+
+    public SortedRows<AllRows>.Place Previous(SortedRows<AllRows>.Place place) => _order.Previous(place);
+
+    /// <summary>The first of what this session owns, by key; 0 when it owns nothing.</summary>
+    public int FirstOwned(long session)
+    {
+        int row = _owned!.At(_owned.Seek(session, default));
+        return row != 0 && _rows[row].Owner == session ? row : 0;
+    }
+
+    /// <summary>Gets the place of the first row that a session owns. Rows of other owners follow its last one.</summary>
+    public SortedRows<RowsByOwner>.Place SeekOwned(long session) => _owned!.Seek(session, default);
+
+    public int AtOwned(SortedRows<RowsByOwner>.Place place) => _owned!.At(place);
+
+    public SortedRows<RowsByOwner>.Place NextOwned(SortedRows<RowsByOwner>.Place place) => _owned!.Next(place);
+
+    /// <summary>Gets the place of the first row that ends at this time and has this key, or follows it.</summary>
+    public SortedRows<RowsByEnd>.Place SeekEnding(long ends, ReadOnlySpan<byte> key) => _ending!.Seek(ends, key);
+
+    /// <summary>Where the rows begin that have an end, the next one first.</summary>
+    public SortedRows<RowsByEnd>.Place FirstEnding => _ending!.Seek(0, default);
+
+    public int AtEnding(SortedRows<RowsByEnd>.Place place) => _ending!.At(place);
+
+    public SortedRows<RowsByEnd>.Place NextEnding(SortedRows<RowsByEnd>.Place place) => _ending!.Next(place);
+
+    /// <summary>From now on rows are found by bucket, too.</summary>
+    public void OrderBuckets()
+    {
+        _buckets = new SortedRows<RowsByBucket>(_rows, _bytes);
+        for (var place = _order.Seek(0, default); _order.At(place) is not 0 and var row; place = _order.Next(place)) _buckets.Add(row);
+    }
+
+    public SortedRows<RowsByBucket>.Place SeekBucket(int bucket) => _buckets!.Seek(bucket, default);
+
+    public int AtBucket(SortedRows<RowsByBucket>.Place place) => _buckets!.At(place);
+
+    public SortedRows<RowsByBucket>.Place NextInBuckets(SortedRows<RowsByBucket>.Place place) => _buckets!.Next(place);
+
+    /// <summary>A new row with this key and value; the caller fills in the rest, but for the owner.</summary>
+    public int Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner)
+    {
+        int row = _free;
+        if (row != 0) _free = _rows[row].Next;
+        else row = _rows.Extend();
+        _rows[row] = new SpaceRow
+        {
+            Hash = Hash64.Of(key, 0), Key = _bytes.Store(key), KeyLength = key.Length,
+            Value = _bytes.Store(value), ValueLength = value.Length,
+            Owner = owner, Marks = RowMarks.Taken,
+        };
+        Index(row);
+        Count++;
+        if (SpaceKeys.IsLock(key)) Locks++;
+        Bytes += key.Length + value.Length;
+        _coordination += CoordinationOf(row);
+        return row;
+    }
+
+    public void Remove(int row)
+    {
+        ref var r = ref _rows[row];
+        if (SpaceKeys.IsLock(Key(row))) Locks--;
+        Unindex(row);
+        Bytes -= r.KeyLength + r.ValueLength;
+        _coordination -= CoordinationOf(row);
+        Count--;
+        _bytes.Free(r.Key, r.KeyLength);
+        _bytes.Free(r.Value, r.ValueLength);
+        r = new SpaceRow { Next = _free };
+        if (_free != 0) _rows[_free].Previous = row;
+        _free = row;
+    }
+
+    public void SetValue(int row, ReadOnlySpan<byte> value)
+    {
+        ref var r = ref _rows[row];
+        Bytes += value.Length - r.ValueLength;
+        if (value.Length != r.ValueLength && CoordinationOf(row) > 0) _coordination += value.Length - r.ValueLength;
+        r.Value = _bytes.Replace(r.Value, r.ValueLength, value);
+        r.ValueLength = value.Length;
+    }
+
+    /// <summary>
+    /// Gives the row another value; the piece that held the former one is the caller's, and is given back by <see cref="Free"/>.
+    /// </summary>
+    public void SetValueAside(int row, ReadOnlySpan<byte> value) => SetPiece(row, _bytes.Store(value), value.Length);
+
+    /// <summary>Puts a piece that was set aside in the place of the row's present one, which is the caller's then.</summary>
+    public void SetPiece(int row, uint piece, int length)
+    {
+        ref var r = ref _rows[row];
+        Bytes += length - r.ValueLength;
+        (r.Value, r.ValueLength) = (piece, length);
+    }
+
+    public void Free(uint piece, int length) => _bytes.Free(piece, length);
+
+    public void SetOwner(int row, long owner)
+    {
+        ref var r = ref _rows[row];
+        if (r.Owner == owner) return;
+        if (r.Owner != 0) _owned?.Remove(row);
+        _coordination -= CoordinationOf(row);
+        r.Owner = owner;
+        _coordination += CoordinationOf(row);
+        if (owner != 0) _owned?.Add(row);
+    }
+
+    public void SetEnd(int row, RowEnd end)
+    {
+        ref var r = ref _rows[row];
+        if (r.Ends != 0) _ending?.Remove(row);
+        (r.Ends, r.Life) = (end.AtMillis, end.LifeMillis);
+        if (r.Ends != 0) _ending?.Add(row);
+    }
+
+    public void Clear()
+    {
+        _rows.Clear();
+        _bytes.Clear();
+        ClearIndexes();
+        _isShrinking = false;
+        _free = Count = Locks = 0;
+        Bytes = _coordination = 0;
+    }
+}

@@ -1,0 +1,393 @@
+using Quorate.Primitives.Maps;
+using Quorate.Primitives.Transactions;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// The rows of one primitive as its functions see them. In a command they are as they will be when the command is applied, changes that are
+/// under way included; in a read they are as applied, and nothing can be changed.
+/// Spans that it hands out hold until the function returns.
+/// </summary>
+internal sealed class Rows
+{
+    private readonly RowTable _applied;
+    private readonly PendingRows _pending;
+    private readonly Fences? _fences;
+    private readonly KeyFamilies? _families;
+    private readonly ByteWriter _key = new(256), _own = new(256);
+    private IdFloor? _idFloor;
+    private int _scope, _restBytes, _finishBytes;
+    private long _rest, _runningMillis, _locksPassed, _locksPassedLast;
+    private bool _reads, _isBudgeted, _finishes;
+
+    internal Rows(RowTable applied, PendingRows pending, SpaceLimits limits, RowLocks? locks = null, Fences? fences = null) =>
+        (_applied, _pending, SpaceLimits, Locks, _fences) = (applied, pending, limits, locks, fences);
+
+    public SpaceLimits SpaceLimits { get; }
+
+    /// <summary>Gets the floor of the partition's id generators.</summary>
+    internal IdFloor IdFloor => _idFloor ??= new IdFloor(_applied);
+
+    /// <summary>Gets the queue of contending transactions, or null for the space's own rows.</summary>
+    internal Reservations? Reservations { get; init; }
+
+    /// <summary>Gets what the member knows about groups, or null for the space's own rows.</summary>
+    internal Groups.GroupChecks? GroupChecks { get; init; }
+
+    /// <summary>Gets the key families if these are the rows of a map in a client's request, and otherwise null.</summary>
+    internal KeyFamilies? Families
+    {
+        get => _key.Array[0] == (byte)PrimitiveKind.Map ? _families : null;
+        init => _families = value;
+    }
+
+    /// <summary>Gets whether a prepared transaction is being finished, which must not be refused.</summary>
+    internal bool IsFinishing => _finishes;
+
+    /// <summary>Gets the leader's monotonic clock in a command, or 0 without a leader. It must never be stored.</summary>
+    internal long ClockMillis { get; private set; }
+
+    /// <summary>Gets whether locked rows are accessed like all others. Only the member's own work does that.</summary>
+    internal bool IgnoresLocks { get; private set; }
+
+    /// <summary>Gets the applied version at which this read first ran. It need not wait for transactions prepared later.</summary>
+    internal long ReadSince { get; private set; }
+
+    /// <summary>Null: these rows are never in a transaction's hand.</summary>
+    internal RowLocks? Locks { get; }
+
+    /// <summary>Nothing can be changed, and rows are as applied.</summary>
+    internal bool Reads => _reads;
+
+    /// <summary>Who asks; 0: nobody, a row's end is told.</summary>
+    public long Session { get; private set; }
+
+    /// <summary>The number of the command; unique in its session.</summary>
+    public long Number { get; private set; }
+
+    /// <summary>What rows that are changed now have as their version: greater than all before.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>Log time, milliseconds since 1970; for people, since it may stand still.</summary>
+    public long TimeMillis { get; private set; }
+
+    /// <summary>The name of the primitive.</summary>
+    public ReadOnlySpan<byte> Name => _key.Written[1..(_scope - 1)];
+
+    /// <summary>A leader runs this alone; else every member does, and all must come to the same.</summary>
+    public bool IsLed { get; private set; }
+
+    /// <summary>Gets the level of rules that this command or read must follow (primitives.md §12).</summary>
+    public RulesLevel Level => !_reads && LevelIn(_pending.Rows) is not RulesLevel.Initial and var raised ? raised : LevelIn(_applied);
+
+    internal static RulesLevel LevelIn(RowTable table) =>
+        table.Find(SpaceKeys.WasUsed) is not 0 and var row && table.Value(row) is [var level] ? (RulesLevel)level : RulesLevel.Initial;
+
+    public bool TryGet(scoped ReadOnlySpan<byte> key, out Row row)
+    {
+        Spend(1);
+        var full = Full(key);
+        Locks?.ThrowIfHeld(this, full, changes: false);
+        bool foresees = !_reads;
+        Mutants.Swap(Mutant.DataConditionOfApplied, ref foresees, false);
+        int found = foresees ? _pending.Rows.Find(full) : 0;
+        var table = found != 0 ? _pending.Rows : _applied;
+        if (found == 0) found = _applied.Find(full);
+        bool isThere = found != 0 && IsThere(table[found]);
+        row = isThere ? Show(table, found) : default;
+        return isThere;
+    }
+
+    /// <summary>The first row whose key is not before <paramref name="key"/>.</summary>
+    public bool TryGetFrom(ReadOnlySpan<byte> key, out Row row) => TryFind(Full(key), out row);
+
+    /// <summary>The first row behind <paramref name="key"/>.</summary>
+    public bool TryGetAfter(ReadOnlySpan<byte> key, out Row row)
+    {
+        Full(key);
+        _key.Byte(0); // nothing comes between a key and this one
+        return TryFind(_key.Written, out row);
+    }
+
+    /// <summary>The row has this value, this owner and this time to live from now on, whatever it had.</summary>
+    /// <param name="key">Within the primitive.</param>
+    /// <param name="value">Its value.</param>
+    /// <param name="owner">The session with whose end it goes: who asks, or one whose row was read in this function; 0: nobody's.</param>
+    /// <param name="tellsEnd">The primitive is told of that end (<see cref="IPrimitive.Ended"/>).</param>
+    /// <param name="lifeMillis">How long it lives if nothing else happens to it; 0: for ever.</param>
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner = 0, bool tellsEnd = false, long lifeMillis = 0)
+    {
+        SpendChange(key, value);
+        _pending.Put(Changed(key), value, owner, tellsEnd ? RowMarks.TellsEnd : RowMarks.None, EndOf(lifeMillis), Version);
+    }
+
+    /// <summary>The row's time to live begins anew, or ends with 0; the rest of it stays. Without such a row nothing happens.</summary>
+    public void SetLife(ReadOnlySpan<byte> key, long lifeMillis)
+    {
+        SpendChange(key, default);
+        if (TryGet(key, out var row) && (lifeMillis != 0 || row.LifeMillis != 0)) _pending.SetEnd(Changed(key), row.Value,
+            EndOf(lifeMillis));
+    }
+
+    private RowEnd EndOf(long lifeMillis) => lifeMillis == 0 ? default : new RowEnd(_runningMillis + lifeMillis, lifeMillis);
+
+    /// <summary>The row has this value from now on, and keeps its owner. One that is new is nobody's.</summary>
+    public void SetValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        SpendChange(key, value);
+        _pending.SetValue(Changed(key), value, Version);
+    }
+
+    public void Delete(ReadOnlySpan<byte> key)
+    {
+        SpendChange(key, default);
+        _pending.Delete(Changed(key));
+    }
+
+    /// <summary>
+    /// Whether a command or a read under this grant comes too late, since a later holder was here (primitives.md §4). One without a mark
+    /// never does.
+    /// </summary>
+    public bool IsFenced(in FenceMark mark) => mark.Kind != default && _fences!.Refuses(mark, this);
+
+    /// <summary>Determines whether a fence that passed earlier still passes without another confirmation.</summary>
+    public bool StillPasses(in FenceMark mark) => _fences!.StillPasses(mark, this);
+
+    /// <summary>Marks the token, so that lower tokens of the same lock are refused from now on.</summary>
+    /// <returns><see langword="false"/> if a later holder has used its fence in this partition.</returns>
+    public bool TryMark(in FenceMark mark) => _fences!.Mark(mark, this) == AnswerCode.Done;
+
+    /// <summary>
+    /// More is to be done than fits into one transaction: the primitive's <see cref="IPrimitive.Ended"/> is called for this key soon, as
+    /// for a row that ended without a value.
+    /// </summary>
+    public void Continue(ReadOnlySpan<byte> key)
+    {
+        SpendChange(key, default);
+        _own.Clear();
+        SpaceKeys.WriteDue(_own, Version, Full(key));
+        _pending.Put(_own.Written, default, 0, RowMarks.None, default, Version);
+    }
+
+    /// <summary>
+    /// False when half of what one call may do is done, or half of a transaction is full: whoever removes row after row ends here, and goes
+    /// on with the next command.
+    /// </summary>
+    public bool HasRoom => _finishes ? FinishHasRoomFor(0)
+        : _rest > SpaceLimits.RowBudget / 2 && _restBytes > 0 && _locksPassed <= SpaceLimits.RowBudget / 2;
+
+    /// <summary>From here on these are the rows of another primitive. What the call may cost stays one sum.</summary>
+    public void Turn(PrimitiveKind kind, ReadOnlySpan<byte> name)
+    {
+        _key.Clear();
+        SpaceKeys.WriteScope(_key, kind, name);
+        _scope = _key.Length;
+    }
+
+    /// <summary>Nothing that this call has changed happens.</summary>
+    public void TakeBack() => _pending.Rollback();
+
+    // ---- Transactions that span partitions (Transactions/)
+
+    /// <summary>Takes back this call's changes, but keeps the level that it has raised. The locks that follow depend on it.</summary>
+    internal void TakeBackKeepingLevel()
+    {
+        var level = Level;
+        TakeBack();
+        if (level > Level) _pending.SetValue(SpaceKeys.WasUsed, [(byte)level], Version);
+    }
+
+    /// <summary>Begins to finish a prepared transaction. It has no budget, and its rows are locked by itself alone.</summary>
+    internal void BeginFinish()
+    {
+        _finishes = IgnoresLocks = true;
+        _isBudgeted = false;
+        Mutants.Swap(Mutant.FinishBudgeted, ref _isBudgeted, true);
+    }
+
+    /// <summary>Gets whether the log entry that finishes a transaction can take another change with a value of this size.</summary>
+    internal bool FinishHasRoomFor(int valueBytes) => _pending.RequestBytes + valueBytes <= _finishBytes;
+
+    /// <summary>Makes a read wait for the prepared transactions that add items to this queue.</summary>
+    internal void ThrowIfAdding() => Locks!.ThrowIfAdding(this);
+
+    /// <param name="key">Within the primitive.</param>
+    /// <param name="alone">To change it; else it must only stay as it is.</param>
+    /// <param name="id">The transaction's.</param>
+    internal void Lock(ReadOnlySpan<byte> key, bool alone, in TransactionId id) => Locks!.Take(this, Full(key), alone, id);
+
+    internal void ThrowIfHeld(ReadOnlySpan<byte> key, bool changes) => Locks!.ThrowIfHeld(this, Full(key), changes);
+
+    internal void Unlock(ReadOnlySpan<byte> key, in TransactionId id) => Locks!.Release(this, Full(key), id);
+
+    internal bool IsMarkWaiting(in FenceMark mark) => mark.Kind != default && _fences!.IsMarkWaiting(mark, this);
+
+    internal void LockFence(in FenceMark mark, in TransactionId id) => _fences!.Lock(mark, this, id);
+
+    internal void UnlockFence(in FenceMark mark, in TransactionId id) => _fences!.Unlock(mark, this, id);
+
+    /// <summary>Its session ended while it was locked, and now nobody has it in hand any more.</summary>
+    internal void EndIfLeft(ReadOnlySpan<byte> key)
+    {
+        if (Locks!.IsHeld(this, Full(key)) || !TryGet(key, out var row) || row.Owner != SpaceRow.Left) return;
+        _pending.Delete(Full(key), isTold: true);
+    }
+
+    /// <summary>Whoever can do nothing before that row waits for it.</summary>
+    internal void ThrowIfLocked(in Row row)
+    {
+        if (row.IsLocked) throw Locks!.Meet(Full(row.Key));
+    }
+
+    internal ReadOnlySpan<byte> FullKey(ReadOnlySpan<byte> key) => Full(key);
+
+    internal ReadOnlySpan<byte> Scope => _key.Written[.._scope];
+
+    /// <param name="context">What prepare was told.</param>
+    /// <param name="kind">The primitive's.</param>
+    /// <param name="name">The primitive's.</param>
+    /// <param name="number">The command's.</param>
+    /// <param name="runningMillis">From when on a time to live counts that begins now.</param>
+    internal void BeginCommand(in PrepareContext context, PrimitiveKind kind, ReadOnlySpan<byte> name, long number, long runningMillis)
+    {
+        (_runningMillis, ClockMillis) = (runningMillis, context.ClockMillis);
+        Begin(kind, name);
+        (_reads, Session, Number, Version, TimeMillis) = (false, context.Session, number, context.Zxid, context.TimeMillis);
+        (_restBytes, IsLed) = (context.MaxBytes / 2, context.ClockMillis != 0);
+        _finishBytes = Math.Min(context.MaxBytes, SpaceLimits.FinishBytes) / 4 * 3; // the rest is for the step that crosses the limit
+    }
+
+    /// <summary>
+    /// Selects the space's own rows below this key, for the same command or read as <paramref name="asker"/>. They have no budget.
+    /// </summary>
+    internal void BeginOwn(Rows asker, ReadOnlySpan<byte> scope)
+    {
+        _key.Clear();
+        _key.Bytes(scope);
+        (_scope, _restBytes, _runningMillis, ReadSince) = (scope.Length, 0, asker._runningMillis, asker.ReadSince);
+        (_reads, Session, Number, Version, TimeMillis) = (asker._reads, asker.Session, asker.Number, asker.Version, asker.TimeMillis);
+    }
+
+    internal void BeginRead(PrimitiveKind kind, ReadOnlySpan<byte> name, long since = long.MaxValue)
+    {
+        Begin(kind, name);
+        (_reads, Session, Number, Version, TimeMillis, ReadSince) = (true, 0, 0, 0, 0, since);
+    }
+
+    /// <summary>Begins a read by the member itself, which neither a budget nor a lock can stop.</summary>
+    internal void BeginMemberRead(PrimitiveKind kind, ReadOnlySpan<byte> name)
+    {
+        BeginRead(kind, name);
+        LiftBudget();
+        IgnoresLocks = true;
+    }
+
+    /// <summary>Lets this call exceed its budget. It is for the member's own work, which must not fail and bounds itself.</summary>
+    internal void LiftBudget() => _isBudgeted = false;
+
+    private void Begin(PrimitiveKind kind, ReadOnlySpan<byte> name)
+    {
+        Turn(kind, name);
+        (_rest, _isBudgeted, _finishes, IgnoresLocks) = (SpaceLimits.RowBudget, true, false, false);
+        _locksPassed = _locksPassedLast = 0;
+    }
+
+    private bool TryFind(ReadOnlySpan<byte> from, out Row row)
+    {
+        var scan = new RowScan(this, _applied, _reads ? null : _pending, from, backwards: false);
+        return scan.TryNext(out row);
+    }
+
+    /// <summary>The last row before <paramref name="key"/>; the last of all when that is empty.</summary>
+    public bool TryGetBefore(ReadOnlySpan<byte> key, out Row row) => ScanBack(key).TryNext(out row);
+
+    /// <summary>Rows from this key on, one after the other. Nothing may be changed meanwhile.</summary>
+    public RowScan Scan(ReadOnlySpan<byte> from) => new(this, _applied, _reads ? null : _pending, Full(from), backwards: false);
+
+    /// <summary>The same backwards, from the last row before <paramref name="until"/>; an empty key: from the last of all.</summary>
+    public RowScan ScanBack(ReadOnlySpan<byte> until)
+    {
+        Full(until);
+        if (until.IsEmpty) _key.Array[_scope - 1]++; // the zero behind the name: so all of its rows come before this key
+        var scan = new RowScan(this, _applied, _reads ? null : _pending, _key.Written, backwards: true);
+        if (until.IsEmpty) _key.Array[_scope - 1]--;
+        return scan;
+    }
+
+    internal bool IsThere(in SpaceRow row) => _reads || _pending.IsThere(row);
+
+    internal Row Show(RowTable table, int found)
+    {
+        ref var row = ref table[found];
+        return new Row
+        {
+            Key = table.Key(found)[_scope..], Value = table.Value(found), Version = row.Version, Created = row.Created, Owner = row.Owner,
+            LifeMillis = row.Life,
+        };
+    }
+
+    /// <summary>The whole key of a row that is to change.</summary>
+    private ReadOnlySpan<byte> Changed(ReadOnlySpan<byte> key)
+    {
+        var full = Full(key);
+        Locks?.ThrowIfHeld(this, full, changes: true);
+        return full;
+    }
+
+    private ReadOnlySpan<byte> Full(ReadOnlySpan<byte> key)
+    {
+        _key.Length = _scope;
+        _key.Bytes(key);
+        return _key.Written;
+    }
+
+    // ---- What one call may cost
+
+    /// <summary>The number of row reads that a change counts as in <see cref="SpaceLimits.RowBudget"/>.</summary>
+    private const int ChangeCost = 10;
+
+    /// <summary>The bytes of a written value that count as one unit of <see cref="Work"/>.</summary>
+    private const int BytesPerWork = 64;
+
+    /// <summary>Gets the work of all functions of this space so far, including the work that no budget limits.</summary>
+    internal long Work => _pending.Work;
+
+    /// <summary>
+    /// Counts the released locks that a scan has passed because their release is not applied yet. Every scan passes them again, so a
+    /// command with many scans is limited. The latest scan does not count, which lets each command make progress.
+    /// </summary>
+    /// <returns><see langword="false"/> if the command must wait until the releases are applied.</returns>
+    internal bool TryPassLocks(long count)
+    {
+        Mutants.Swap(Mutant.ReleasedLocksUncounted, ref count, 0L);
+        _locksPassed += _locksPassedLast;
+        _locksPassedLast = count;
+        return _reads || !_isBudgeted || _locksPassed <= 2L * SpaceLimits.RowBudget + count;
+    }
+
+    internal void Spend(int cost)
+    {
+        _pending.Work += cost;
+        _rest -= cost;
+        if (_rest < 0 && _isBudgeted) throw new FunctionException("it would have to look at too many rows at once");
+    }
+
+    /// <summary>A lock's key includes the name of the primitive. An older leader could never release one that exceeds a key.</summary>
+    private bool IsLegalLock(ReadOnlySpan<byte> key) =>
+        SpaceKeys.IsLock(Scope) && key.Length <= SpaceKeys.MaxLockKeyBytes && Level >= RulesLevel.V1;
+
+    private void SpendChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        if (_reads) throw new FunctionException("a read changes nothing");
+        if (key.Length > SpaceKeys.MaxKeyBytes && !IsLegalLock(key))
+            throw new FunctionException($"a key may have {SpaceKeys.MaxKeyBytes} bytes, and this one has {key.Length}");
+        if (value.Length > Limits.MaxEntryBytes) throw new FunctionException("a value is larger than a log entry");
+        Spend(ChangeCost);
+        _pending.Work += value.Length / BytesPerWork;
+        _restBytes -= key.Length + value.Length + PendingRows.ChangeBytes;
+    }
+}
+
+/// <summary>A function cannot go on: what it changed is taken back, and its caller is told why.</summary>
+internal sealed class FunctionException(string message) : Exception(message);

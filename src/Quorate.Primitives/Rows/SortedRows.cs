@@ -1,0 +1,320 @@
+using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
+using Quorate.Primitives.Tree;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// Rows in order, by group and then by key: a B+ tree of row numbers. An inner node knows the first row below each child, so that a search
+/// reads keys only and nothing is stored twice. Leaves are chained both ways.
+/// </summary>
+internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs bytes)
+    where TGroup : struct, IRowGroup
+{
+    private const int LeafWidth = 64;
+    private const int Fanout = 32;
+    private const int MostLevels = 16;
+    private readonly Nodes _nodes = new();
+    private int _root, _free, _levels;
+
+    /// <summary>The leaf in which the last search ended, or 0. Rows are often removed right after they were found.</summary>
+    private int _sought;
+
+    /// <summary>
+    /// A leaf: the numbers of its rows. An inner node: its children, and from <see cref="Fanout"/> on the first row of each.
+    /// </summary>
+    private struct Node
+    {
+        public int Count, Next, Previous;
+        public Slots Slots;
+    }
+
+    [InlineArray(LeafWidth)]
+    private struct Slots
+    {
+        private int _first;
+    }
+
+    /// <summary>Nodes by number, from 1, in chunks that never move. Small ones: most spaces are.</summary>
+    private sealed class Nodes
+    {
+        private const int ChunkBits = 5;
+        private Node[]?[] _chunks = new Node[4][];
+        private int _last;
+
+        public ref Node this[int node] => ref _chunks[node >> ChunkBits]![node & ((1 << ChunkBits) - 1)];
+
+        public int Extend()
+        {
+            int chunk = ++_last >> ChunkBits;
+            if (chunk == _chunks.Length) Array.Resize(ref _chunks, chunk * 2);
+            _chunks[chunk] ??= new Node[1 << ChunkBits];
+            return _last;
+        }
+
+        public void Clear()
+        {
+            _chunks = new Node[4][];
+            _last = 0;
+        }
+    }
+
+    /// <summary>A place in the order; good until the order changes.</summary>
+    public readonly record struct Place(int Leaf, int Slot);
+
+    /// <summary>The row at a place; 0 behind the last.</summary>
+    public int At(Place place) => place.Leaf == 0 ? 0 : _nodes[place.Leaf].Slots[place.Slot];
+
+    public Place Next(Place place)
+    {
+        ref var leaf = ref _nodes[place.Leaf];
+        return place.Slot + 1 < leaf.Count ? place with { Slot = place.Slot + 1 } : new Place(leaf.Next, 0);
+    }
+
+    /// <summary>The row before it; the last one when the place is behind all rows, and 0 is found before the first.</summary>
+    public Place Previous(Place place)
+    {
+        if (place.Slot > 0) return place with { Slot = place.Slot - 1 };
+        int leaf = place.Leaf == 0 ? LastLeaf() : _nodes[place.Leaf].Previous;
+        return leaf == 0 ? default : new Place(leaf, _nodes[leaf].Count - 1);
+    }
+
+    private int LastLeaf()
+    {
+        int node = _root;
+        for (int level = _levels; level > 1; level--) node = _nodes[node].Slots[_nodes[node].Count - 1];
+        return node;
+    }
+
+    /// <summary>The first row that is not before this key.</summary>
+    public Place Seek(long group, ReadOnlySpan<byte> key)
+    {
+        if (_root == 0) return default;
+        int node = _root;
+        for (int level = _levels; level > 1; level--)
+        {
+            ref var inner = ref _nodes[node];
+            node = inner.Slots[Math.Max(0, LowerBound(ref inner, Fanout, group, key, orEqual: true) - 1)];
+        }
+        ref var leaf = ref _nodes[_sought = node];
+        int slot = LowerBound(ref leaf, 0, group, key, orEqual: false);
+        return slot < leaf.Count ? new Place(node, slot) : new Place(leaf.Next, 0);
+    }
+
+    public void Add(int row)
+    {
+        if (_root == 0)
+        {
+            _root = TakeNode();
+            _levels = 1;
+        }
+        int sibling = Add(_root, _levels, row, TGroup.Of(rows[row]), KeyOf(row));
+        if (sibling == 0) return;
+        int root = TakeNode();
+        ref var node = ref _nodes[root];
+        node.Count = 2;
+        (node.Slots[0], node.Slots[1]) = (_root, sibling);
+        (node.Slots[Fanout], node.Slots[Fanout + 1]) = (FirstBelow(_root, _levels), FirstBelow(sibling, _levels));
+        _root = root;
+        _levels++;
+        Invariant.That(_levels < MostLevels, "Space.Order", "the order is too deep");
+    }
+
+    /// <summary>Called while the row still has the group and the key that it was added with.</summary>
+    public void Remove(int row)
+    {
+        if (TryRemoveFromSought(row)) return;
+        Remove(_root, _levels, row, TGroup.Of(rows[row]), KeyOf(row));
+        while (_levels > 1 && _nodes[_root].Count == 1)
+        {
+            int only = _nodes[_root].Slots[0];
+            GiveNode(_root);
+            _root = only;
+            _levels--;
+        }
+        if (_nodes[_root].Count > 0) return;
+        GiveNode(_root);
+        _root = _levels = 0;
+    }
+
+    public void Clear()
+    {
+        _nodes.Clear();
+        _root = _free = _levels = _sought = 0;
+    }
+
+    /// <summary>Removes a row without a search if no other node changes: its leaf keeps its first row, and is not merged.</summary>
+    private bool TryRemoveFromSought(int row)
+    {
+        if (_sought == 0) return false;
+        ref var leaf = ref _nodes[_sought];
+        int slot = ((Span<int>)leaf.Slots)[..leaf.Count].IndexOf(row);
+        if (slot <= 0 || leaf.Count - 1 <= LeafWidth / 4) return false;
+        Close(ref leaf, slot, 0);
+        leaf.Count--;
+        return true;
+    }
+
+    private ReadOnlySpan<byte> KeyOf(int row) => bytes.Span(rows[row].Key, rows[row].KeyLength);
+
+    /// <summary>Compares like SequenceCompareTo. Most keys differ within their first words, which needs no call.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    {
+        const int MostInlineBytes = 32;
+        int last = Math.Min(left.Length, right.Length) - sizeof(ulong);
+        if ((uint)last > MostInlineBytes) return left.SequenceCompareTo(right);
+        for (int at = 0; ; at = Math.Min(at + sizeof(ulong), last))
+        {
+            ulong a = BinaryPrimitives.ReadUInt64BigEndian(left[at..]), b = BinaryPrimitives.ReadUInt64BigEndian(right[at..]);
+            if (a != b) return a < b ? -1 : 1;
+            if (at == last) return left.Length - right.Length;
+        }
+    }
+
+    /// <summary>How many of the node's rows come before the key, or, with <paramref name="orEqual"/>, not behind it.</summary>
+    private int LowerBound(ref Node node, int from, long group, ReadOnlySpan<byte> key, bool orEqual)
+    {
+        int low = 0, high = node.Count;
+        while (low < high)
+        {
+            int middle = low + high >> 1;
+            ref var row = ref rows[node.Slots[from + middle]];
+            int order = TGroup.Of(row).CompareTo(group);
+            if (order == 0) order = Compare(bytes.Span(row.Key, row.KeyLength), key);
+            if (order < 0 || (order == 0 && orEqual)) low = middle + 1;
+            else high = middle;
+        }
+        return low;
+    }
+
+    private int FirstBelow(int node, int level) => _nodes[node].Slots[level == 1 ? 0 : Fanout];
+
+    /// <summary>
+    /// Adds below this node; a node that was full gives half of what it has to a new sibling behind it, whose number is returned.
+    /// </summary>
+    private int Add(int at, int level, int row, long group, ReadOnlySpan<byte> key)
+    {
+        ref var node = ref _nodes[at];
+        if (level == 1) return Insert(at, LowerBound(ref node, 0, group, key, orEqual: false), row, 0, LeafWidth);
+        int i = Math.Max(0, LowerBound(ref node, Fanout, group, key, orEqual: true) - 1);
+        int child = node.Slots[i], sibling = Add(child, level - 1, row, group, key);
+        node.Slots[Fanout + i] = FirstBelow(child, level - 1);
+        return sibling == 0 ? 0 : Insert(at, i + 1, sibling, FirstBelow(sibling, level - 1), Fanout);
+    }
+
+    private int Insert(int at, int slot, int item, int first, int width)
+    {
+        ref var node = ref _nodes[at];
+        int sibling = 0;
+        if (node.Count == width)
+        {
+            // What only grows at its end leaves full nodes behind it.
+            int stays = slot == width && node.Next == 0 ? width : width / 2;
+            sibling = Split(at, stays, width);
+            if (slot > stays || stays == width) (at, slot) = (sibling, slot - stays);
+            node = ref _nodes[at];
+        }
+        Open(ref node, slot, 0);
+        node.Slots[slot] = item;
+        if (width == Fanout)
+        {
+            Open(ref node, slot, Fanout);
+            node.Slots[Fanout + slot] = first;
+        }
+        node.Count++;
+        return sibling;
+    }
+
+    private static void Open(ref Node node, int slot, int from)
+    {
+        Span<int> slots = node.Slots;
+        slots.Slice(from + slot, node.Count - slot).CopyTo(slots[(from + slot + 1)..]);
+    }
+
+    private int Split(int at, int stays, int width)
+    {
+        int sibling = TakeNode();
+        ref var node = ref _nodes[at];
+        ref var next = ref _nodes[sibling];
+        Span<int> from = node.Slots, to = next.Slots;
+        int moves = node.Count - stays;
+        from.Slice(stays, moves).CopyTo(to);
+        if (width == Fanout) from.Slice(Fanout + stays, moves).CopyTo(to[Fanout..]);
+        (node.Count, next.Count) = (stays, moves);
+        (next.Previous, next.Next) = (at, node.Next);
+        if (node.Next != 0) _nodes[node.Next].Previous = sibling;
+        node.Next = sibling;
+        return sibling;
+    }
+
+    private void Remove(int at, int level, int row, long group, ReadOnlySpan<byte> key)
+    {
+        ref var node = ref _nodes[at];
+        if (level == 1)
+        {
+            int slot = LowerBound(ref node, 0, group, key, orEqual: false);
+            Invariant.That(slot < node.Count && node.Slots[slot] == row, "Space.Order", "a row is not where its key belongs");
+            Close(ref node, slot, 0);
+            node.Count--;
+            return;
+        }
+        int i = Math.Max(0, LowerBound(ref node, Fanout, group, key, orEqual: true) - 1), child = node.Slots[i];
+        Remove(child, level - 1, row, group, key);
+        if (_nodes[child].Count > 0) node.Slots[Fanout + i] = FirstBelow(child, level - 1);
+        else Drop(ref node, i);
+        Merge(ref node, i, level - 1);
+    }
+
+    /// <summary>Puts a child that has become small and a neighbour together when they fit well into one.</summary>
+    private void Merge(ref Node node, int i, int level)
+    {
+        int width = level == 1 ? LeafWidth : Fanout;
+        if (i >= node.Count || _nodes[node.Slots[i]].Count > width / 4) return;
+        if (i + 1 == node.Count) i--;
+        if (i < 0) return;
+        ref var left = ref _nodes[node.Slots[i]];
+        ref var right = ref _nodes[node.Slots[i + 1]];
+        if (left.Count + right.Count > width * 3 / 4) return;
+        Span<int> to = left.Slots, from = right.Slots;
+        from[..right.Count].CopyTo(to[left.Count..]);
+        if (width == Fanout) from.Slice(Fanout, right.Count).CopyTo(to[(Fanout + left.Count)..]);
+        left.Count += right.Count;
+        Drop(ref node, i + 1);
+    }
+
+    /// <summary>Takes a child out of the node and gives it back.</summary>
+    private void Drop(ref Node node, int i)
+    {
+        int child = node.Slots[i];
+        Close(ref node, i, 0);
+        Close(ref node, i, Fanout);
+        node.Count--;
+        ref var gone = ref _nodes[child];
+        if (gone.Previous != 0) _nodes[gone.Previous].Next = gone.Next;
+        if (gone.Next != 0) _nodes[gone.Next].Previous = gone.Previous;
+        GiveNode(child);
+    }
+
+    private static void Close(ref Node node, int slot, int from)
+    {
+        Span<int> slots = node.Slots;
+        slots.Slice(from + slot + 1, node.Count - slot - 1).CopyTo(slots[(from + slot)..]);
+    }
+
+    private int TakeNode()
+    {
+        int node = _free;
+        if (node == 0) return _nodes.Extend();
+        _free = _nodes[node].Next;
+        _nodes[node] = default;
+        return node;
+    }
+
+    private void GiveNode(int node)
+    {
+        if (node == _sought) _sought = 0;
+        _nodes[node] = new Node { Next = _free };
+        _free = node;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Buffers.Binary;
+using Quorate.Wire;
+
+namespace Quorate.Primitives;
+
+/// <summary>
+/// Keys of rows as the space orders them. A primitive's rows: Byte kind, its name, a zero, the key within it, so that a primitive is one
+/// range and names are in order (a name holds no zero). The space's own rows begin with a zero, and numbers in keys are big-endian.
+/// </summary>
+internal static class SpaceKeys
+{
+    /// <summary>Bytes of the longest key within a primitive.</summary>
+    public const int MaxKeyBytes = 4 * 1024;
+
+    /// <summary>Bytes of the longest key below <see cref="Locks"/>: a tag, and the kind, name, zero and key of the locked row.</summary>
+    public const int MaxLockKeyBytes = 1 + 1 + SpaceRequest.MaxNameBytes + 1 + MaxKeyBytes;
+
+    private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16,
+        Family = 17;
+
+    /// <summary>Marks the space as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
+    public static ReadOnlySpan<byte> WasUsed => [Own, Used];
+
+    /// <summary>The row that holds the running time.</summary>
+    public static ReadOnlySpan<byte> RunningTime => [Own, Time];
+
+    /// <summary>Gets the key of the row that holds the epoch of the last recovery. A state that was never recovered has none.</summary>
+    public static ReadOnlySpan<byte> RecoveredEpoch => [Own, Recovery];
+
+    /// <summary>What the keys of all fence marks begin with.</summary>
+    public static ReadOnlySpan<byte> Fences => [Own, Fence];
+
+    /// <summary>What the keys of all rows begin with that say what transactions have in hand.</summary>
+    public static ReadOnlySpan<byte> Locks => [Own, Lock];
+
+    /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
+    public static ReadOnlySpan<byte> Reservations => [Own, Reservation];
+
+    /// <summary>Gets the prefix of the rows that record the key families of maps.</summary>
+    public static ReadOnlySpan<byte> Families => [Own, Family];
+
+    public static bool IsLock(ReadOnlySpan<byte> key) => key is [Own, Lock, ..];
+
+    public static bool IsName(ReadOnlySpan<byte> name) => name.Length is > 0 and <= SpaceRequest.MaxNameBytes && !name.Contains((byte)0);
+
+    /// <summary>What all keys of a primitive begin with.</summary>
+    public static void WriteScope(ByteWriter into, PrimitiveKind kind, ReadOnlySpan<byte> name)
+    {
+        into.Byte((byte)kind);
+        into.Bytes(name);
+        into.Byte(0);
+    }
+
+    /// <summary>Takes a primitive's key apart. False for the space's own.</summary>
+    public static bool TrySplit(ReadOnlySpan<byte> full, out PrimitiveKind kind, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> key)
+    {
+        kind = full.IsEmpty ? default : (PrimitiveKind)full[0];
+        name = key = default;
+        if (kind == default) return false;
+        int end = full[1..].IndexOf((byte)0);
+        if (end < 0) return false;
+        name = full.Slice(1, end);
+        key = full[(end + 2)..];
+        return true;
+    }
+
+    /// <summary>Where the due list begins.</summary>
+    public static ReadOnlySpan<byte> FirstDue => [Own, Due];
+
+    /// <summary>A row that its primitive must hear of: when it came onto the list, and its key.</summary>
+    public static void WriteDue(ByteWriter into, long version, ReadOnlySpan<byte> full)
+    {
+        into.Bytes(FirstDue);
+        into.Int64Big(version);
+        into.Bytes(full);
+    }
+
+    public static bool IsDue(ReadOnlySpan<byte> key) => key.Length > DueHeader && key.StartsWith(FirstDue);
+
+    /// <summary>The key that a row on the due list had.</summary>
+    public static ReadOnlySpan<byte> OfDue(ReadOnlySpan<byte> due) => due[DueHeader..];
+
+    private const int DueHeader = 2 + 8;
+
+    /// <summary>Bytes of the key of what is kept of a session: the number of the last command that took effect.</summary>
+    public const int SessionBytes = 2 + 8;
+
+    /// <summary>Bytes of the key of an answer that is kept: the session's, and the command's number.</summary>
+    public const int AnswerBytes = SessionBytes + 8;
+
+    public static void WriteSession(Span<byte> into, long session)
+    {
+        (into[0], into[1]) = (Own, Session);
+        BinaryPrimitives.WriteInt64BigEndian(into[2..], session);
+    }
+
+    public static void WriteAnswer(Span<byte> into, long session, long number)
+    {
+        WriteSession(into, session);
+        BinaryPrimitives.WriteInt64BigEndian(into[SessionBytes..], number);
+    }
+
+    public static bool IsAnswerOf(ReadOnlySpan<byte> key, long session, out long number)
+    {
+        number = 0;
+        if (key.Length != AnswerBytes || key[0] != Own || key[1] != Session
+            || BinaryPrimitives.ReadInt64BigEndian(key[2..]) != session) return false;
+        number = BinaryPrimitives.ReadInt64BigEndian(key[SessionBytes..]);
+        return true;
+    }
+}

@@ -1,0 +1,28 @@
+namespace Quorate.Primitives;
+
+/// <summary>
+/// Holds the limits of one <see cref="RowSpace"/>. The product always uses <see cref="Default"/>; simulations and tests choose small values
+/// to reach the limits. All replicas of a partition must have the same values.
+/// </summary>
+internal sealed record SpaceLimits
+{
+    public static SpaceLimits Default { get; } = new();
+
+    /// <summary>Gets the number of rows that one client request may read, where a change counts as ten.</summary>
+    public int RowBudget { get; init; } = 100_000;
+
+    /// <summary>Gets the bytes of one page of a listing. A page has at least one row, however large it is.</summary>
+    public int PageBytes { get; init; } = 256 * 1024;
+
+    /// <summary>Gets the number of fence marks that a partition keeps (primitives.md §4). The default takes about ten megabytes.</summary>
+    public int FenceMarks { get; init; } = 100_000;
+
+    /// <summary>Gets how long the root keeps a transaction's outcome after the last partition has finished it, in milliseconds.</summary>
+    public long OutcomeMillis { get; init; } = 10 * 60 * 1000;
+
+    /// <summary>Gets the number of aborted transactions that the root records for one session (transactions.md §5).</summary>
+    public int AbortsPerSession { get; init; } = 256;
+
+    /// <summary>Gets the size at which finishing a prepared transaction continues in another log entry (transactions.md §2).</summary>
+    public int FinishBytes { get; init; } = Limits.MaxEntryBytes;
+}

@@ -1,0 +1,272 @@
+using System.Buffers.Binary;
+using Quorate.Primitives.Groups;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Transactions;
+
+/// <summary>
+/// What the root has decided of transactions that span partitions (transactions.md §2).
+/// <code>
+/// 1, id: Byte a Verdict; then Int32 each partition that has not finished. What never happens is owned by the session that could have
+///        decided it: without that nobody can, and so nothing need be kept. Instead of partitions it may have Int64 the value of
+///        row 3 when it was written.
+/// 2 and 4: see <see cref="Deciders"/>.
+/// 3: Int64 the version at which the last of those was decided that happened and are not known any more.
+/// </code>
+/// </summary>
+internal sealed class Decisions(TransactionParts parts)
+{
+    /// <summary>The number of partitions, other than the root, that one transaction may span.</summary>
+    public const int MostPartitions = 4_096;
+
+    public const int IdBytes = 1 + 16;
+
+    private enum Verdict : byte
+    {
+        Never = 0,
+        Happens = 1,
+
+        /// <summary>Somebody may ask although its client has heard it.</summary>
+        HappensAndIsAsked = 2,
+
+        /// <summary>It may have happened, and if it did that was long ago. From now on nobody decides it.</summary>
+        Forgotten = 3,
+    }
+
+    private const byte Decision = 1, LastForgotten = 3;
+
+    private readonly ByteWriter _value = new(64);
+    private readonly List<int> _partitions = [];
+
+    public static AnswerCode Begin(Rows rows, ByteWriter answer)
+    {
+        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        answer.Int64(Deciders.Register(rows));
+        return AnswerCode.Done;
+    }
+
+    public AnswerCode Decide(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        var id = TransactionId.Read(ref r);
+        bool isAsked = r.Bool();
+        _value.Clear();
+        _value.Byte((byte)(isAsked ? Verdict.HappensAndIsAsked : Verdict.Happens));
+        var partitions = r.Bytes(r.Count(sizeof(int)) * sizeof(int));
+        bool checks = rows.IsLed || rows.Level >= RulesLevel.V1;
+        Mutants.Swap(Mutant.DecisionNamesAnyPartition, ref checks, false);
+        bool isGone = checks && !partitions.IsEmpty && IsAnyGone(partitions, rows);
+        _value.Bytes(partitions);
+#if MUTANTS
+        if (Mutants.On(Mutant.DecisionNamesFirstOnly)) _value.Length = Math.Min(_value.Length, 1 + sizeof(int));
+#endif
+        Span<byte> key = stackalloc byte[IdBytes];
+        WriteKey(key, id);
+        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        long decider = Deciders.Of(rows);
+        bool isAnswered = rows.TryGet(key, out _), isOthers = id.Session != decider;
+        Mutants.Swap(Mutant.DecidedAfterNever, ref isAnswered, false);
+        Mutants.Swap(Mutant.DecidedByAnybody, ref isOthers, false);
+        bool isOver = isAnswered || isOthers || isGone;
+        if (!isOver && !Deciders.TryGet(rows, decider, out _, out _))
+            throw new FunctionException("who decides transactions says so first");
+        if (isOver)
+        {
+            r.Bytes(r.Remaining);
+            answer.Int32(-1);
+            answer.Byte((byte)AnswerCode.No);
+            return AnswerCode.No;
+        }
+        var code = parts.Run(ref r, rows, answer);
+        if (code != AnswerCode.Done || r.Failed) return code;
+        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        if (_value.Length > 1 || isAsked) Keep(rows, key, _value.Written);
+        return code;
+    }
+
+    /// <summary>
+    /// Validates the partitions of a decision against the catalog. A decision is kept until each of them has finished it, so it would be
+    /// kept forever for a partition that never existed.
+    /// </summary>
+    private bool IsAnyGone(ReadOnlySpan<byte> partitions, Rows rows)
+    {
+        if (partitions.Length > MostPartitions * sizeof(int))
+            throw new FunctionException($"a transaction spans at most {MostPartitions} partitions, not {partitions.Length / sizeof(int)}");
+        _partitions.Clear();
+        for (var r = new ByteReader(partitions); !r.AtEnd;) _partitions.Add(r.Int32());
+        _partitions.Sort();
+        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogueKey);
+        GroupRow? group = null;
+        for (int i = 0; i < _partitions.Count; i++)
+        {
+            int partition = _partitions[i];
+            if (i > 0 && partition == _partitions[i - 1])
+                throw new FunctionException($"cannot decide the transaction: it names partition {partition} twice");
+            if (group is null || CatalogueRows.IndexOf(group, partition) < 0) group = CatalogueRows.Find(rows, partition);
+            if (group is not null) continue;
+            if (CatalogueRows.Head(rows).IsGone(partition)) return true;
+            throw new FunctionException($"cannot decide the transaction: no group has partition {partition}");
+        }
+        return false;
+    }
+
+    public static AnswerCode Settle(ref ByteReader r, Rows rows)
+    {
+        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        Span<byte> key = stackalloc byte[IdBytes];
+        long decider = Deciders.Of(rows);
+        for (int left = r.Count(IdBytes - 1); left > 0; left--)
+        {
+            var id = TransactionId.Read(ref r);
+            WriteKey(key, id);
+            if (id.Session != decider || !rows.TryGet(key, out var row)) continue;
+            bool isAsked = row.Value[0] == (byte)Verdict.HappensAndIsAsked;
+            Mutants.Swap(Mutant.AskedOutcomeDropped, ref isAsked, false);
+            if (isAsked) Keep(rows, key, row.Value[..1]);
+            else rows.Delete(key);
+        }
+        return AnswerCode.Done;
+    }
+
+    /// <summary>Of a decision that all have finished only the verdict is left, and for a while.</summary>
+    private static void Keep(Rows rows, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        bool isFinished = value.Length == 1;
+        long owner = 0;
+        Mutants.Swap(Mutant.DecisionForgottenUnfinished, ref isFinished, true);
+        Mutants.Swap(Mutant.DecisionEndsWithSession, ref owner, rows.Session);
+        rows.Put(key, value, owner, tellsEnd: isFinished, lifeMillis: isFinished ? rows.SpaceLimits.OutcomeMillis : 0);
+    }
+
+    /// <summary>A decision has been kept for long enough.</summary>
+    public static void Forget(in Row row, Rows rows)
+    {
+        if (row.Key[0] != Decision) return;
+        if (!rows.TryGet([LastForgotten], out var last) || BinaryPrimitives.ReadInt64LittleEndian(last.Value) < row.Created)
+            rows.Put([LastForgotten], BitConverter.GetBytes(row.Created));
+    }
+
+    /// <summary>
+    /// Whoever asks must get one answer for ever: "no" is a decision, too. Where there is none it was never made, unless others that were
+    /// made as late are forgotten already.
+    /// </summary>
+    public static AnswerCode Ask(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        var id = TransactionId.Read(ref r);
+        long since = r.AtEnd ? long.MaxValue : r.Int64();
+        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        Span<byte> key = stackalloc byte[IdBytes];
+        WriteKey(key, id);
+        if (rows.TryGet(key, out var row))
+        {
+            if (Happens(row.Value)) return AnswerCode.Done;
+            bool wasForgotten = row.Value.Length > sizeof(long) && BinaryPrimitives.ReadInt64LittleEndian(row.Value[1..]) > since;
+            answer.Bool(wasForgotten || row.Value[0] == (byte)Verdict.Forgotten);
+            return AnswerCode.No;
+        }
+        long? lastForgotten = rows.TryGet([LastForgotten], out var last) ? BinaryPrimitives.ReadInt64LittleEndian(last.Value) : null;
+        bool isForgotten = lastForgotten > since;
+        Mutants.Swap(Mutant.ForgottenIsNever, ref isForgotten, false);
+        answer.Bool(isForgotten);
+#if MUTANTS
+        if (!Mutants.On(Mutant.NeverSaidUnwritten))
+#endif
+        Abort(id, AbortRecord(isForgotten, lastForgotten, rows.Level), rows);
+        return AnswerCode.No;
+    }
+
+    /// <summary>
+    /// Creates the record of an abort. The first question may carry a later version than the transaction's id has, or none. So the record
+    /// keeps what was forgotten by then, and each later question is judged by its own version.
+    /// </summary>
+    private static byte[] AbortRecord(bool isForgotten, long? lastForgotten, RulesLevel level)
+    {
+        if (isForgotten) return [(byte)Verdict.Forgotten];
+        if (lastForgotten is not { } version || level < RulesLevel.V1) return [(byte)Verdict.Never];
+        return [(byte)Verdict.Never, .. BitConverter.GetBytes(version)];
+    }
+
+    /// <summary>Ensures that an undecided transaction is never decided: by a record, or by retiring a decider that has too many.</summary>
+    private static void Abort(in TransactionId id, byte[] record, Rows rows)
+    {
+        if (!Deciders.TryGet(rows, id.Session, out long session, out var aborts)) return;
+        Span<byte> key = stackalloc byte[IdBytes];
+        if (aborts.Length < rows.SpaceLimits.AbortsPerSession * sizeof(long))
+        {
+            WriteKey(key, id);
+            rows.Put(key, record, session);
+            if (rows.Level < RulesLevel.V1) return;
+            var more = new ByteWriter(aborts.Length + sizeof(long));
+            more.Bytes(aborts);
+            more.Int64(id.Number);
+            Deciders.SetAborts(rows, id.Session, more.Written);
+            return;
+        }
+        rows.LiftBudget();
+        for (var r = new ByteReader(aborts); !r.AtEnd;)
+        {
+            WriteKey(key, id with { Number = r.Int64() });
+            rows.Delete(key);
+        }
+        Deciders.Retire(rows, id.Session, session);
+    }
+
+    public static AnswerCode Finish(ref ByteReader r, Rows rows)
+    {
+        var id = TransactionId.Read(ref r);
+        int partition = r.Int32();
+        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        Span<byte> key = stackalloc byte[IdBytes];
+        WriteKey(key, id);
+        if (!rows.TryGet(key, out var row) || !Happens(row.Value)) return AnswerCode.Done;
+        var existing = row.Value.Length > 1 + sizeof(int) ? ExistingUnlessListed(partition, rows) : null;
+        var left = new ByteWriter(row.Value.Length);
+        left.Byte(row.Value[0]);
+        for (var rest = row.Value[1..]; rest.Length >= sizeof(int); rest = rest[sizeof(int)..])
+        {
+            int other = BinaryPrimitives.ReadInt32LittleEndian(rest);
+            if (other != partition && existing?.Remove(other) != false) left.Int32(other);
+        }
+        bool isKept = left.Length != row.Value.Length;
+#if MUTANTS
+        if (Mutants.On(Mutant.DecisionForgotten) && left.Length == 1) rows.Delete(key);
+        isKept &= !Mutants.On(Mutant.DecisionForgotten) || left.Length > 1;
+#endif
+        if (isKept) Keep(rows, key, left.Written);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// Gets all partitions of the catalog, or null if this one is among them. Older releases stored decisions that name up to a million
+    /// partitions which never existed, so the report for one of them removes them all.
+    /// </summary>
+    private static HashSet<int>? ExistingUnlessListed(int partition, Rows rows)
+    {
+        if (!rows.IsLed && rows.Level < RulesLevel.V1) return null;
+        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogueKey);
+        HashSet<int>? existing = CatalogueRows.Find(rows, partition) is not null ? null
+            : [.. CatalogueRows.All(rows).SelectMany(static group => group.Partitions).Select(static p => p.Number)];
+        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        return existing;
+    }
+
+    /// <summary>Gets the partitions that have not finished a decision, as Int32 values.</summary>
+    public static ReadOnlySpan<byte> UnfinishedIn(ReadOnlySpan<byte> value) => Happens(value) ? value[1..] : default;
+
+    private static bool Happens(ReadOnlySpan<byte> value) =>
+        value is [(byte)Verdict.Happens or (byte)Verdict.HappensAndIsAsked, ..];
+
+    public static void WriteKey(Span<byte> key, in TransactionId id)
+    {
+        key[0] = Decision;
+        BinaryPrimitives.WriteInt64BigEndian(key[1..], id.Session);
+        BinaryPrimitives.WriteInt64BigEndian(key[9..], id.Number);
+    }
+
+    /// <summary>Reads the id from a row's key. Returns false if the row is not a decision.</summary>
+    public static bool TryReadKey(ReadOnlySpan<byte> key, out TransactionId id)
+    {
+        bool isDecision = key[0] == Decision;
+        id = isDecision ? new(BinaryPrimitives.ReadInt64BigEndian(key[1..]), BinaryPrimitives.ReadInt64BigEndian(key[9..])) : default;
+        return isDecision;
+    }
+}

@@ -1,0 +1,193 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Transactions;
+
+/// <summary>
+/// A partition's part in transactions that span several (transactions.md §2, §3). Prepare validates the part and locks every row that it
+/// reads or changes. Finish validates nothing and has no limit, so a prepared transaction can always be finished.
+/// </summary>
+internal sealed class PreparedTransactions(TransactionParts parts)
+{
+    /// <summary>The size of the largest part in one partition. Any single change of it fits into a log entry with room to spare.</summary>
+    private const int MostBytes = Limits.MaxEntryBytes / 4;
+
+    public AnswerCode Prepare(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        if (!rows.IsLed) throw new FunctionException("a cluster without a leader has no transactions that span partitions");
+        var id = TransactionId.Read(ref r);
+        bool waits = r.Bool(), locksQueues = rows.Level >= RulesLevel.V1; // an older leader would never release such a lock
+        var rest = r;
+        var bytes = rest.Bytes(rest.Remaining);
+        if (bytes.Length > MostBytes)
+            throw new FunctionException($"a transaction over several partitions has at most {MostBytes} bytes in each, not {bytes.Length}");
+        if (rows.Locks!.TryGet(rows, id, out _, out _)) throw new FunctionException($"the transaction {id} is prepared already");
+        var code = parts.Run(ref r, rows, answer, waits);
+        if (code != AnswerCode.Done || r.Failed) return code;
+        rows.TakeBackKeepingLevel();
+        if (FindHeldPart(bytes, rows, waits) is >= 0 and var held)
+        {
+            answer.Int32(held);
+            answer.Byte((byte)AnswerCode.Busy);
+            return AnswerCode.No;
+        }
+        Mutants.Swap(Mutant.QueueItemUnlocked, ref locksQueues, false);
+        LockAll(bytes, id, rows, locksQueues);
+        rows.Locks.Prepare(rows, id, bytes);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// Writes all changes, and then releases all locks. If that exceeds one log entry, it records how far it got and answers No; the next
+    /// call continues there. No lock is released before the last change is written, so no read sees a part of the changes.
+    /// </summary>
+    public AnswerCode Finish(ref ByteReader r, Rows rows, bool isMember)
+    {
+        var id = TransactionId.Read(ref r);
+        bool happens = r.Bool();
+        if (!rows.Locks!.TryGet(rows, id, out long session, out var bytes)) return AnswerCode.Done;
+        bool may = isMember || session == rows.Session;
+        Mutants.Swap(Mutant.FinishedByAnybody, ref may, true);
+        if (!may) return AnswerCode.No;
+        var progress = rows.Locks.ProgressOf(rows, id) ?? new FinishProgress(happens, 0);
+        var steps = new Steps(progress.Steps, maySplit: rows.Level >= RulesLevel.V1); // an older leader would repeat the first steps
+        rows.BeginFinish();
+        if (progress.Happens) WriteAll(bytes, rows, ref steps);
+        UnlockAll(bytes, id, rows, ref steps);
+        if (steps.IsEntryFull)
+        {
+            rows.Locks.SetProgress(rows, id, progress with { Steps = steps.Count });
+            return AnswerCode.No;
+        }
+#if MUTANTS
+        if (!Mutants.On(Mutant.FinishedTwice))
+#endif
+        rows.Locks.Forget(rows, id);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// Finds a conflict that running the parts has not met: a check without a condition reads nothing, and setting a time to live may
+    /// write nothing, but both lock their rows. A fence conflicts with a later holder that waits to raise its mark.
+    /// </summary>
+    /// <returns>The index of the first part with a conflict, or -1.</returns>
+    private static int FindHeldPart(ReadOnlySpan<byte> bytes, Rows rows, bool waits)
+    {
+        var all = new ByteReader(bytes);
+        for (int i = 0, count = all.Int32(); i < count; i++)
+        {
+            var part = TransactionPart.Read(ref all);
+            var r = new ByteReader(part.Arguments);
+            bool yields = rows.IsMarkWaiting(FenceMark.Read(ref r));
+            Mutants.Swap(Mutant.FenceMarkStarved, ref yields, false);
+            if (yields) return i;
+            if (TransactionParts.IsItem(part)) continue;
+            rows.Turn(part.Kind, part.Name);
+            try
+            {
+                for (int changes = r.Int32(); changes > 0; changes--)
+                {
+                    var change = DataChange.Read(ref r);
+                    if (change is { Action: DataAction.Expire } or { Action: DataAction.Check, Condition: DataCondition.Always })
+                        rows.ThrowIfHeld(change.Key, changes: change.Action == DataAction.Expire);
+                }
+            }
+            catch (LockedException) when (!waits)
+            {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    private static void LockAll(ReadOnlySpan<byte> bytes, in TransactionId id, Rows rows, bool locksQueues)
+    {
+        var all = new ByteReader(bytes);
+        for (int left = all.Int32(); left > 0; left--)
+        {
+            var part = TransactionPart.Read(ref all);
+            var r = new ByteReader(part.Arguments);
+            var mark = FenceMark.Read(ref r);
+            bool isFenced = mark.Kind != default;
+            Mutants.Swap(Mutant.FenceUnlocked, ref isFenced, false);
+            if (isFenced) rows.LockFence(mark, id);
+            rows.Turn(part.Kind, part.Name);
+            if (!TransactionParts.IsItem(part))
+                for (int changes = r.Int32(); changes > 0; changes--) Lock(part, DataChange.Read(ref r), id, rows);
+            else if (locksQueues) rows.Locks!.TakeAdding(rows, id);
+        }
+    }
+
+    private static void Lock(in TransactionPart part, in DataChange change, in TransactionId id, Rows rows)
+    {
+        if (change.Action == DataAction.RemoveRange || change.IsOwned)
+            throw TransactionParts.Refusal(part, "a transaction that spans partitions changes rows one by one, and owns none");
+        bool alone = change.Action != DataAction.Check, locks = true;
+        Mutants.Swap(Mutant.ReadRowsUnlocked, ref locks, alone);
+        if (locks) rows.Lock(change.Key, alone, id);
+    }
+
+    private void WriteAll(ReadOnlySpan<byte> bytes, Rows rows, ref Steps steps)
+    {
+        var all = new ByteReader(bytes);
+        for (int left = all.Int32(); left > 0; left--)
+        {
+            var part = TransactionPart.Read(ref all);
+            var r = new ByteReader(part.Arguments);
+            FenceMark.Read(ref r);
+            if (TransactionParts.IsItem(part))
+            {
+                if (steps.TryTake(rows, r.Remaining)) parts.AddItem(part, r.Bytes(r.Remaining), rows);
+                continue;
+            }
+            for (int changes = r.Int32(); changes > 0; changes--)
+            {
+                var change = DataChange.Read(ref r);
+                if (change.Action != DataAction.Check && steps.TryTake(rows, change.Value.Length)) parts.Write(part, change, rows);
+            }
+        }
+    }
+
+    /// <summary>Releases the locks, and deletes rows whose sessions ended while they were locked.</summary>
+    private static void UnlockAll(ReadOnlySpan<byte> bytes, in TransactionId id, Rows rows, ref Steps steps)
+    {
+        var all = new ByteReader(bytes);
+        for (int left = all.Int32(); left > 0; left--)
+        {
+            var part = TransactionPart.Read(ref all);
+            var r = new ByteReader(part.Arguments);
+            var mark = FenceMark.Read(ref r);
+            if (mark.Kind != default && steps.TryTake(rows, 0)) rows.UnlockFence(mark, id);
+            rows.Turn(part.Kind, part.Name);
+            if (TransactionParts.IsItem(part))
+            {
+                if (steps.TryTake(rows, 0)) rows.Locks!.ReleaseAdding(rows, id);
+                continue;
+            }
+            for (int changes = r.Int32(); changes > 0; changes--)
+            {
+                var key = DataChange.Read(ref r).Key;
+                if (!steps.TryTake(rows, 0)) continue;
+                rows.Unlock(key, id);
+                rows.EndIfLeft(key);
+            }
+        }
+    }
+
+    /// <summary>Selects the steps of one log entry: those after the steps of earlier entries, until the entry is full.</summary>
+    private struct Steps(int doneBefore, bool maySplit)
+    {
+        /// <summary>Gets the number of steps that this entry and earlier ones have done.</summary>
+        public int Count { get; private set; }
+
+        public bool IsEntryFull { get; private set; }
+
+        public bool TryTake(Rows rows, int valueBytes)
+        {
+            IsEntryFull |= maySplit && Count > doneBefore && !rows.FinishHasRoomFor(valueBytes);
+            return !IsEntryFull && ++Count > doneBefore;
+        }
+    }
+}
+
+/// <summary>Records how far the finishing of a transaction has got that needs several log entries.</summary>
+internal readonly record struct FinishProgress(bool Happens, int Steps);

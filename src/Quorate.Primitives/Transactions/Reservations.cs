@@ -1,0 +1,154 @@
+using Quorate.Primitives.Tree;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Transactions;
+
+/// <summary>
+/// Orders contending transactions, oldest first (transactions.md §6). A transaction that has met conflicts takes a ticket and reserves its
+/// rows before it reads them again. Reservations only decide which transaction goes first; no guarantee of isolation depends on them.
+/// <code>
+/// 1, hash of a row's key, ticket: nothing. Owned by the session, and expires after <see cref="LifeMillis"/>
+/// 2, session: Byte how often the session was refused because of a reservation, or <see cref="Reserves"/>. Owned by the session
+/// 3 and 4: see <see cref="ReaderHolds"/>
+/// </code>
+/// </summary>
+internal sealed class Reservations(Rows own, RowLocks locks)
+{
+    /// <summary>The ticket of a transaction that has reserved nothing. It is younger than all others.</summary>
+    public const long NoTicket = long.MaxValue;
+
+    /// <summary>The longest time for which a client that has stopped delays other transactions.</summary>
+    public const long LifeMillis = 2_000;
+
+    /// <summary>A session that was refused this often and never reserved has an older client. It would starve, so it is let pass.</summary>
+    public const int MostRefusals = 8;
+
+    /// <summary>The first byte of a reservation's key.</summary>
+    public const byte Reservation = 1;
+
+    private const byte Client = 2, Reserves = byte.MaxValue;
+    private const int RowBytes = 1 + 8, VersionBits = 20;
+
+    private readonly List<ulong> _rows = [];
+    private readonly ByteWriter _key = new(32);
+    private ReaderHolds? _readers;
+
+    /// <summary>Gets the bounds on what users without write permission lock and reserve.</summary>
+    public ReaderHolds Readers => _readers ??= new ReaderHolds(own, locks);
+
+    /// <summary>Implements <see cref="TransactionOperation.Reserve"/>.</summary>
+    public AnswerCode Reserve(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        long ticket = ReadRequest(ref r, rows);
+        if (ticket == 0) ticket = FirstTicketAt(rows.TimeMillis) | rows.Version & ((1 << VersionBits) - 1);
+        bool isQueued = true, isFirst = true;
+        foreach (ulong row in _rows) isQueued &= own.TryGet(KeyOf(row, ticket), out _);
+        foreach (ulong row in _rows)
+        {
+            if (!TryGetOlder(row, ticket, out var ahead)) continue;
+            if (isQueued) throw locks.Meet(own.FullKey(ahead.Key));
+            isFirst = false;
+        }
+        foreach (ulong row in _rows) own.Put(KeyOf(row, ticket), default, rows.Session, lifeMillis: LifeMillis);
+        if (RefusalsOf(rows.Session) != Reserves) own.Put(KeyOf(rows.Session), [Reserves], rows.Session);
+        answer.Int64(ticket);
+        return isFirst ? AnswerCode.Done : AnswerCode.No;
+    }
+
+    /// <summary>Implements <see cref="TransactionOperation.Release"/>.</summary>
+    public AnswerCode Release(ref ByteReader r, Rows rows)
+    {
+        long ticket = ReadRequest(ref r, rows);
+        foreach (ulong row in _rows)
+            if (own.TryGet(KeyOf(row, ticket), out var reserved) && reserved.Owner == rows.Session) own.Delete(KeyOf(row, ticket));
+        return AnswerCode.Done;
+    }
+
+    /// <summary>Finds the first part that uses a row which an older transaction has reserved, and counts the refusal.</summary>
+    /// <returns>The index of the part, or -1 if the transaction may proceed.</returns>
+    public int FindBlockedPart(ByteReader parts, long ticket, Rows rows)
+    {
+        own.BeginOwn(rows, SpaceKeys.Reservations);
+        if (!own.TryGetFrom([Reservation], out var any) || any.Key[0] != Reservation) return -1;
+        byte refusals = RefusalsOf(rows.Session);
+        if (refusals == MostRefusals) return -1;
+        for (int i = 0, count = parts.Int32(); i < count && parts.Ok; i++)
+        {
+            _rows.Clear();
+            AddRows(TransactionPart.Read(ref parts));
+            if (!HasOlder(ticket)) continue;
+            if (refusals != Reserves) own.Put(KeyOf(rows.Session), [(byte)(refusals + 1)], rows.Session);
+            return i;
+        }
+        return -1;
+    }
+
+    /// <summary>Checks whether any part uses a row that an older transaction has reserved. No session is let pass.</summary>
+    public bool IsAnyReserved(ByteReader parts, long ticket, Rows rows)
+    {
+        own.BeginOwn(rows, SpaceKeys.Reservations);
+        _rows.Clear();
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--) AddRows(TransactionPart.Read(ref parts));
+        return HasOlder(ticket);
+    }
+
+    /// <summary>Gets the lowest ticket that is issued at a log time.</summary>
+    public static long FirstTicketAt(long timeMillis) => timeMillis << VersionBits;
+
+    private bool HasOlder(long ticket)
+    {
+        foreach (ulong row in _rows)
+            if (TryGetOlder(row, ticket, out _)) return true;
+        return false;
+    }
+
+    /// <summary>Reads the rows of a request into <see cref="_rows"/> and returns its ticket.</summary>
+    private long ReadRequest(ref ByteReader r, Rows rows)
+    {
+        if (!rows.IsLed || rows.Level < RulesLevel.V1)
+            throw new FunctionException("cannot reserve rows: this needs a protocol with a leader and release 0.2.0 on all members");
+        _rows.Clear();
+        for (int left = r.Int32(); left > 0 && r.Ok; left--) AddRows(TransactionPart.Read(ref r));
+        long ticket = r.Int64();
+        if (ticket < 0 || _rows.Count is 0 or > TransactionLog.MostReservedRows)
+            throw new FunctionException($"a reservation needs 1 to {TransactionLog.MostReservedRows} rows and a ticket of 0 or more");
+        own.BeginOwn(rows, SpaceKeys.Reservations);
+        return ticket;
+    }
+
+    /// <summary>Adds the hashes of the part's rows. A collision only makes two unrelated transactions take turns.</summary>
+    private void AddRows(in TransactionPart part)
+    {
+        if (TransactionParts.IsItem(part)) return;
+        ulong primitive = Hash64.Of(part.Name, (ulong)part.Kind);
+        var r = new ByteReader(part.Arguments);
+        FenceMark.Read(ref r);
+        for (int left = r.Int32(); left > 0 && r.Ok; left--) _rows.Add(Hash64.Of(DataChange.Read(ref r).Key, primitive));
+    }
+
+    private byte RefusalsOf(long session) => own.TryGet(KeyOf(session), out var row) ? row.Value[0] : (byte)0;
+
+    /// <summary>Gets the reservation of the row that is just ahead of the ticket.</summary>
+    private bool TryGetOlder(ulong row, long ticket, out Row ahead)
+    {
+        var key = KeyOf(row, ticket);
+        return own.ScanBack(key).TryNext(key[..RowBytes], out ahead);
+    }
+
+    private ReadOnlySpan<byte> KeyOf(ulong row, long ticket)
+    {
+        _key.Clear();
+        _key.Byte(Reservation);
+        _key.Int64Big((long)row);
+        _key.Int64Big(ticket);
+        return _key.Written;
+    }
+
+    private ReadOnlySpan<byte> KeyOf(long session)
+    {
+        _key.Clear();
+        _key.Byte(Client);
+        _key.Int64Big(session);
+        return _key.Written;
+    }
+}

@@ -1,0 +1,272 @@
+using System.Buffers.Binary;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Transactions;
+
+/// <summary>
+/// Rows that transactions have in hand which span partitions (transactions.md §3). They are rows of the space's own, so that snapshots, new
+/// leaders and members that start again have them.
+/// <code>
+/// 1, whole key of a row: Bool whether one has it alone, to change it; then the id of each that has it
+/// 1, <see cref="SpaceKeys.Locks"/>, scope of a work queue: as above, shared by the transactions that add an item to the queue
+/// 2, id: Int64 the session that prepared it; its parts as they came
+/// 3, id: Bool whether it happens; Int32 the steps done. Exists only while finishing takes several log entries
+/// </code>
+/// Nobody reads what is about to change, and nobody changes what was read, until it is known whether the transaction happens.
+/// </summary>
+internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
+{
+    private const byte Held = 1, Prepared = 2, Progress = 3;
+    private const int IdBytes = 16;
+    private readonly ByteWriter _key = new(256), _value = new(64), _bytes = new(256);
+    private readonly List<int> _owned = [];
+
+    /// <summary>The whole key of the row that the last <see cref="LockedException"/> was about.</summary>
+    public ByteWriter Met { get; } = new(256);
+
+    /// <summary>Gets or sets when a write first met a shared lock since readers last paused, by this leader's clock.</summary>
+    public long? WriteBlockedAt { get; set; }
+
+    /// <summary>Mostly not, and then nobody pays for them.</summary>
+    public bool Any(Rows asker) => applied.Locks > 0 || (!asker.Reads && pending.Rows.Locks > 0);
+
+    /// <param name="asker">Whose command or read it is.</param>
+    /// <param name="key">Whole.</param>
+    /// <param name="changes">Else it is looked at.</param>
+    public void ThrowIfHeld(Rows asker, ReadOnlySpan<byte> key, bool changes)
+    {
+        if (!Any(asker) || asker.IgnoresLocks || !TryGet(asker, key, out bool alone, out _) || !(changes || alone)) return;
+
+        // The row's value was current when this transaction was prepared, which was during the read. So a read waits only once.
+        if (asker.Reads && VersionOf(asker, key) > asker.ReadSince) return;
+#if MUTANTS
+        if (Mutants.On(asker.Reads ? Mutant.LockedRowRead : Mutant.LockedRowChanged)) return;
+#endif
+        if (!alone && !asker.Reads) WriteBlockedAt ??= asker.ClockMillis;
+        throw Meet(key);
+    }
+
+    public LockedException Meet(ReadOnlySpan<byte> key)
+    {
+        Met.Clear();
+        Met.Bytes(key);
+        return new LockedException();
+    }
+
+    /// <summary>
+    /// The whole key of the first locked row of this primitive from here on, or backwards of the last one before; empty: there is none. For
+    /// a read only what is about to change counts.
+    /// </summary>
+    public ReadOnlySpan<byte> Next(Rows asker, ReadOnlySpan<byte> from, bool backwards)
+    {
+        if (!Any(asker) || asker.IgnoresLocks) return default;
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        KeyOf(from);
+        var scan = backwards ? own.ScanBack(_key.Written) : own.Scan(_key.Written);
+        _bytes.Clear();
+        _bytes.Byte(Held);
+        _bytes.Bytes(asker.Scope[..^1]); // the last byte is 1 while a scan from the last row begins
+        _bytes.Byte(0);
+        long before = own.Work;
+        Row row;
+        bool found;
+        do found = scan.TryNext(_bytes.Written, out row);
+        while (found && asker.Reads && row.Value[0] == 0);
+        if (!asker.TryPassLocks(own.Work - before - 1)) throw Meet(from);
+        return found ? row.Key[1..] : default;
+    }
+
+    /// <summary>Nobody else has it, or all only look at it: that was judged before.</summary>
+    public void Take(Rows asker, ReadOnlySpan<byte> key, bool alone, in TransactionId id)
+    {
+        _value.Clear();
+        bool isHeld = TryGet(asker, key, out bool wasAlone, out var holders);
+        bool isOwn = Has(holders, id);
+        if (isOwn && (wasAlone || !alone)) return; // all parts may have the same fence, and its row lists every holder
+        _value.Bool(alone || wasAlone);
+        if (!isOwn) WriteId(_value, id);
+        if (isHeld) _value.Bytes(holders);
+        own.Put(KeyOf(key), _value.Written);
+        if (_value.Length != 1 + IdBytes && (alone || wasAlone)) throw new InvariantException("OneChangesARow", id.ToString());
+    }
+
+    /// <summary>Records that a transaction adds an item to the asker's queue. This blocks no command, only counts.</summary>
+    public void TakeAdding(Rows asker, in TransactionId id) => Take(asker, AddingKeyOf(asker), alone: false, id);
+
+    public void ReleaseAdding(Rows asker, in TransactionId id) => Release(asker, AddingKeyOf(asker), id);
+
+    /// <summary>Makes a read wait for the transactions that add to the asker's queue and were prepared before the read first ran.</summary>
+    public void ThrowIfAdding(Rows asker)
+    {
+        if (!Any(asker) || !TryGet(asker, AddingKeyOf(asker), out _, out var holders)) return;
+        for (; !holders.IsEmpty; holders = holders[IdBytes..])
+            if (own.TryGet(KeyOf(ReadId(holders)), out var prepared) && prepared.Version <= asker.ReadSince) throw Meet(AddingKeyOf(asker));
+    }
+
+    private ReadOnlySpan<byte> AddingKeyOf(Rows asker)
+    {
+        _bytes.Clear();
+        _bytes.Bytes(SpaceKeys.Locks);
+        _bytes.Bytes(asker.Scope);
+        return _bytes.Written;
+    }
+
+    public void Release(Rows asker, ReadOnlySpan<byte> key, in TransactionId id)
+    {
+        if (!TryGet(asker, key, out _, out var holders) || !Has(holders, id)) return;
+        _value.Clear();
+        _value.Bool(false);
+        for (; !holders.IsEmpty; holders = holders[IdBytes..])
+            if (!Is(holders, id)) _value.Bytes(holders[..IdBytes]);
+        if (_value.Length > 1) own.Put(KeyOf(key), _value.Written);
+        else own.Delete(KeyOf(key));
+    }
+
+    public void Prepare(Rows asker, in TransactionId id, ReadOnlySpan<byte> parts)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        _bytes.Clear();
+        _bytes.Int64(asker.Session);
+        _bytes.Bytes(parts);
+        own.Put(KeyOf(id), _bytes.Written);
+        _bytes.Trim(SpaceKeys.MaxKeyBytes); // each partition would keep its largest transaction
+    }
+
+    public bool TryGet(Rows asker, in TransactionId id, out long session, out ReadOnlySpan<byte> parts)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        bool isThere = own.TryGet(KeyOf(id), out var row);
+        session = isThere ? BinaryPrimitives.ReadInt64LittleEndian(row.Value) : 0;
+        parts = isThere ? row.Value[sizeof(long)..] : default;
+        return isThere;
+    }
+
+    public void Forget(Rows asker, in TransactionId id)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.Delete(KeyOf(id));
+        if (own.TryGet(KeyOf(id, Progress), out _)) own.Delete(KeyOf(id, Progress));
+    }
+
+    /// <summary>Gets how far earlier log entries have finished a transaction, or null if none has begun to.</summary>
+    public FinishProgress? ProgressOf(Rows asker, in TransactionId id)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        if (!own.TryGet(KeyOf(id, Progress), out var row)) return null;
+        var r = new ByteReader(row.Value);
+        return new FinishProgress(r.Bool(), r.Int32());
+    }
+
+    public void SetProgress(Rows asker, in TransactionId id, FinishProgress progress)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        _value.Clear();
+        _value.Bool(progress.Happens);
+        _value.Int32(progress.Steps);
+        own.Put(KeyOf(id, Progress), _value.Written);
+    }
+
+    /// <summary>Of the row that says who has this one; 0: nobody has it.</summary>
+    public long VersionOf(Rows asker, ReadOnlySpan<byte> key)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        return own.TryGet(KeyOf(key), out var row) ? row.Version : 0;
+    }
+
+    public bool IsHeld(Rows asker, ReadOnlySpan<byte> key) => Any(asker) && TryGet(asker, key, out _, out _);
+
+    /// <summary>
+    /// Rows of a session that is about to end stay until it is known what becomes of the transaction that has them in hand.
+    /// </summary>
+    /// <param name="asker">The leader's, in a command.</param>
+    /// <param name="session">Which ends.</param>
+    public void KeepRowsOf(Rows asker, long session)
+    {
+        if (!Any(asker) || TryKeepOwned(asker, session)) return;
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        bool found = own.TryGetFrom([Held], out var row);
+        while (found && row.Key[0] == Held)
+        {
+            pending.Disown(row.Key[1..], session);
+            found = own.TryGetAfter(row.Key, out row);
+        }
+    }
+
+    /// <summary>
+    /// Looks up the lock of each row that the session owns. Returns false, with part of the work done, if the session owns more rows than
+    /// there are locks: walking the locks is cheaper then.
+    /// </summary>
+    private bool TryKeepOwned(Rows asker, long session)
+    {
+        int left = applied.Locks + pending.Rows.Locks;
+        for (var place = applied.SeekOwned(session); applied.AtOwned(place) is not 0 and var row; place = applied.NextOwned(place))
+        {
+            if (applied[row].Owner != session) break;
+            if (left-- == 0) return false;
+            if (IsHeld(asker, applied.Key(row))) pending.Disown(applied.Key(row), session);
+        }
+        _owned.Clear();
+        pending.CollectOwned(session, _owned);
+        foreach (int row in _owned)
+            if (IsHeld(asker, pending.Rows.Key(row))) pending.Disown(pending.Rows.Key(row), session);
+        return true;
+    }
+
+    /// <summary>Transactions that were prepared here at this version at the latest, as applied here.</summary>
+    public void Collect(Rows asker, long newest, List<TransactionId> into)
+    {
+        if (!Any(asker)) return;
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        var scan = own.Scan([Prepared]);
+        while (into.Count < MostCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
+            if (row.Version <= newest) into.Add(ReadId(row.Key[1..]));
+    }
+
+    private const int MostCollected = 1_000;
+
+    private bool TryGet(Rows asker, ReadOnlySpan<byte> key, out bool alone, out ReadOnlySpan<byte> holders)
+    {
+        own.BeginOwn(asker, SpaceKeys.Locks);
+        bool isHeld = own.TryGet(KeyOf(key), out var row);
+        alone = isHeld && row.Value[0] != 0;
+        holders = isHeld ? row.Value[1..] : default;
+        return isHeld;
+    }
+
+    private static bool Has(ReadOnlySpan<byte> holders, in TransactionId id)
+    {
+        for (; !holders.IsEmpty; holders = holders[IdBytes..])
+            if (Is(holders, id)) return true;
+        return false;
+    }
+
+    private static bool Is(ReadOnlySpan<byte> holder, in TransactionId id) => ReadId(holder) == id;
+
+    private static TransactionId ReadId(ReadOnlySpan<byte> bytes) =>
+        new(BinaryPrimitives.ReadInt64BigEndian(bytes), BinaryPrimitives.ReadInt64BigEndian(bytes[8..]));
+
+    private static void WriteId(ByteWriter into, in TransactionId id)
+    {
+        into.Int64Big(id.Session);
+        into.Int64Big(id.Number);
+    }
+
+    private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> key)
+    {
+        _key.Clear();
+        _key.Byte(Held);
+        _key.Bytes(key);
+        return _key.Written;
+    }
+
+    private ReadOnlySpan<byte> KeyOf(scoped in TransactionId id, byte what = Prepared)
+    {
+        _key.Clear();
+        _key.Byte(what);
+        WriteId(_key, id);
+        return _key.Written;
+    }
+}
+
+/// <summary>A transaction that spans partitions has a row in hand: nothing happened, and the same may be tried when that is over.</summary>
+internal sealed class LockedException : Exception;

@@ -1,0 +1,132 @@
+using Quorate.Primitives.Fencing;
+using Quorate.Primitives.Queues;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Transactions;
+
+/// <summary>Runs commands to several primitives so that all happen, or none (primitives.md §10).</summary>
+internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> primitives)
+{
+    private readonly ByteWriter _answer = new(256), _arguments = new(256);
+
+    public void TrimBuffers(int most)
+    {
+        _answer.Trim(most);
+        _arguments.Trim(most);
+    }
+
+    /// <param name="r">Int32 a count, and so often a <see cref="TransactionPart"/>; optionally Int64 a ticket.</param>
+    /// <param name="rows">What they change.</param>
+    /// <param name="answer">With No: which part could not be done, and its code.</param>
+    /// <param name="waits">A part that another transaction has in hand lets the whole command wait; else it ends with Busy.</param>
+    public AnswerCode Run(ref ByteReader r, Rows rows, ByteWriter answer, bool waits = true)
+    {
+        if (!rows.IsLed) return RunParts(ref r, rows, answer, waits);
+        var parts = r;
+        for (int left = r.Int32(); left > 0 && r.Ok; left--) TransactionPart.Read(ref r);
+        long ticket = r.AtEnd ? Reservations.NoTicket : r.Int64();
+        if (r.Failed) return AnswerCode.Invalid; // the space reports it
+        int blocked = rows.Reservations!.FindBlockedPart(parts, ticket, rows);
+        Mutants.Swap(Mutant.ReservationIgnored, ref blocked, -1);
+        if (blocked < 0) return RunParts(ref parts, rows, answer, waits);
+        answer.Int32(blocked);
+        answer.Byte((byte)AnswerCode.Busy);
+        return AnswerCode.No;
+    }
+
+    /// <summary>Writes one change of a prepared part. Its condition and fence were checked when it was prepared.</summary>
+    public void Write(in TransactionPart part, in DataChange change, Rows rows)
+    {
+        BeginUnfenced();
+        _arguments.Int32(1);
+        (change with { Condition = DataCondition.Always }).Write(_arguments);
+        RunUnfenced(part, rows);
+    }
+
+    /// <summary>Adds the item of a prepared part, given the arguments that follow its fence.</summary>
+    public void AddItem(in TransactionPart part, ReadOnlySpan<byte> arguments, Rows rows)
+    {
+        BeginUnfenced();
+        _arguments.Bytes(arguments);
+        RunUnfenced(part, rows);
+    }
+
+    private void BeginUnfenced()
+    {
+        _arguments.Clear();
+        default(FenceMark).Write(_arguments);
+    }
+
+    private void RunUnfenced(in TransactionPart part, Rows rows)
+    {
+        rows.Turn(part.Kind, part.Name);
+        _answer.Clear();
+        var r = new ByteReader(_arguments.Written);
+        if (primitives[part.Kind].Command(part.Operation, ref r, rows, _answer) != AnswerCode.Done)
+            throw Refusal(part, "a prepared change cannot be written. This is a bug in Quorate: please report it");
+    }
+
+    private AnswerCode RunParts(ref ByteReader r, Rows rows, ByteWriter answer, bool waits)
+    {
+        int count = r.Int32();
+        for (int i = 0; i < count; i++)
+        {
+            var part = TransactionPart.Read(ref r);
+            if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+            var code = Do(part, i, rows, waits);
+            if (code == AnswerCode.Done) continue;
+#if MUTANTS
+            if (!Mutants.On(Mutant.TransactionKeepsPart))
+#endif
+            rows.TakeBack();
+            answer.Int32(i);
+            answer.Byte((byte)code);
+            while (++i < count && !r.Failed) TransactionPart.Read(ref r);
+            return AnswerCode.No;
+        }
+        return AnswerCode.Done;
+    }
+
+    private AnswerCode Do(in TransactionPart part, int index, Rows rows, bool waits)
+    {
+        bool isItem = IsItem(part);
+        if (!isItem && (DataOperation)part.Operation != DataOperation.Change) throw Refusal(part, "no transaction can do this");
+        if (!isItem && part.Kind is < PrimitiveKind.Map or > PrimitiveKind.Countdown) throw Refusal(part, "it cannot take part");
+        if (!SpaceKeys.IsName(part.Name)) throw Refusal(part, "this is no name");
+        rows.Turn(part.Kind, part.Name);
+        if (isItem) ThrowIfSecond(part, rows);
+        _answer.Clear();
+        var r = new ByteReader(part.Arguments);
+        AnswerCode code;
+        try
+        {
+            code = primitives[part.Kind].Command(part.Operation, ref r, rows, _answer);
+        }
+        catch (LockedException) when (!waits)
+        {
+            return AnswerCode.Busy;
+        }
+        catch (UnconfirmedFenceException unconfirmed)
+        {
+            unconfirmed.SetPart(index);
+            throw;
+        }
+        if (code == AnswerCode.Invalid) throw Refusal(part, new ByteReader(_answer.Written).Text());
+        return r.Failed || !r.AtEnd ? throw Refusal(part, "the arguments are not those of this operation") : code;
+    }
+
+    /// <summary>It adds to a work queue, which nothing can keep it from.</summary>
+    public static bool IsItem(in TransactionPart part) =>
+        part.Kind == PrimitiveKind.WorkQueue && (QueueOperation)part.Operation == QueueOperation.Add;
+
+    /// <summary>An item's id is the version at which it came.</summary>
+    private static void ThrowIfSecond(in TransactionPart part, Rows rows)
+    {
+        Span<byte> value = stackalloc byte[QueueKeys.ValueBytes];
+        QueueKeys.WriteValue(value, rows.Version);
+        if (rows.TryGet(value, out _)) throw Refusal(part, "a queue takes one item a transaction: put both into one, or take two queues");
+    }
+
+    public static FunctionException Refusal(in TransactionPart part, string reason) =>
+        new($"{part.Kind} \"{System.Text.Encoding.UTF8.GetString(part.Name)}\": {reason}");
+}

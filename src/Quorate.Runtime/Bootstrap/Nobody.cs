@@ -1,0 +1,31 @@
+using Quorate.Storage;
+using Quorate.Transport;
+
+namespace Quorate.Runtime.Bootstrap;
+
+/// <summary>The network of a state that is worked on while no member runs: it has no peers, and no chance.</summary>
+internal sealed class Nobody : INetwork, IMeshHandler, ISeed, IApplySink
+{
+    public static Nobody Instance { get; } = new();
+
+    public static Mesh MeshOf(IdentityFile identity) =>
+        new(Instance, NoNotes.Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId), Instance);
+
+    public Connection Connect(string address, IConnectionOwner owner) => throw new NetworkException("no member runs here");
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new NetworkException("no member runs here");
+    public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) { }
+    public void OnLinkDown(ReplicaId peer) { }
+    public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body) => true;
+    public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length) { }
+    public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) { }
+    public void OnBulkEnd(Sender from, bool whole) { }
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
+    public void Fill(Span<byte> bytes) => bytes.Fill(1);
+
+    private sealed class NoNotes : INotes
+    {
+        public static readonly NoNotes Instance = new();
+
+        public void Note(NoteKind kind, int level, string text) { }
+    }
+}

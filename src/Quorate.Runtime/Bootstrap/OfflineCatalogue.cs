@@ -1,0 +1,66 @@
+using System.Text;
+using Quorate.Runtime.Sessions;
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Bootstrap;
+
+/// <summary>
+/// Changes the catalogue of groups in a root's state that no member runs: by the functions that judge it always, and without a log.
+/// </summary>
+internal sealed class OfflineCatalogue(SessionHost root)
+{
+    /// <summary>No client's: nothing is kept for it.</summary>
+    private const long Nobodys = long.MaxValue;
+
+    private long _said;
+
+    /// <summary>Skips partition numbers and epochs. Returns the highest epoch that was known before, in any group.</summary>
+    public uint BeginNumbers(int leftOut, uint highestEpoch, uint epochsLeftOut) => Say(w =>
+    {
+        w.Text("");
+        w.Int32(leftOut);
+        w.UInt32(highestEpoch);
+        w.UInt32(epochsLeftOut);
+    }).UInt32();
+
+    /// <param name="group">Its name.</param>
+    /// <param name="kept">Its partitions that go on with their state.</param>
+    public void BeginAnew(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) => Say(w =>
+    {
+        w.Text(group);
+        w.Int32(kept.Count);
+        foreach (var (partition, formed, term) in kept)
+        {
+            w.Int32(partition);
+            w.Sized(formed.Encode());
+            w.UInt64(term);
+        }
+    });
+
+    /// <summary>Runs the operation, and returns the fields of its answer.</summary>
+    private ByteReader Say(Action<ByteWriter> arguments)
+    {
+        var (request, transaction, result) = (new ByteWriter(256), new ByteWriter(256), new ByteWriter(64));
+        request.Int32(SpaceRequest.Marker);
+        request.Int64(++_said);
+        request.Int64(_said - 1);
+        request.Byte((byte)PrimitiveKind.Groups);
+        request.Text(GroupRow.CatalogueName);
+        request.Byte((byte)GroupOperation.BeginAnew);
+        arguments(request);
+        long zxid = root.Table.NextZxid(), time = root.Table.LogTimeMillis;
+        root.Machine.Prepare(new PrepareContext(_said, Nobodys, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1), request.Written,
+            transaction);
+        root.Machine.Apply(new ApplyContext(root.AppliedIndex, zxid, time, 0, WantsResult: true), transaction.Written, Nobody.Instance,
+            result);
+        root.Machine.ResetPending();
+        var answer = new ByteReader(result.Written);
+        answer.Int64();
+        if ((AnswerCode)answer.Byte() is var code && code != AnswerCode.Done)
+        {
+            string why = code == AnswerCode.Invalid ? Encoding.UTF8.GetString(answer.Sized()) : code.ToString();
+            throw new InvariantException("CatalogueBeginsAnew", why);
+        }
+        return answer;
+    }
+}

@@ -1,0 +1,61 @@
+using Quorate.Runtime.Replica;
+using Quorate.Storage;
+
+namespace Quorate.Runtime.Bootstrap;
+
+/// <summary>Writes the states of recovered replicas as snapshots, one after the other. The caller pumps the stores.</summary>
+internal sealed class OfflineSnapshots
+{
+    private const int SliceBytes = 1024 * 1024;
+    private readonly Queue<(SurvivingReplica Replica, MemberStore Into)> _waiting = [];
+    private readonly ByteWriter _slice = new(), _second = new();
+    private SurvivingReplica? _current; // whose state is being written
+    private MemberStore _into = null!;  // and where
+    private SnapshotWriter _writer = null!;
+    private bool _finished;
+
+    /// <summary>Writes the promise not to vote below the term, and queues the snapshot. Returns the ticket of the promise.</summary>
+    public Ticket Add(SurvivingReplica replica, MemberStore into, ulong term)
+    {
+        var promise = new Outbox();
+        var ticket = promise.PersistPromise(new Promise(term, 0, 0));
+        into.Journal.Partition(replica.Number).Gather(promise.Verbs[0], default);
+        _waiting.Enqueue((replica, into));
+        return ticket;
+    }
+
+    /// <summary>Returns true when all snapshots are stored. Throws <see cref="DiskException"/> if one cannot be written.</summary>
+    public bool Pump()
+    {
+        if (_current is null && _waiting.TryDequeue(out var next)) BeginWrite(next.Replica, next.Into);
+        if (_current is not null) Write(_current);
+        return _current is null && _waiting.Count == 0;
+    }
+
+    private void BeginWrite(SurvivingReplica replica, MemberStore into)
+    {
+        IReplicaState state = replica.Sessions;
+        (_current, _into, _finished) = (replica, into, false);
+        _writer = into.Snapshots.BeginWrite(replica.Number,
+            new SnapshotIdentity(replica.Sessions.AppliedIndex, replica.Sessions.AppliedTerm, state.Digest));
+        state.BeginSnapshot(_slice, _second);
+        _writer.Append(_slice.Written);
+        _writer.Append(_second.Written);
+    }
+
+    private void Write(SurvivingReplica replica)
+    {
+        IReplicaState state = replica.Sessions;
+        while (!_finished && _writer.Unwritten < Limits.SnapshotUnwrittenBytes)
+        {
+            _finished = state.WriteSnapshotSlice(SliceBytes, _slice);
+            if (_slice.Length > 1) _writer.Append(_slice.Written);
+            if (_finished) _writer.Finish(state.RowCount);
+        }
+        while (_into.Snapshots.TryTakeEvent(out var e))
+        {
+            if (e.Kind != SnapshotEventKind.Stored) throw new DiskException(DiskFailure.Broken, e.Reason);
+            _current = null;
+        }
+    }
+}

@@ -1,0 +1,129 @@
+using Quorate.Runtime.Sessions;
+using Quorate.Storage;
+
+namespace Quorate.Runtime.Bootstrap;
+
+/// <summary>
+/// What a stopped member still holds, when those that it needs for a quorum are gone for good. Its directory is read and left as it is.
+/// <see cref="NewCluster"/> begins with this state.
+/// </summary>
+internal sealed class Survivor : IDisposable
+{
+    private readonly UntouchedDisk _disk;
+    private readonly MemberStore _store;
+
+    private Survivor(UntouchedDisk disk, MemberStore store, FormedList formed, IStateMachine machine, INotes notes)
+    {
+        _disk = disk;
+        _store = store;
+        Formed = formed;
+        Root = new SurvivingReplica(store, 0, machine, formed.Configuration, 0, notes);
+    }
+
+    /// <summary>What it knows of itself, and where it keeps it.</summary>
+    public StorageOptions Storage { get; private init; } = null!;
+
+    public ReplicaId Self => _store.Identity.Self;
+    public ulong ClusterId => _store.Identity.ClusterId;
+    public string Protocol => Formed.Protocol;
+
+    /// <summary>The members, as the newest configuration in its directory has them.</summary>
+    public ClusterConfiguration Configuration { get; private init; } = ClusterConfiguration.None;
+
+    /// <summary>Everything up to here is in the state.</summary>
+    public long Position => Sessions.AppliedIndex;
+
+    /// <summary>The leader's stamp of the last write, wall millis; 0: there was none.</summary>
+    public long LastWriteMillis => Sessions.Table.LogTimeMillis;
+
+    public int SessionCount => Sessions.SessionCount;
+
+    /// <summary>Whether the member needs no other member to serve. It is then recovered only to restore a backup.</summary>
+    public bool IsOnlyVoter => Configuration.VoterCount == 1 && Configuration.IsVoter(Self, _store.Identity.Directory);
+
+    /// <summary>Entries behind <see cref="Position"/> that are left out: what is damaged, and all that rests on it.</summary>
+    public long LeftOut => Root.LeftOut;
+
+    /// <summary>What is damaged, by file and offset.</summary>
+    public IReadOnlyList<StorageDamage> Damage => _store.Damage;
+
+    internal FormedList Formed { get; }
+    internal SurvivingReplica Root { get; }
+    internal SessionHost Sessions => Root.Sessions;
+
+    /// <summary>What is left of partition groups; null where the caller reads none.</summary>
+    public SurvivingGroups? Groups { get; private init; }
+
+    /// <summary>
+    /// Reads the directory of a member that does not run. Throws <see cref="StorageRefusal"/> with one line that says why no cluster can
+    /// begin with it, and <see cref="DiskException"/> when the disk says no.
+    /// The caller holds the directory (<see cref="MemberStore.Hold"/>), found by <see cref="Find"/>.
+    /// </summary>
+    public static Survivor Read(IDisk disk, StorageOptions options, IStateMachine machine, INotes notes, GroupReader? reader = null)
+    {
+        var untouched = new UntouchedDisk(disk);
+        MemberStore? store = null;
+        try
+        {
+            store = MemberStore.OpenHeld(untouched, options with { MayBeginAnew = Refuse }, Nobody.Instance, notes);
+            var formed = FormedList.Decode(store.Identity.Formation.Span)!;
+            var configuration = store.LatestConfiguration(0) ?? formed.Configuration;
+            return new Survivor(untouched, store, formed, machine, notes)
+            {
+                Storage = options, Configuration = configuration,
+                Groups = reader is null ? null : new SurvivingGroups(store, machine, reader, notes),
+            };
+        }
+        catch
+        {
+            store?.Dispose();
+            untouched.Dispose();
+            throw;
+        }
+    }
+
+    private static bool Refuse(LostJournal lost) =>
+        throw new StorageRefusal($"{lost.Damage[0]}: nobody can tell what was there, so no cluster can begin with this directory. " +
+        $"Restore " +
+        $"that file from a backup, or try the directory of another member");
+
+    /// <summary>Whose directory it is, and at which storage level. Throws <see cref="StorageRefusal"/> when no cluster can begin with
+    /// it.</summary>
+    public static StorageOptions Find(IDisk disk, string dataDirectory, StorageLevel? level)
+    {
+        var disked = level == StorageLevel.Mapped ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Disk);
+        var mapped = level == StorageLevel.Disk ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Mapped);
+        if (disked is not null && mapped is not null)
+            throw new StorageRefusal($"{dataDirectory} holds what a member kept at storage level disk, and what it kept at mapped: say " +
+                $"which, --storage disk or --storage mapped");
+        if ((disked ?? mapped) is not { } identity)
+            throw new StorageRefusal($"{dataDirectory} holds no member's data (at storage level memory nothing outlives the process)");
+        if (FormedList.Decode(identity.Formation.Span) is not { } list || !identity.Formed)
+            throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to " +
+                $"bring back");
+        if (mapped is not null && identity.BootId != disk.BootId)
+            throw new StorageRefusal($"{dataDirectory} was kept at storage level mapped, and the machine was restarted since: what was " +
+                $"only in its memory is lost, and nobody can tell how much");
+        if (WhyNot(list.Protocol) is { } reason) throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory}: {reason}");
+        return new StorageOptions { DataDirectory = dataDirectory, Self = identity.Self, Level = identity.Level,
+            EntriesAreVotes = GroupProtocol.Find(list.Protocol, new AgreementOptions())!.EntriesAreVotes };
+    }
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        _disk.Dispose();
+    }
+
+    /// <summary>Protocols in which one member alone cannot know what was decided.</summary>
+    private static string? WhyNot(string protocol) => protocol switch
+    {
+        "pbft" => "with the protocol pbft nobody believes one member alone. Members that are left approve new ones in the place of the " +
+            "lost: quorate members approve; "
+            + "when fewer are left than a quorum, make new keys for all (quorate keys new) and copy the tree out of a backup",
+        Registers.RegisterMember.Protocol => "with the protocol caspaxos a member knows its own votes, and not which values were " +
+        "decided. " +
+        "Start the others again, or begin anew with empty directories and write the registers again",
+        _ => null,
+    };
+}

@@ -1,0 +1,85 @@
+namespace Quorate.Runtime.Frontends;
+
+/// <summary>A change that somebody asked for, and what came of it.</summary>
+/// <param name="Who">A user, what a certificate names, an identity; else the address.</param>
+/// <param name="From">Address and port; empty: this process.</param>
+/// <param name="What">The operation.</param>
+/// <param name="Name">Of what was to be changed.</param>
+/// <param name="Outcome">done, or why not.</param>
+/// <param name="Zxid">The version of the change; 0: there is none.</param>
+internal readonly record struct AuditedChange(string Who, string From, string What, string Name, string Outcome, long Zxid = 0)
+{
+    /// <summary>Gets the group of the data, or <see langword="null"/> for the default group.</summary>
+    public string? Group { get; init; }
+
+    /// <summary>Gets the id that the steps of a transaction across partitions share, or <see langword="null"/>.</summary>
+    public string? Transaction { get; init; }
+}
+
+/// <summary>Keeps who changed what. Called on any thread, and never waits.</summary>
+internal interface IAudit
+{
+    const string Done = "done", Refused = "refused: ", Unknown = "unknown: the client left before it was decided";
+
+    /// <summary>The name of an HTTP client with the operator's key, and of the application around a member.</summary>
+    const string Operator = "operator";
+
+    /// <summary>Gets the name under which a certificate is recorded. It must not pass for the operator.</summary>
+    static string NameOf(string certificate) => certificate == Operator ? "CN=" + certificate : certificate;
+
+    void Changed(in AuditedChange change);
+}
+
+/// <summary>What one client has under way, in the order in which it will be decided.</summary>
+internal sealed class AuditedClient(IAudit audit, Connection connection)
+{
+    private readonly Queue<Request> _open = new();
+    private SortedList<long, Request>? _postponed;
+
+    private readonly record struct Request(string Who, string What, string Name, string? Transaction);
+
+    /// <summary>Gets or sets the group that the client is connected to; empty or <see langword="null"/> for the default group.</summary>
+    public string? Group { get; set; }
+
+    /// <summary>One with an empty <paramref name="what"/> changes nothing, and has its place in the order.</summary>
+    public void Begin(string who, string what, string name, string? transaction = null) => _open.Enqueue(new(who, what, name, transaction));
+
+    /// <summary>The oldest one was decided.</summary>
+    public void End(string outcome, long zxid)
+    {
+        if (_open.TryDequeue(out var change)) Say(change, outcome, zxid);
+    }
+
+    /// <summary>Takes the oldest one out of the order, because its outcome depends on a further step.</summary>
+    /// <param name="number">Identifies it for <see cref="EndPostponed"/>.</param>
+    public void Postpone(long number)
+    {
+        if (_open.TryDequeue(out var change)) (_postponed ??= [])[number] = change;
+    }
+
+    public void EndPostponed(long number, string outcome, long zxid)
+    {
+        if (_postponed is not null && _postponed.Remove(number, out var change)) Say(change, outcome, zxid);
+    }
+
+    /// <summary>It was refused, and is none of those that wait.</summary>
+    public void Refuse(string who, string what, string name, string outcome, string? transaction = null) =>
+        Say(new(who, what, name, transaction), outcome, 0);
+
+    /// <summary>The client is gone: nobody here hears what became of the rest.</summary>
+    public void Leave()
+    {
+        while (_postponed is { Count: > 0 }) EndPostponed(_postponed.GetKeyAtIndex(0), IAudit.Unknown, 0);
+        while (_open.TryDequeue(out var change)) Say(change, IAudit.Unknown, 0);
+    }
+
+    private void Say(Request change, string outcome, long zxid)
+    {
+        if (change.What.Length == 0) return;
+        string from = connection.RemoteAddress;
+        audit.Changed(new AuditedChange(change.Who.Length > 0 ? change.Who : from, from, change.What, change.Name, outcome, zxid)
+        {
+            Group = string.IsNullOrEmpty(Group) ? null : Group, Transaction = change.Transaction,
+        });
+    }
+}

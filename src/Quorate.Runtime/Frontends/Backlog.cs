@@ -1,0 +1,97 @@
+namespace Quorate.Runtime.Frontends;
+
+/// <summary>
+/// Output that clients have not read yet (sessions.md §7.2). Answers are made only while there is room for them, so that who reads slowly
+/// is served slowly and costs little memory.
+/// What cannot wait are watch events and the old state that a long answer still needs. A client is cut off in three cases: it reads
+/// nothing for its whole session time-out; events come faster than it reads
+/// and <see cref="ServingLimits.MaxUnsentBytes"/> of them wait; or all clients together hold <see
+/// cref="ServingLimits.MaxUnsentMemberBytes"/>: then the one goes that has not read for longest.
+/// </summary>
+internal sealed class Backlog(ServingLimits options)
+{
+    /// <summary>A long list is looked through less often: a look at each costs about a tenth of this.</summary>
+    private const int MicrosEach = 1, ManyClients = 1000;
+
+    /// <summary>
+    /// The share of what is free that one connection may fill: connections that do not read leave room for those that do.
+    /// </summary>
+    private const int Share = 8;
+
+    private readonly List<PacedConnection> _clients = [];
+    private readonly long _most = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
+    private long _nextLook, _written;
+
+    /// <summary>Bytes that one connection may have unread while answers are made for it.</summary>
+    public long Room { get; private set; } = options.MaxAheadBytes;
+
+    /// <summary>Unread bytes of all connections at the last look.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>When somebody who waits for room must be looked at again.</summary>
+    public long NextWake => IsFlooded ? 0 : _clients.Count > ManyClients ? _nextLook : Instant.Never;
+
+    /// <summary>
+    /// Gets a value indicating whether this turn has written as much as all clients together may leave unread. One change can be due to
+    /// thousands of connections, each of which has room for it; what can wait is then written in later turns.
+    /// </summary>
+    public bool IsFlooded => _written > FloodBytes;
+
+    /// <summary>Gets a value indicating whether this turn has no memory left even for events that cannot wait.</summary>
+    public bool IsOverrun => _written > 2 * FloodBytes;
+
+    private long FloodBytes => Math.Max(_most, 2L * Limits.TurnBytes);
+
+    /// <summary>Counts bytes that this turn has written for any client.</summary>
+    public void Wrote(int bytes) => _written += bytes;
+
+    /// <summary>It has output.</summary>
+    public void Add(PacedConnection client)
+    {
+        if (client.InBacklog) return;
+        client.InBacklog = true;
+        _clients.Add(client);
+    }
+
+    public void Pump(Instant now)
+    {
+        _written = 0;
+        if (_clients.Count == 0 || (_clients.Count > ManyClients && now.Micros < _nextLook)) return;
+        _nextLook = now.Micros + ((long)_clients.Count * MicrosEach);
+        long total = 0;
+        int kept = 0;
+        for (int i = 0; i < _clients.Count; i++)
+        {
+            var client = _clients[i];
+            client.LookAtOutput(now.Micros);
+            if (!client.HoldsOutput)
+            {
+                client.InBacklog = false;
+                continue;
+            }
+            total += client.UnreadBytes;
+            _clients[kept++] = client;
+        }
+        _clients.RemoveRange(kept, _clients.Count - kept);
+        Bytes = total;
+        Room = Math.Clamp((_most - total) / Share, 0, options.MaxAheadBytes);
+        while (total > _most && Longest() is { } client)
+        {
+            total -= client.UnreadBytes;
+            client.HangUp(2, ClosingReasons.Crowded);
+        }
+    }
+
+    /// <summary>Who has not read for longest; of several the one with most. Null when nobody has anything of an earlier turn.</summary>
+    private PacedConnection? Longest()
+    {
+        PacedConnection? longest = null;
+        foreach (var client in _clients)
+        {
+            if (client.LeftBytes == 0) continue;
+            if (longest is null || client.ReadAt < longest.ReadAt) longest = client;
+            else if (client.ReadAt == longest.ReadAt && client.UnreadBytes > longest.UnreadBytes) longest = client;
+        }
+        return longest;
+    }
+}

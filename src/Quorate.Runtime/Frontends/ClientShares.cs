@@ -1,0 +1,149 @@
+using Quorate.Runtime.Memory;
+
+namespace Quorate.Runtime.Frontends;
+
+/// <summary>
+/// What all clients of a member share, whichever face serves them: the memory for what they have not read, the work of a turn, the count of
+/// their addresses, and the log lines about those that were disconnected. Whoever makes it pumps it, once a turn.
+/// </summary>
+internal sealed class ClientShares
+{
+    private readonly INotes _notes;
+    private readonly Dictionary<string, int> _byAddress = [];
+    private readonly Queue<(IAdmittedClient Client, long Deadline)> _fresh = new();
+    private readonly List<IAdmittedClient> _newest = [];
+    private readonly List<PacedConnection> _awaitingWindow = [], _awaitingProof = [];
+
+    public ClientShares(ServingLimits limits, INotes notes)
+    {
+        Limits = limits;
+        _notes = notes;
+        Backlog = new Backlog(limits);
+        Turns = new TurnShare(limits);
+        Memory = new ClientMemory(limits.Memory);
+        Closings = new ClosingNotes(notes);
+    }
+
+    /// <summary>Connections refused since the start: too many of one address, or too many in all.</summary>
+    public long Rejected { get; private set; }
+
+    internal ServingLimits Limits { get; }
+    internal ClosingNotes Closings { get; }
+
+    /// <summary>What clients have not read yet.</summary>
+    internal Backlog Backlog { get; }
+    internal TurnShare Turns { get; }
+    internal ClientMemory Memory { get; }
+    internal long Turn { get; private set; }
+
+    /// <summary>Micros of the last pump. The sessions have no time before the cluster is formed; clients may connect sooner.</summary>
+    internal long Now { get; private set; }
+
+    internal long NextWake
+    {
+        get
+        {
+            if (Turns.HasWork) return 0;
+            long wake = _fresh.Count > 0 ? _fresh.Peek().Deadline : Instant.Never;
+            return Math.Min(wake, Math.Min(Backlog.NextWake, Closings.NextWake));
+        }
+    }
+
+    /// <summary>Connections whose next write or handshake waits for the stream's window.</summary>
+    internal int AwaitingWindow => _awaitingWindow.Count;
+
+    /// <summary>A client connected. Returns false if its address has too many connections, or the member has no memory for it.</summary>
+    internal bool Admit(IAdmittedClient client)
+    {
+        int others = _byAddress.GetValueOrDefault(client.Address);
+        if (Limits.MaxClientCnxns > 0 && others >= Limits.MaxClientCnxns)
+        {
+            Rejected++;
+            _notes.Note(NoteKind.ConnectionRefused, 2,
+                $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)");
+            return false;
+        }
+        if (!Memory.TryAddConnection(client.IsSecure, ClientAddress.IsLocal(client.Address)))
+        {
+            Rejected++;
+            Closings.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
+            return false;
+        }
+        if (Limits.MaxClientCnxns > 0) _byAddress[client.Address] = others + 1;
+        _newest.Add(client);
+        return true;
+    }
+
+    internal void Forget(IAdmittedClient client)
+    {
+        if (client is PacedConnection { Awaiting: >= 0 } paced) StopAwaiting(paced);
+        Memory.RemoveConnection(client.IsSecure);
+        if (Limits.MaxClientCnxns <= 0) return;
+        _byAddress.TryGetValue(client.Address, out int left);
+        if (left > 1) _byAddress[client.Address] = left - 1;
+        else _byAddress.Remove(client.Address);
+    }
+
+    internal void Pump(Instant now)
+    {
+        Now = now.Micros;
+        GoOnProven();
+        Backlog.Pump(now);
+        Turns.Pump();
+        Turn++;
+        foreach (var client in _newest) _fresh.Enqueue((client, now.Micros + Limits.HandshakeMillis * Instant.MicrosPerMilli));
+        _newest.Clear();
+        while (_fresh.Count > 0 && (_fresh.Peek().Deadline <= now.Micros || !_fresh.Peek().Client.IsFresh))
+        {
+            var (client, deadline) = _fresh.Dequeue();
+            if (client.IsFresh && deadline <= now.Micros) client.EndHandshake();
+        }
+        if (_fresh.Count > 1024 + 2 * Memory.Connections / ClientMemory.ConnectionBytes) DropGreeted();
+        Closings.Pump(now);
+    }
+
+    /// <summary>Keeps a silent connection at the head of the queue from holding every closed one behind it in memory.</summary>
+    private void DropGreeted()
+    {
+        for (int left = _fresh.Count; left > 0; left--)
+            if (_fresh.Dequeue() is { Client.IsFresh: true } waiting) _fresh.Enqueue(waiting);
+    }
+
+    /// <summary>The stream's window or the log has room again.</summary>
+    internal void WindowOpened()
+    {
+        if (_awaitingWindow.Count == 0) return;
+        foreach (var client in _awaitingWindow)
+        {
+            client.Awaiting = -1;
+            client.Resume();
+        }
+        _awaitingWindow.Clear();
+    }
+
+    /// <summary>It is called when the member knows whether it may serve (sessions.md §6.2).</summary>
+    internal void AwaitProof(PacedConnection client) => _awaitingProof.Add(client);
+
+    /// <summary>All of them are clients of one member, so the first one speaks for them.</summary>
+    private void GoOnProven()
+    {
+        if (_awaitingProof.Count == 0 || !_awaitingProof[0].GoOnProven()) return;
+        foreach (var client in _awaitingProof) client.GoOnProven();
+        _awaitingProof.Clear();
+    }
+
+    internal void AwaitWindow(PacedConnection client)
+    {
+        client.Awaiting = _awaitingWindow.Count;
+        _awaitingWindow.Add(client);
+    }
+
+    private void StopAwaiting(PacedConnection client)
+    {
+        var last = _awaitingWindow[^1];
+        _awaitingWindow[client.Awaiting] = last;
+        last.Awaiting = client.Awaiting;
+        _awaitingWindow.RemoveAt(_awaitingWindow.Count - 1);
+        client.Awaiting = -1;
+    }
+}

@@ -1,0 +1,17 @@
+namespace Quorate.Runtime.Frontends;
+
+/// <summary>A connection that counts against maxClientCnxns and has a handshake deadline (<see cref="ClientShares.Admit"/>).</summary>
+internal interface IAdmittedClient
+{
+    /// <summary>The client's address without its port.</summary>
+    string Address { get; }
+
+    /// <summary>Whether the connection uses TLS.</summary>
+    bool IsSecure { get; }
+
+    /// <summary>Whether the connection is open and has not completed its first message.</summary>
+    bool IsFresh { get; }
+
+    /// <summary>Closes the connection because the handshake deadline has passed.</summary>
+    void EndHandshake();
+}

@@ -1,0 +1,383 @@
+using System.Globalization;
+
+namespace Quorate.Runtime.Frontends;
+
+/// <summary>
+/// A client's connection, served at the client's own pace (sessions.md §7.2): its share of a turn, and the room for answers that nobody
+/// has read yet. Who must wait reads nothing from its socket meanwhile, and is called again by whatever it waits for.
+/// </summary>
+internal abstract class PacedConnection : SessionConnection, IConnectionOwner, IAdmittedClient
+{
+    private protected enum Stage : byte
+    {
+        /// <summary>Nothing understood yet: whatever begins a session comes.</summary>
+        Fresh,
+
+        /// <summary>The log has not yet answered.</summary>
+        Handshaking,
+        Open,
+
+        /// <summary>Nothing more is heard; it closes when the last reply is written and sent.</summary>
+        Ending,
+        Gone,
+    }
+
+    /// <summary>What the socket is not read for.</summary>
+    [Flags]
+    private protected enum Hold : byte
+    {
+        None = 0,
+
+        /// <summary>The log has not answered the handshake.</summary>
+        Handshake = 1,
+
+        /// <summary>The stream's window is full, and a write or a handshake is next.</summary>
+        Window = 2,
+
+        /// <summary>As many requests are parked as may be.</summary>
+        Parked = 4,
+
+        /// <summary>A long answer is being made.</summary>
+        Answer = 8,
+
+        /// <summary>The client has not read enough of its answers.</summary>
+        Room = 16,
+
+        /// <summary>The member's turn has done its share.</summary>
+        Line = 32,
+
+        /// <summary>The member has yet to see whether it may serve.</summary>
+        Proof = 64,
+    }
+
+    /// <summary>What a connection is taken to cost a turn until it has had one.</summary>
+    private const int UnknownCost = 64 * 1024;
+
+    private protected readonly ClientShares _shares;
+    private protected readonly Connection _connection;
+    private protected readonly ISessions _sessions;
+    private protected Stage _stage;
+    private protected Hold _hold;
+    private protected long _sessionId;
+    private protected int _timeout, _turnRequests, _turnBytes, _left;
+    private protected bool _called;
+    private long _turn = -1;
+    private int _usual = UnknownCost, _unread;
+    private bool _inTurns, _waitsToSend, _waitsForProof;
+
+    private protected PacedConnection(ClientShares shares, Connection connection, ISessions sessions)
+    {
+        _shares = shares;
+        _connection = connection;
+        _sessions = sessions;
+    }
+
+    /// <summary>The client's address without its port.</summary>
+    public string Address { get; private protected init; } = "";
+
+    /// <summary>Address and port, as ZooKeeper writes them.</summary>
+    internal string Remote => ClientAddress.Written(Address, _connection.RemoteAddress);
+
+    internal long SessionId => _sessionId;
+    public bool IsFresh => _stage == Stage.Fresh;
+    public bool IsSecure => _connection.IsSecure;
+
+    /// <summary>Its place among those who wait for the window; -1 for none.</summary>
+    internal int Awaiting { get; set; } = -1;
+    internal bool InBacklog { get; set; }
+
+    /// <summary>Micros when the client last took something of what waited for it.</summary>
+    internal long ReadAt { get; private set; }
+
+    /// <summary>Unread bytes that earlier turns left over.</summary>
+    internal long LeftBytes => _stage == Stage.Gone ? 0 : _left;
+
+    internal bool HoldsOutput => _stage != Stage.Gone && (_connection.Unsent > 0 || IsBehind || (_hold & Hold.Room) != 0);
+
+    /// <summary>Bytes of memory that wait for the client to read.</summary>
+    internal long UnreadBytes => _stage == Stage.Gone ? 0 : _connection.Unsent + BehindBytes + KeptBytes;
+
+    // ---- What a face adds
+
+    /// <summary>Something is to be written as soon as the client has read enough; <see cref="CatchUp"/> is called then.</summary>
+    private protected virtual bool IsBehind => false;
+
+    /// <summary>Bytes that are written already and wait for that.</summary>
+    private protected virtual long BehindBytes => 0;
+
+    /// <summary>Bytes of memory that are held for it beside these.</summary>
+    private protected virtual long KeptBytes => 0;
+
+    /// <summary>Bytes of requests that were taken from the input and are still held.</summary>
+    private protected virtual int ParkedBytes => 0;
+
+    private protected virtual void CatchUp()
+    {
+    }
+
+    /// <summary>Between two turns, after <see cref="CallLong"/>. Returns what it cost.</summary>
+    private protected virtual int GoOnLong() => 0;
+
+    /// <summary>The connection is over, whoever ended it: the face forgets it.</summary>
+    private protected abstract void OnLeft();
+
+    public abstract int OnBytes(Connection connection, ReadOnlySpan<byte> bytes);
+
+    public abstract void OnClosed(Connection connection, string reason);
+
+    public void OnConnected(Connection connection)
+    {
+    }
+
+    // ---- Its end
+
+    public override void HangUp(string reason) => HangUp(1, reason);
+
+    public void EndHandshake() => HangUp(1, ClosingReasons.Early);
+
+    /// <summary>Closes at once, and the log says why.</summary>
+    internal virtual void HangUp(int level, string reason, string detail = "")
+    {
+        if (_stage == Stage.Gone) return;
+        _shares.Closings.Add(level, reason, Remote, _sessionId, detail);
+        Leave();
+        _connection.Abort();
+    }
+
+    /// <summary>
+    /// Closes after what is written; nothing more is said or heard. A reply that was promised to a parked request is not made.
+    /// </summary>
+    internal void End()
+    {
+        if (_stage == Stage.Gone) return;
+        Flush();
+        Leave();
+        _connection.Close();
+    }
+
+    /// <summary>Closes after what is written, and the log says why.</summary>
+    private protected void Refuse(int level, string reason, string detail = "")
+    {
+        if (_stage == Stage.Gone) return;
+        _shares.Closings.Add(level, reason, Remote, _sessionId, detail);
+        End();
+    }
+
+    private protected void Leave()
+    {
+        if (_stage == Stage.Gone) return;
+        bool known = _stage is Stage.Handshaking or Stage.Open or Stage.Ending;
+        _stage = Stage.Gone;
+        OnLeft();
+        _shares.Memory.HoldInput(ref _input, 0);
+        _shares.Forget(this);
+        if (known) _sessions.Gone(this);
+    }
+
+    // ---- Its turns
+
+    /// <summary>Bytes of unhandled and parked requests that are charged to the member's client memory, and the unhandled ones.</summary>
+    private int _input, _unhandled;
+
+    /// <summary>Charges the input that stays unhandled after this turn, and closes the connection if it does not fit.</summary>
+    private protected void HoldInput(int bytes)
+    {
+        _unhandled = bytes;
+        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes)) HangUp(2, Memory.ClientMemory.InputFull);
+    }
+
+    /// <summary>The member calls it out of the line. Returns about what it will cost.</summary>
+    internal int Call()
+    {
+        if (_stage == Stage.Gone) return 0;
+        _called = true;
+        Release(Hold.Line);
+        return _usual;
+    }
+
+    /// <summary>The next slice of a long answer, between two turns. Returns what it cost.</summary>
+    internal int TakeLongTurn()
+    {
+        _inTurns = false;
+        return _stage == Stage.Gone ? 0 : GoOnLong();
+    }
+
+    private protected void CallLong()
+    {
+        if (_inTurns) return;
+        _inTurns = true;
+        _shares.Turns.Long(this);
+    }
+
+    private protected void BeginTurn()
+    {
+        if (_turn == _shares.Turn) return;
+        _turn = _shares.Turn;
+        if (_turnBytes > 0) _usual = _turnBytes;
+        _turnRequests = _turnBytes = 0;
+        Look();
+    }
+
+    private protected void Spend(int bytes)
+    {
+        _turnBytes += bytes;
+        _shares.Backlog.Wrote(bytes);
+        _shares.Turns.Spend(bytes + TurnShare.RequestBytes);
+    }
+
+    private bool BudgetUsed => _turnRequests >= _shares.Limits.TurnRequests || _turnBytes >= _shares.Limits.TurnReplyBytes;
+
+    /// <summary>Whether another request may be answered now; if not, what it waits for calls again.</summary>
+    private protected virtual bool MayGoOn()
+    {
+        if (BudgetUsed) _connection.Again();
+        else if (!HasRoom)
+        {
+            Holding(Hold.Room);
+            _shares.Backlog.Add(this);
+        }
+        else if (_called || !_shares.Turns.IsOver) return true;
+        else if ((_hold & Hold.Line) == 0)
+        {
+            Holding(Hold.Line);
+            _shares.Turns.Line(this);
+        }
+        return false;
+    }
+
+    private protected void Holding(Hold reason)
+    {
+        if (_hold == Hold.None) _connection.Reading = false;
+        _hold |= reason;
+    }
+
+    private protected void Release(Hold reason)
+    {
+        if ((_hold & reason) == 0 || _stage == Stage.Gone) return;
+        _hold &= ~reason;
+        if (_hold != Hold.None) return;
+        _connection.Reading = true;
+        _connection.Again();
+    }
+
+    /// <summary>Checks whether no request may be looked at now, and if so charges the input that stays unhandled.</summary>
+    private protected bool MustWait(int inputBytes)
+    {
+        if (_sessions.IsSilent)
+        {
+            Holding(Hold.Proof);
+            WaitForProof();
+        }
+        else if (_sessions.IsApplying) _connection.Again();
+        else return false;
+        HoldInput(inputBytes);
+        return true;
+    }
+
+    private void WaitForProof()
+    {
+        if (_waitsForProof) return;
+        _waitsForProof = true;
+        _shares.AwaitProof(this);
+    }
+
+    /// <summary>False: its member has yet to see whether it may serve.</summary>
+    internal bool GoOnProven()
+    {
+        if (_sessions.IsSilent) return false;
+        _waitsForProof = false;
+        Release(Hold.Proof);
+        if (_waitsToSend) Send();
+        return true;
+    }
+
+    /// <summary>A write is next and the stream's window is full: it stays unread (sessions.md §7.2).</summary>
+    private protected void WaitForWindow()
+    {
+        if ((_hold & Hold.Window) != 0) return;
+        Holding(Hold.Window);
+        _shares.AwaitWindow(this);
+    }
+
+    /// <summary>The stream's window or the log has room again.</summary>
+    internal void Resume() => Release(Hold.Window);
+
+    // ---- What its client has not read
+
+    private protected bool HasRoom => _connection.Unsent <= _shares.Backlog.Room && !_shares.Backlog.IsFlooded;
+
+    /// <summary>It has read half of what it may leave unread, so that it goes on in large steps.</summary>
+    private bool HasRead => _connection.Unsent <= _shares.Backlog.Room / 2;
+
+    /// <summary>
+    /// Once in a while, as long as it has unread output: whoever reads may go on, and who does not is cut off in the end.
+    /// </summary>
+    internal void LookAtOutput(long now)
+    {
+        if (_stage == Stage.Gone) return;
+        if (_turn != _shares.Turn) Look();
+        long events = _left + BehindBytes;
+        if (_left > 0 && now - ReadAt > Patience)
+        {
+            long seconds = (now - ReadAt) / 1_000_000;
+            string detail = string.Create(CultureInfo.InvariantCulture, $": nothing in {seconds} s, and {_left:N0} bytes wait");
+            HangUp(2, ClosingReasons.Unread, detail);
+        }
+        else if (events > _shares.Limits.MaxUnsentBytes)
+        {
+            HangUp(2, ClosingReasons.Events, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes wait"));
+        }
+        else if (HasRead)
+        {
+            if (IsBehind) CatchUp();
+            Release(Hold.Room);
+        }
+    }
+
+    /// <summary>
+    /// Micros that a client may read nothing while something waits for it. A client gives its connection up by itself when it has heard
+    /// nothing for two thirds of its time-out.
+    /// </summary>
+    private long Patience => (_timeout > 0 ? _timeout : _shares.Limits.HandshakeMillis) * Instant.MicrosPerMilli;
+
+    /// <summary>
+    /// What has left since the last look was read, or is on its way. A client whose socket is not read keeps its session by reading: its
+    /// pings are behind the requests that wait.
+    /// </summary>
+    private void Look()
+    {
+        int unread = _connection.Unsent;
+        if (unread < _unread || _unread == 0)
+        {
+            ReadAt = _shares.Now;
+            if (_hold != Hold.None && _unread > 0 && _stage == Stage.Open) _sessions.Touch(this);
+        }
+        _left = _unread = unread;
+    }
+
+    private protected void Flush()
+    {
+        if (_input > 0 && _unhandled + ParkedBytes < _input) HoldInput(_unhandled); // parked requests were answered
+        if (_stage == Stage.Gone || _connection.Output.Length == 0) return;
+        if (_unread == 0) ReadAt = _shares.Now;
+        _unread = _connection.Unsent;
+        _shares.Backlog.Add(this);
+        if (_waitsToSend) return;
+        _waitsToSend = _sessions.IsSilent || !_shares.Turns.MaySend(this);
+        if (!_waitsToSend) _connection.Flush();
+        else if (_sessions.IsSilent) WaitForProof();
+    }
+
+    /// <summary>The turn has come in which its output leaves.</summary>
+    internal void Send()
+    {
+        if (_stage == Stage.Gone) return;
+        if (_sessions.IsSilent)
+        {
+            WaitForProof();
+            return;
+        }
+        _waitsToSend = false;
+        _connection.Flush();
+    }
+}

@@ -1,0 +1,82 @@
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Frontends;
+
+/// <summary>
+/// Where clients of groups come in: behind their word (<see cref="TypedFrames.PartitionWord"/>) stands the number of a partition, whose own
+/// face has the connection from then on.
+/// </summary>
+internal sealed class PartitionPort(Member member) : IFace
+{
+    public IConnectionOwner? Accept(Connection connection) => new Newcomer(member);
+
+    /// <summary>The number.</summary>
+    public int HeadBytes => sizeof(int);
+
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
+    {
+        // The tree's.
+    }
+
+    public void HangUpAll(string reason)
+    {
+        // Each partition hangs its own clients up.
+    }
+
+    public void Pump(Instant now)
+    {
+        // Each partition is pumped with its replica.
+    }
+
+    public long NextWake => Instant.Never;
+
+    public void WindowOpened()
+    {
+        // Each partition has its own.
+    }
+
+    private sealed class Newcomer(Member member) : IConnectionOwner
+    {
+        public void OnConnected(Connection connection)
+        {
+            // It came from there.
+        }
+
+        public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+        {
+            int number = System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(bytes);
+            if (member.Groups?.Find(number) is not { } partition)
+            {
+                if (member.Groups?.IsOver(number) == true)
+                    TurnAway(connection, Verdict.Deleted, $"partition {number} is over: its group was deleted, or forgotten");
+                else TurnAway(connection, Verdict.NotServing, member.Groups?.FindClosed(number) is null
+                    ? $"this member does not hold partition {number}" : $"partition {number} is closed at this member; its log says why");
+                return bytes.Length;
+            }
+            if (partition.Within(connection, static (p, c) => p.Face.Accept(c), null) is not { } owner)
+            {
+                connection.Close();
+                return bytes.Length;
+            }
+            connection.Owner = owner;
+            return sizeof(int) + (bytes.Length > sizeof(int) ? owner.OnBytes(connection, bytes[sizeof(int)..]) : 0);
+        }
+
+        public void OnClosed(Connection connection, string reason)
+        {
+            // It never said what it wants.
+        }
+
+        private void TurnAway(Connection connection, Verdict verdict, string why)
+        {
+            var w = connection.Output;
+            int start = TypedFrames.Begin(w, (byte)MemberFrame.Welcome);
+            w.Byte((byte)verdict);
+            w.Text(why);
+            ClusterIds.Write(w, member.ClusterId);
+            TypedFrames.End(w, start);
+            connection.Flush();
+            connection.Close();
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Quorate.Runtime.Recorder.Capture;
+
+internal enum RecordPiece : byte
+{
+    /// <summary>A part of the opening: the member as it stood.</summary>
+    Opening = 1,
+    Events = 2,
+}
+
+/// <summary>
+/// A segment on the disk: a head, then pieces, each sealed with AES-128-GCM under a key of the segment's own, which comes from the record's key and the head's salt. So a piece that is not what was written is known,
+/// and nothing of what the member heard can be read without the key, which stands in the data directory, beside the journal that holds the same secrets (docs/decisions/0011).
+/// </summary>
+internal static class RecordFormat
+{
+    public const int HeadBytes = 96, PieceHeadBytes = 20, TagBytes = 16, KeyBytes = 32;
+    public const string Extension = ".record";
+    private const ulong Magic = 0x3130_4345_5255_5100; // "\0QUREC01"
+    private const uint PieceMagic = 0x4350_5251;
+
+    public static string NameOf(long number) => number.ToString("d12", System.Globalization.CultureInfo.InvariantCulture) + Extension;
+
+    /// <summary>Magic, number, whether it goes on from the one before, salt, the version that wrote it, checksum.</summary>
+    public static byte[] Head(long number, bool continues, string version)
+    {
+        var head = new byte[HeadBytes];
+        BinaryPrimitives.WriteUInt64LittleEndian(head, Magic);
+        BinaryPrimitives.WriteInt64LittleEndian(head.AsSpan(8), number);
+        head[16] = continues ? (byte)1 : (byte)0;
+        RandomNumberGenerator.Fill(head.AsSpan(24, 16));
+        Encoding.UTF8.GetBytes(version.Length > 48 ? version[..48] : version, head.AsSpan(40, 48));
+        BinaryPrimitives.WriteUInt32LittleEndian(head.AsSpan(HeadBytes - 4), Crc32C.Of(head.AsSpan(0, HeadBytes - 4)));
+        return head;
+    }
+
+    /// <summary>False when it is not whole.</summary>
+    public static bool TryHead(ReadOnlySpan<byte> head, out long number, out bool continues, out string version)
+    {
+        number = 0;
+        continues = false;
+        version = "";
+        if (head.Length < HeadBytes || BinaryPrimitives.ReadUInt64LittleEndian(head) != Magic || BinaryPrimitives.ReadUInt32LittleEndian(head[(HeadBytes - 4)..]) != Crc32C.Of(head[..(HeadBytes - 4)])) return false;
+        number = BinaryPrimitives.ReadInt64LittleEndian(head[8..]);
+        continues = head[16] != 0;
+        version = Encoding.UTF8.GetString(head.Slice(40, 48)).TrimEnd('\0');
+        return true;
+    }
+
+    public static AesGcm Cipher(ReadOnlySpan<byte> key, ReadOnlySpan<byte> head)
+    {
+        Span<byte> derived = stackalloc byte[16];
+        HKDF.DeriveKey(HashAlgorithmName.SHA256, key, derived, head[..HeadBytes], "quorate record segment"u8);
+        return new AesGcm(derived, TagBytes);
+    }
+
+    public static void PieceHead(Span<byte> into, int length, int index, RecordPiece piece)
+    {
+        BinaryPrimitives.WriteUInt32LittleEndian(into, PieceMagic);
+        BinaryPrimitives.WriteInt32LittleEndian(into[4..], length);
+        BinaryPrimitives.WriteInt32LittleEndian(into[8..], index);
+        BinaryPrimitives.WriteInt32LittleEndian(into[12..], (byte)piece);
+        BinaryPrimitives.WriteUInt32LittleEndian(into[16..], Crc32C.Of(into[..16]));
+    }
+
+    public static bool TryPieceHead(ReadOnlySpan<byte> head, int index, out int length, out RecordPiece piece)
+    {
+        length = BinaryPrimitives.ReadInt32LittleEndian(head[4..]);
+        piece = (RecordPiece)BinaryPrimitives.ReadInt32LittleEndian(head[12..]);
+        return BinaryPrimitives.ReadUInt32LittleEndian(head) == PieceMagic && BinaryPrimitives.ReadUInt32LittleEndian(head[16..]) == Crc32C.Of(head[..16])
+            && BinaryPrimitives.ReadInt32LittleEndian(head[8..]) == index && length >= 0 && piece is RecordPiece.Opening or RecordPiece.Events;
+    }
+
+    public static void Nonce(Span<byte> nonce, int index)
+    {
+        nonce.Clear();
+        BinaryPrimitives.WriteInt32LittleEndian(nonce, index);
+    }
+}

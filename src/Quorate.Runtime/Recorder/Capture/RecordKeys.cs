@@ -1,0 +1,51 @@
+using System.Security.Cryptography;
+using Quorate.Storage.FileSystem;
+
+namespace Quorate.Runtime.Recorder.Capture;
+
+/// <summary>The key of a record: a file of its own, made at the first recording, 0600. A record says where it was, not what it is.</summary>
+internal static class RecordKeys
+{
+    private const string PlaceName = "key-place";
+
+    public static byte[] OpenOrCreate(string file)
+    {
+        if (File.Exists(file)) return Read(file);
+        if (Path.GetDirectoryName(Path.GetFullPath(file)) is { Length: > 0 } folder) PrivateFiles.CreateDirectory(folder);
+        byte[] key = RandomNumberGenerator.GetBytes(RecordFormat.KeyBytes);
+        string part = file + ".part";
+        using (var made = RecordRing.Create(part))
+        {
+            made.Write(key);
+            DurableSync.File(made);
+        }
+        File.Move(part, file);
+        return key;
+    }
+
+    public static byte[] Read(string file)
+    {
+        try
+        {
+            byte[] key = File.ReadAllBytes(file);
+            return key.Length == RecordFormat.KeyBytes ? key : throw new RecordException($"{file} is no key of a record: it has {key.Length} bytes, not {RecordFormat.KeyBytes}");
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            throw new RecordException($"the record's key cannot be read: {no.Message}", no);
+        }
+    }
+
+    /// <summary>Where the key of the records in this directory stood; null when that is not said.</summary>
+    public static string? PlaceOf(string directory)
+    {
+        string file = Path.Join(directory, PlaceName);
+        return File.Exists(file) ? File.ReadAllText(file).Trim() : null;
+    }
+
+    internal static void WritePlace(string directory, string keyFile)
+    {
+        using var file = RecordRing.Create(Path.Join(directory, PlaceName));
+        file.Write(System.Text.Encoding.UTF8.GetBytes(Path.GetFullPath(keyFile) + "\n"));
+    }
+}

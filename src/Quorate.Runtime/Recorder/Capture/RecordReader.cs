@@ -1,0 +1,208 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Quorate.Runtime.Recorder.Capture;
+
+/// <summary>A segment's file as it stands in a directory.</summary>
+internal sealed record RecordSegment(string Path, long Number, bool Continues, string Version);
+
+/// <summary>
+/// Reads a record from the oldest segment from which an unbroken chain leads to the newest: its opening, then the events of all that follow. What is not as it was written ends it with a line that names file and offset;
+/// only the very end of the newest segment may be torn.
+/// </summary>
+internal sealed class RecordReader : IDisposable
+{
+    private readonly byte[] _key;
+    private readonly List<RecordSegment> _segments;
+    private FileStream? _file;
+    private AesGcm? _cipher;
+    private RecordSegment _segment = null!;
+    private byte[] _events = [];
+    private int _at, _index, _next;
+    private long _pieceAt;
+
+    public RecordReader(string directory, byte[] key)
+    {
+        _key = key;
+        _segments = ChainOf(directory);
+        NextSegment();
+    }
+
+    /// <summary>The version that wrote the segment that is read now.</summary>
+    public string Version => _segment.Version;
+
+    /// <summary>Segments that the chain has.</summary>
+    public int Segments => _segments.Count;
+
+    /// <summary>The file that is read now.</summary>
+    public string File => _segment.Path;
+
+    /// <summary>Where in it the present piece begins.</summary>
+    public long Offset => _pieceAt;
+
+    /// <summary>Bytes of a last piece that was not written whole.</summary>
+    public long Torn { get; private set; }
+
+    /// <summary>The next event; None at the end of the record. It stays until it is taken.</summary>
+    public RecordEvent Peek()
+    {
+        while (_at == _events.Length)
+        {
+            if (!TryPiece(out var piece, out byte[] bytes)) return RecordEvent.None;
+            if (piece == RecordPiece.Opening) continue; // the chain goes on: the member is what the next opening says
+            (_events, _at) = (bytes, 0);
+        }
+        return (RecordEvent)_events[_at];
+    }
+
+    /// <summary>Takes the kind that was looked at; its fields follow.</summary>
+    public RecordEvent Take()
+    {
+        var kind = Peek();
+        if (kind != RecordEvent.None) _at++;
+        return kind;
+    }
+
+    /// <summary>The next piece's events as they lie, opened and not read: for who looks for what must not be in them. Empty at the end of the segment.</summary>
+    public ReadOnlyMemory<byte> Piece()
+    {
+        while (TryPiece(out var piece, out byte[] bytes))
+            if (piece == RecordPiece.Events) return bytes;
+        return default;
+    }
+
+    /// <summary>The number that follows the kind that <see cref="Peek"/> showed.</summary>
+    public long PeekVar()
+    {
+        int at = _at++;
+        try
+        {
+            return Var();
+        }
+        finally
+        {
+            _at = at;
+        }
+    }
+
+    /// <summary>The next part of the opening.</summary>
+    public ReadOnlyMemory<byte> Opening() => TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening ? bytes : throw new RecordException($"{File} holds no whole opening; it ends at offset {_pieceAt}");
+
+    public byte Byte() => Span(1)[0];
+
+    public bool Bool() => Byte() != 0;
+
+    public long Int64() => BitConverter.ToInt64(Span(8));
+
+    public long Var()
+    {
+        ulong value = 0;
+        for (int shift = 0; shift < 64; shift += 7)
+        {
+            byte b = Byte();
+            value |= (ulong)(b & 0x7f) << shift;
+            if (b < 0x80) return (long)value;
+        }
+        throw Bad();
+    }
+
+    public ReadOnlySpan<byte> Sized() => Span(checked((int)Var()));
+
+    public string Text() => Encoding.UTF8.GetString(Span(BitConverter.ToInt32(Span(4))));
+
+    public ReadOnlySpan<byte> Span(int count)
+    {
+        if ((uint)count > (uint)(_events.Length - _at)) throw Bad();
+        _at += count;
+        return _events.AsSpan(_at - count, count);
+    }
+
+    /// <summary>The segment ends and the chain goes on; false when there is no next one.</summary>
+    public bool NextSegment()
+    {
+        if (_next == _segments.Count) return false;
+        _file?.Dispose();
+        _cipher?.Dispose();
+        _segment = _segments[_next++];
+        _file = new FileStream(_segment.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 1024 * 1024);
+        var head = new byte[RecordFormat.HeadBytes];
+        _file.ReadExactly(head);
+        _cipher = RecordFormat.Cipher(_key, head);
+        _index = 0;
+        _pieceAt = head.Length;
+        (_events, _at) = ([], 0);
+        return true;
+    }
+
+    public void Dispose()
+    {
+        _file?.Dispose();
+        _cipher?.Dispose();
+    }
+
+    private static List<RecordSegment> ChainOf(string directory)
+    {
+        if (!Directory.Exists(directory)) throw new RecordException($"{directory}: there is no such directory");
+        var chain = new List<RecordSegment>();
+        foreach (string path in Directory.GetFiles(directory, "*" + RecordFormat.Extension).Order(StringComparer.Ordinal))
+        {
+            var head = new byte[RecordFormat.HeadBytes];
+            using (var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete))
+            {
+                int read = file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
+                if (read < head.Length && chain.Count > 0) continue; // begun when the process ended
+                if (!RecordFormat.TryHead(head.AsSpan(0, read), out long number, out bool continues, out string version)) throw new RecordException($"{path}, offset 0: this is no whole head of a record's segment");
+                if (chain.Count > 0 && (!continues || number != chain[^1].Number + 1)) chain.Clear();
+                chain.Add(new RecordSegment(path, number, continues, version));
+            }
+        }
+        return chain.Count > 0 ? chain : throw new RecordException($"{directory} holds no record");
+    }
+
+    private RecordException Bad() => new(string.Create(CultureInfo.InvariantCulture, $"{File}, piece at offset {_pieceAt}: an event does not parse; the record is of another build"));
+
+    private bool TryPiece(out RecordPiece piece, out byte[] bytes)
+    {
+        (piece, bytes) = (default, []);
+        _pieceAt = _file!.Position;
+        Span<byte> head = stackalloc byte[RecordFormat.PieceHeadBytes];
+        int read = _file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
+        if (read == 0) return false;
+        bool last = _next == _segments.Count;
+        if (last && IsRestOfBlock(head[..read])) return false;
+        if (read < head.Length && last) return IsTorn(read);
+        if (read < head.Length || !RecordFormat.TryPieceHead(head, _index, out int length, out piece)) throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: the head of a piece is damaged"));
+        var sealedBytes = new byte[length + RecordFormat.TagBytes];
+        read = _file.ReadAtLeast(sealedBytes, sealedBytes.Length, throwOnEndOfStream: false);
+        if (read < sealedBytes.Length && last) return IsTorn(head.Length + read);
+        bytes = new byte[length];
+        Span<byte> nonce = stackalloc byte[12];
+        RecordFormat.Nonce(nonce, _index);
+        try
+        {
+            _cipher!.Decrypt(nonce, sealedBytes.AsSpan(0, length), sealedBytes.AsSpan(length), bytes, head);
+        }
+        catch (CryptographicException bad)
+        {
+            throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: {(_index == 0 ? "the first piece cannot be opened: another key sealed it, or it is damaged" : "a piece is not what was written")} ({length} bytes)"), bad);
+        }
+        _index++;
+        return true;
+    }
+
+    /// <summary>A process that was killed left the zeros behind its last piece that its file was filled up with.</summary>
+    private bool IsRestOfBlock(ReadOnlySpan<byte> head)
+    {
+        if (_file!.Length - _pieceAt >= Limits.BlockBytes || head.ContainsAnyExcept((byte)0)) return false;
+        _file.Position = _file.Length;
+        return true;
+    }
+
+    private bool IsTorn(long bytes)
+    {
+        Torn = bytes;
+        _file!.Position = _file.Length;
+        return false;
+    }
+}

@@ -1,0 +1,226 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Quorate.Storage.FileSystem;
+
+namespace Quorate.Runtime.Recorder.Capture;
+
+/// <summary>
+/// The ring of segments and the one thread that writes them. What the strand gives waits in memory until it is sealed and written; the strand never waits for it, and looks at <see cref="Waiting"/> before it goes on.
+/// Nothing is synced: what the system had not written when the machine went down is a torn tail.
+/// </summary>
+internal sealed class RecordRing : IDisposable
+{
+    /// <summary>Bytes of buffers that are kept for the next opening: memory that is new costs the strand three times the copy.</summary>
+    private const long PooledBytes = 64L * 1024 * 1024;
+
+    /// <summary>Bytes that are written at once, and millis after which fewer are: each write costs the disk that the journal waits for.</summary>
+    private const int AtOnceBytes = 1024 * 1024, RestMillis = 10;
+
+    private readonly Queue<Given> _given = new();
+    private readonly Stack<ByteWriter> _free = new();
+    private readonly object _gate = new();
+    private readonly string _directory, _version;
+    private readonly byte[] _key;
+    private readonly long _limit;
+    private readonly Action<int, string> _note;
+    private readonly Thread _thread;
+    private readonly List<(long Number, long Bytes)> _segments = [];
+    private AppendedFile? _file;
+    private AesGcm? _cipher;
+    private long _number, _total, _waiting, _written, _pooled;
+    private int _index;
+    private bool _ended;
+    private volatile bool _failed;
+
+    private enum What
+    {
+        Segment,
+        Piece,
+
+        /// <summary>Nothing came for a while: what was gathered is written.</summary>
+        Rest,
+    }
+
+    private readonly record struct Given(What What, ByteWriter? Bytes = null, RecordPiece Piece = default, bool Continues = false);
+
+    public RecordRing(string directory, byte[] key, long limit, string version, Action<int, string> note)
+    {
+        (_directory, _key, _limit, _version, _note) = (directory, key, limit, version, note);
+        MakeDirectory(directory);
+        foreach (string path in Directory.GetFiles(directory, "*" + RecordFormat.Extension))
+        {
+            if (!long.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out long number)) continue;
+            _segments.Add((number, new FileInfo(path).Length));
+            _total += _segments[^1].Bytes;
+        }
+        _segments.Sort();
+        _number = _segments.Count > 0 ? _segments[^1].Number : 0;
+        _thread = new Thread(Loop) { Name = "quorate-record", IsBackground = true };
+        _thread.Start();
+    }
+
+    /// <summary>Bytes given and not yet written.</summary>
+    public long Waiting => Interlocked.Read(ref _waiting);
+
+    /// <summary>Bytes written since the start.</summary>
+    public long Written => Interlocked.Read(ref _written);
+
+    /// <summary>The record cannot be written any more; said in a note.</summary>
+    public bool Failed => _failed;
+
+    /// <summary>0600: nobody but the member's own user reads a record or its key.</summary>
+    public static FileStream Create(string path) => new(path, OperatingSystem.IsWindows()
+        ? new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0 }
+        : new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
+
+    public static void MakeDirectory(string directory)
+    {
+        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(directory);
+        else Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+    }
+
+    public ByteWriter Take()
+    {
+        lock (_gate)
+        {
+            if (!_free.TryPop(out var bytes)) return new ByteWriter(64 * 1024);
+            _pooled -= bytes.Capacity;
+            return bytes;
+        }
+    }
+
+    /// <summary>The next pieces stand in a new segment.</summary>
+    public void Begin(bool continues) => Enqueue(new Given(What.Segment, Continues: continues));
+
+    public void Give(ByteWriter bytes, RecordPiece piece) => Enqueue(new Given(What.Piece, bytes, piece));
+
+    /// <summary>Writes what was given and ends the thread.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _ended = true;
+            Monitor.Pulse(_gate);
+        }
+        if (Thread.CurrentThread != _thread) _thread.Join();
+    }
+
+    private void Enqueue(Given given)
+    {
+        Interlocked.Add(ref _waiting, given.Bytes?.Length ?? 0);
+        lock (_gate)
+        {
+            _given.Enqueue(given);
+            Monitor.Pulse(_gate);
+        }
+    }
+
+    private void Loop()
+    {
+        Niceness.StepBack();
+        while (TryNext(out var given))
+        {
+            if (!_failed) Guarded(() => Do(given));
+            GiveBack(given.Bytes);
+        }
+        Guarded(EndSegment);
+    }
+
+    private void Guarded(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            _failed = true;
+            _note(2, $"the record cannot be written: {no.Message}; it ends here, the member goes on without one");
+        }
+    }
+
+    private void Do(Given given)
+    {
+        if (given.What == What.Segment) BeginSegment(given.Continues);
+        else if (given.What == What.Rest) _file!.Write();
+        else Write(given.Bytes!.Written, given.Piece);
+    }
+
+    private bool TryNext(out Given given)
+    {
+        lock (_gate)
+        {
+            while (!_given.TryDequeue(out given))
+            {
+                if (_ended) return false;
+                if (_failed || _file is not { Waiting: > 0 }) Monitor.Wait(_gate);
+                else if (!Monitor.Wait(_gate, RestMillis))
+                {
+                    given = new Given(What.Rest);
+                    return true;
+                }
+            }
+            return true;
+        }
+    }
+
+    private void GiveBack(ByteWriter? bytes)
+    {
+        if (bytes is null) return;
+        Interlocked.Add(ref _waiting, -bytes.Length);
+        bytes.Clear();
+        lock (_gate)
+        {
+            if (_pooled + bytes.Capacity > PooledBytes) return;
+            _pooled += bytes.Capacity;
+            _free.Push(bytes);
+        }
+    }
+
+    private void EndSegment()
+    {
+        if (!_failed && _file is { Waiting: > 0 }) _file.Write();
+        _file?.Dispose();
+        _cipher?.Dispose();
+    }
+
+    private void BeginSegment(bool continues)
+    {
+        EndSegment();
+        byte[] head = RecordFormat.Head(++_number, continues, _version);
+        _file = new AppendedFile(Path.Join(_directory, RecordFormat.NameOf(_number)));
+        _cipher = RecordFormat.Cipher(_key, head);
+        _index = 0;
+        _segments.Add((_number, 0));
+        head.CopyTo(Room(head.Length));
+    }
+
+    private void Write(ReadOnlySpan<byte> bytes, RecordPiece piece)
+    {
+        if (_cipher is null) return;
+        var all = Room(RecordFormat.PieceHeadBytes + bytes.Length + RecordFormat.TagBytes);
+        var head = all[..RecordFormat.PieceHeadBytes];
+        RecordFormat.PieceHead(head, bytes.Length, _index, piece);
+        Span<byte> nonce = stackalloc byte[12];
+        RecordFormat.Nonce(nonce, _index++);
+        _cipher.Encrypt(nonce, bytes, all.Slice(RecordFormat.PieceHeadBytes, bytes.Length), all[^RecordFormat.TagBytes..], head);
+        if (_file!.Waiting >= AtOnceBytes) _file.Write();
+    }
+
+    /// <summary>Room at the segment's end; the oldest segments go when the ring is full.</summary>
+    private Span<byte> Room(int length)
+    {
+        while (_segments.Count > 1 && _total + length > _limit)
+        {
+            var (oldest, size) = _segments[0];
+            string path = Path.Join(_directory, RecordFormat.NameOf(oldest));
+            File.Delete(path);
+            _segments.RemoveAt(0);
+            _total -= size;
+        }
+        _segments[^1] = (_number, _segments[^1].Bytes + length);
+        _total += length;
+        Interlocked.Add(ref _written, length);
+        return _file!.Take(length);
+    }
+}

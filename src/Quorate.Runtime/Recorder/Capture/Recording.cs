@@ -1,0 +1,404 @@
+using Quorate.Transport.Sockets;
+
+namespace Quorate.Runtime.Recorder.Capture;
+
+/// <summary>What a recording needs of who runs the member.</summary>
+internal sealed class RecordingOptions
+{
+    public required string Directory { get; init; }
+    public required string KeyFile { get; init; }
+
+    /// <summary>Bytes of all segments together.</summary>
+    public required long Bytes { get; init; }
+
+    public required string Version { get; init; }
+
+    /// <summary>From any thread: level and text.</summary>
+    public required Action<int, string> Note { get; init; }
+}
+
+/// <summary>
+/// The flight recorder (docs/decisions/0011): keeps what came in through the five doors, in a ring of segments each of which opens with the member as it stood between two turns. The strand copies into a buffer and goes on;
+/// one thread seals and writes. When that thread cannot keep up, the segment ends where it is, what follows is not kept, and a new segment opens when the thread has caught up: the strand never waits.
+/// </summary>
+internal sealed class Recording : NetworkTap, IDisposable
+{
+    /// <summary>Bytes that a buffer holds before it is handed to the thread.</summary>
+    private const int PieceBytes = 256 * 1024;
+
+    /// <summary>Micros after which a buffer is handed on though it is not full: what a killed process loses, with the 10 ms that the thread may gather.</summary>
+    private const long HandMicros = 40_000;
+
+    /// <summary>Bytes that may wait for the thread, the opening's own not counted.</summary>
+    private const long WaitingBytes = 64L * 1024 * 1024;
+
+    /// <summary>Micros until an opening is tried again that could not be made.</summary>
+    private const long RestMicros = 60_000_000;
+
+    private const int Segments = 4;
+    private readonly RecordingOptions _options;
+    private readonly RecordRing _ring;
+    private readonly List<Func<Connection, IConnectionOwner?>> _listeners = [];
+    private readonly Dictionary<Connection, MaskedClient> _connections = new(ReferenceEqualityComparer.Instance);
+    private readonly List<(long Number, Connection Connection)> _open = [];
+    private readonly ByteWriter _unheard = new();
+    private readonly ImageExternals _externals;
+    private readonly ImageWriter _image;
+    private RecordingDisk? _disk;
+    private Member? _root;
+    private Func<IConnectionOwner, bool> _isClient = static _ => false;
+    private ByteWriter _events = new();
+    private OutputPrint _print;
+    private long _now, _handedAt, _segmentBytes, _openingBytes, _restUntil, _openedAt;
+    private int _sends; // in this turn: which of them left something
+    private bool _on, _continues, _ended;
+
+    private sealed class MaskedClient(PasswordMask mask)
+    {
+        public PasswordMask Mask = mask;
+    }
+
+    public Recording(RecordingOptions options)
+    {
+        _options = options;
+        _ring = new RecordRing(options.Directory, RecordKeys.OpenOrCreate(options.KeyFile), options.Bytes, options.Version, options.Note);
+        RecordKeys.WritePlace(options.Directory, options.KeyFile);
+        _externals = new ImageExternals();
+        _image = new ImageWriter(_externals, static c => SocketNetwork.TryState(c, out _));
+    }
+
+    /// <summary>Bytes of record written since the start.</summary>
+    public long Written => _ring.Written;
+
+    /// <summary>Segments that ended early because the thread did not keep up.</summary>
+    public long Gaps { get; private set; }
+
+    /// <summary>Micros that the last opening kept the strand.</summary>
+    public long OpeningMicros { get; private set; }
+
+    /// <summary>The disk's door, recorded.</summary>
+    public IDisk Record(IDisk disk) => Name("disk", _disk = new RecordingDisk(disk, this));
+
+    /// <summary>The door of chance, recorded.</summary>
+    public ISeed Record(ISeed seed) => Name("seed", new RecordingSeed(seed, this));
+
+    /// <summary>The network's doors, heard.</summary>
+    public void Record(SocketNetwork network) => Name("network", network).Tap = this;
+
+    /// <summary>Something of the doors that the member holds: an opening names it.</summary>
+    public T Name<T>(string name, T outside) where T : class
+    {
+        _externals.Add(name, outside);
+        return outside;
+    }
+
+    /// <summary>What openings hold, with the types that are the member's though they stand outside.</summary>
+    public void Of(Member root, Func<IConnectionOwner, bool> isClient, params Type[] pumped)
+    {
+        _root = root;
+        _isClient = isClient;
+        foreach (var type in pumped) _externals.AddPumped(type);
+    }
+
+    /// <summary>Before the strand begins: what writes an opening is made ready, so that the first one costs no more than those that follow.</summary>
+    public void Prepare()
+    {
+        try
+        {
+            _image.Prepare();
+            _image.Begin(new ByteWriter(), static piece =>
+            {
+                piece.Clear();
+                return piece;
+            });
+            WriteOpening();
+            _image.End();
+        }
+        catch (ImageException no)
+        {
+            throw new RecordException("record: no opening can be made: " + no.Message, no);
+        }
+    }
+
+    public void Turn(Instant now)
+    {
+        _now = now.Micros;
+        _sends = 0;
+        if (_disk is not null) _disk.Misses = 0;
+        if (Begin(RecordEvent.Turn) is not { } e) return;
+        e.Int64(now.Micros);
+        e.Int64(now.WallMillis);
+    }
+
+    public void Pump() => Begin(RecordEvent.Pump);
+
+    public void Ask(RecordAsk ask, ReadOnlySpan<long> numbers = default, string text = "")
+    {
+        if (Begin(RecordEvent.Ask) is not { } e) return;
+        e.Byte((byte)ask);
+        e.Text(text);
+        e.Var(numbers.Length);
+        foreach (long number in numbers) e.Int64(number);
+    }
+
+    /// <summary>What a password came to. The record's copy of the packet is blotted out, so the replay is handed this.</summary>
+    public string Digest(string digest)
+    {
+        Begin(RecordEvent.Digest)?.Text(digest);
+        return digest;
+    }
+
+    public long Figure(long figure)
+    {
+        Begin(RecordEvent.Figure)?.Int64(figure);
+        return figure;
+    }
+
+    /// <summary>The member ended; what the strand has told is written.</summary>
+    public void End(string reason)
+    {
+        if (_ended) return;
+        _ended = true;
+        Begin(RecordEvent.End)?.Text(reason);
+        if (_on) Hand();
+        _on = false;
+        _ring.Dispose();
+    }
+
+    public void Dispose() => End("closed");
+
+    public override void Listening(Func<Connection, IConnectionOwner?> accept) => _listeners.Add(accept);
+
+    public override void Accepted(Connection connection, Func<Connection, IConnectionOwner?> accept)
+    {
+        Remember(connection);
+        if (Begin(RecordEvent.Accepted) is not { } e) return;
+        e.Var(connection.Number);
+        e.Text(connection.RemoteAddress);
+        e.Var(_listeners.IndexOf(accept));
+    }
+
+    public override void Dialled(Connection connection)
+    {
+        Remember(connection);
+        if (Begin(RecordEvent.Dialled) is not { } e) return;
+        e.Var(connection.Number);
+        e.Text(connection.RemoteAddress);
+    }
+
+    public override void Connected(Connection connection) => Begin(RecordEvent.Connected)?.Var(connection.Number);
+
+    public override void Read(Connection connection, ReadOnlySpan<byte> fresh)
+    {
+        if (!_on)
+        {
+            Follow(connection, fresh, _unheard);
+            return;
+        }
+        var e = Begin(RecordEvent.Read)!;
+        e.Var(connection.Number);
+        e.Var(fresh.Length);
+        Follow(connection, fresh, e);
+    }
+
+    public override void Again(Connection connection) => Begin(RecordEvent.Again)?.Var(connection.Number);
+
+    public override void Closed(Connection connection, string reason)
+    {
+        _connections.Remove(connection);
+        if (Begin(RecordEvent.Closed) is not { } e) return;
+        e.Var(connection.Number);
+        e.Text(reason);
+    }
+
+    public override void Dropped(Connection connection)
+    {
+        _connections.Remove(connection);
+        Begin(RecordEvent.Dropped)?.Var(connection.Number);
+    }
+
+    public override void Output(Connection connection, ReadOnlySpan<byte> fresh)
+    {
+        _sends++;
+        if (_on) _print.Add(connection.Number, fresh);
+    }
+
+    public override void Left(Connection connection, int length, int unsent) => Sent(RecordEvent.Left, connection, length, unsent);
+
+    public override void Took(Connection connection, int length, int unsent) => Sent(RecordEvent.Took, connection, length, unsent);
+
+    /// <summary>Between two turns: the print, the buffer to the thread, and now and then another opening.</summary>
+    public override void Flushed()
+    {
+        if (_on)
+        {
+            _print.Write(Begin(RecordEvent.TurnEnd)!.Take(OutputPrint.Bytes));
+            if (_events.Length >= PieceBytes || _now - _handedAt >= HandMicros) Hand();
+            if (_ring.Waiting > WaitingBytes + _openingBytes) Gap($"the disk of {_options.Directory} does not keep up: {_ring.Waiting >> 20} MiB of record wait. This segment ends here, and what follows is not kept until they are written");
+        }
+        if (_ring.Failed) _on = false;
+        if (_root is null || _ring.Failed || _now < _restUntil || !_disk!.IsQuiet) return;
+        if (_on ? _segmentBytes < Math.Max(_options.Bytes / Segments, 2 * _openingBytes) : _ring.Waiting > PieceBytes) return;
+        Open();
+    }
+
+    /// <summary>A record of an event begins; its fields follow. Null while nothing is kept.</summary>
+    internal ByteWriter? Begin(RecordEvent kind)
+    {
+        if (!_on) return null;
+        _events.Byte((byte)kind);
+        return _events;
+    }
+
+    internal void Completed(RecordingDisk.RecordedWork work, int misses)
+    {
+        if (Begin(RecordEvent.Completed) is not { } e) return;
+        e.Var(misses);
+        e.Var(work.Number);
+        e.Bool(work.Failure is not null);
+        if (work.Failure is { } failure)
+        {
+            e.Byte((byte)failure.Failure);
+            e.Text(failure.Message);
+        }
+        e.VarSized(work.Log.Written);
+    }
+
+    private void Sent(RecordEvent kind, Connection connection, int length, int unsent)
+    {
+        if (Begin(kind) is not { } e) return;
+        e.Var(_sends);
+        e.Var(connection.Number);
+        e.Var(length);
+        e.Var(unsent);
+    }
+
+    private void Remember(Connection connection)
+    {
+        _open.Add((connection.Number, connection));
+        if (_open.Count > 256 && (_open.Count & (_open.Count - 1)) == 0) ForgetClosed();
+    }
+
+    private void ForgetClosed()
+    {
+        foreach (var (_, connection) in _open)
+            if (!SocketNetwork.TryState(connection, out _)) _connections.Remove(connection);
+        _open.RemoveAll(static o => !SocketNetwork.TryState(o.Connection, out _));
+    }
+
+    /// <summary>Copies what a connection was sent. A client's goes through its mask first, which follows the frames from the first byte on.</summary>
+    private void Follow(Connection connection, ReadOnlySpan<byte> fresh, ByteWriter into)
+    {
+        if (into == _unheard) into.Clear();
+        bool client = connection.Owner is { } owner && _isClient(owner);
+        if (!client && into == _unheard) return;
+        var copy = into.Take(fresh.Length);
+        fresh.CopyTo(copy);
+        if (!client) return;
+        if (!_connections.TryGetValue(connection, out var masked)) _connections.Add(connection, masked = new MaskedClient(default));
+        masked.Mask.Apply(copy);
+    }
+
+    private void Hand()
+    {
+        _handedAt = _now;
+        if (_events.Length == 0) return;
+        _segmentBytes += _events.Length;
+        _ring.Give(_events, RecordPiece.Events);
+        _events = _ring.Take();
+    }
+
+    private void Gap(string why)
+    {
+        Hand();
+        _on = _continues = false;
+        Gaps++;
+        _options.Note(2, why);
+    }
+
+    /// <summary>Ends the segment and opens the next: the doors' own state, then everything that the member is.</summary>
+    private void Open()
+    {
+        long began = BootClock.Micros();
+        if (_on)
+        {
+            Begin(RecordEvent.SegmentEnd);
+            Hand();
+        }
+        _root!.Lighten();
+        _disk!.Opening++;
+        ForgetClosed();
+        _ring.Begin(_continues && _on);
+        _openingBytes = 0;
+        var first = _ring.Take();
+        try
+        {
+            _image.Begin(first, piece =>
+            {
+                _openingBytes += piece.Length;
+                if (_openingBytes > _options.Bytes / 2) throw new ImageException($"the member's state is larger than half of {_options.Bytes} bytes (--record-size)");
+                _ring.Give(piece, RecordPiece.Opening);
+                return _ring.Take();
+            });
+            WriteOpening();
+            var last = _image.End();
+            _openingBytes += last.Length;
+            _ring.Give(last, RecordPiece.Opening);
+        }
+        catch (ImageException no)
+        {
+            _on = _continues = false;
+            _restUntil = _now + RestMicros;
+            _options.Note(2, $"no opening of a record can be made: {no.Message}; tried again in {RestMicros / 1_000_000} s");
+            return;
+        }
+        _print = default;
+        _segmentBytes = _openingBytes;
+        _handedAt = _now;
+        (_on, _continues) = (true, true);
+        OpeningMicros = BootClock.Micros() - began;
+        if (_openedAt == 0) _options.Note(1, $"recording to {_options.Directory}: an opening has {_openingBytes >> 10} KiB and took {OpeningMicros} us");
+        _openedAt = _now;
+    }
+
+    private void WriteOpening()
+    {
+        _image.Ref(_root);
+        var w = _image.Out;
+        w.Var(_listeners.Count);
+        foreach (var accept in _listeners) _image.Ref(accept);
+        _image.Out.Var(_disk!.Outstanding.Count);
+        foreach (var work in _disk.Outstanding)
+        {
+            _image.Out.Var(work.Number);
+            _image.Ref(work.Work);
+        }
+        _image.Out.Var(_disk.Given);
+        _image.Out.Var(_open.Count);
+        foreach (var (_, connection) in _open)
+        {
+            SocketNetwork.TryState(connection, out var state);
+            _image.Ref(connection);
+            WriteConnection(_image.Out, state);
+            _image.Ref(connection.Owner);
+        }
+    }
+
+    private void WriteConnection(ByteWriter w, in ConnectionState state)
+    {
+        var connection = state.Connection;
+        w.Bool(connection.Urgent);
+        w.Bool(connection.Reading);
+        w.Bool(state.Connecting);
+        w.Bool(state.Closing);
+        w.Var(state.Sent);
+        w.Var(state.Tapped);
+        w.VarSized(connection.Output.Written);
+        w.Var(state.Held.Length);
+        var held = w.Take(state.Held.Length);
+        state.Held.Span.CopyTo(held);
+        if (connection.Owner is not { } owner || !_isClient(owner)) return;
+        var mask = PasswordMask.At(state.Begun);
+        mask.Apply(held);
+    }
+}

@@ -1,0 +1,311 @@
+namespace Quorate.Runtime.Recorder.Capture;
+
+/// <summary>
+/// The disk's door with a record beside it. What the strand asks goes into the turn's events; what a work asks, on the disk's own threads, goes into the work's own log and into the events when the work is handed back.
+/// What was written is kept as its checksum. What is read is kept as it was read, but for large blocks that this very file was given since the opening: of those the checksum is enough, the replay has them.
+/// </summary>
+internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
+{
+    [ThreadStatic] private static ByteWriter? t_work;
+    private readonly Stack<RecordedWork> _free = new();
+    private readonly List<RecordedWork> _outstanding = [];
+    private long _works;
+
+    /// <summary>Counts openings: a file forgets what it was given before.</summary>
+    public volatile int Opening;
+
+    public string BootId => disk.BootId;
+
+    /// <summary>How often the strand looked for a finished work in vain since the last one, or since the turn began: a record says when the next one was found.</summary>
+    public int Misses { get; set; }
+
+    /// <summary>Works that it was ever given.</summary>
+    public long Given => _works;
+
+    /// <summary>Works under way, in the order in which they were given.</summary>
+    public IReadOnlyList<RecordedWork> Outstanding => _outstanding;
+
+    /// <summary>Nothing is under way whose run changes what the strand can see: a write of the journal changes nothing of its own.</summary>
+    public bool IsQuiet
+    {
+        get
+        {
+            foreach (var work in _outstanding)
+                if (work.Queue is not (DiskQueue.Journal or DiskQueue.Unsynced)) return false;
+            return true;
+        }
+    }
+
+    public string[] List(string directory) => Names(DiskCall.List, directory, disk.List);
+
+    public string[] ListDirectories(string directory) => Names(DiskCall.ListDirectories, directory, disk.ListDirectories);
+
+    public void CreateDirectory(string directory) => Do(DiskCall.CreateDirectory, directory, disk.CreateDirectory);
+
+    public bool Exists(string path)
+    {
+        bool there = disk.Exists(path);
+        Log(DiskCall.Exists, path)?.Bool(there);
+        return there;
+    }
+
+    public IDiskFile Open(string path, bool create)
+    {
+        IDiskFile? file = null;
+        Do(DiskCall.Open, path, p => file = disk.Open(p, create));
+        return new RecordingFile(this, path, file!);
+    }
+
+    public void Rename(string from, string to) => Do(DiskCall.Rename, from, f => disk.Rename(f, to));
+
+    public void Delete(string path) => Do(DiskCall.Delete, path, disk.Delete);
+
+    public void SyncDirectory(string directory) => Do(DiskCall.SyncDirectory, directory, disk.SyncDirectory);
+
+    /// <summary>Only at a start, which is before any opening.</summary>
+    public IDisposable Lock(string directory) => new RecordingLock(disk.Lock(directory));
+
+    public void Submit(DiskQueue queue, DiskWork work)
+    {
+        var recorded = _free.Count > 0 ? _free.Pop() : new RecordedWork(this);
+        recorded.Begin(++_works, queue, work);
+        _outstanding.Add(recorded);
+        disk.Submit(queue, recorded);
+    }
+
+    public bool TryComplete(out DiskWork work)
+    {
+        if (!disk.TryComplete(out var done))
+        {
+            work = null!;
+            Misses++;
+            return false;
+        }
+        var recorded = (RecordedWork)done;
+        work = recorded.Work!;
+        work.Failure = recorded.Failure;
+        recording.Completed(recorded, Misses);
+        Misses = 0;
+        _outstanding.Remove(recorded);
+        recorded.End();
+        _free.Push(recorded);
+        return true;
+    }
+
+    /// <summary>Where a call of this thread is written; null when nothing is recorded. A work's log is always kept: it may be handed back behind an opening.</summary>
+    internal ByteWriter? Log(DiskCall call, string? path)
+    {
+        var log = t_work ?? recording.Begin(RecordEvent.Disk);
+        if (log is null) return null;
+        log.Byte((byte)call);
+        if (path is not null) log.Text(path);
+        log.Byte(0);
+        return log;
+    }
+
+    internal void LogFailure(DiskCall call, string? path, DiskException failure)
+    {
+        var log = t_work ?? recording.Begin(RecordEvent.Disk);
+        if (log is null) return;
+        log.Byte((byte)call);
+        if (path is not null) log.Text(path);
+        log.Byte(1);
+        log.Byte((byte)failure.Failure);
+        log.Text(failure.Message);
+    }
+
+    private void Do(DiskCall call, string path, Action<string> action)
+    {
+        try
+        {
+            action(path);
+        }
+        catch (DiskException failure)
+        {
+            LogFailure(call, path, failure);
+            throw;
+        }
+        Log(call, path);
+    }
+
+    private string[] Names(DiskCall call, string directory, Func<string, string[]> list)
+    {
+        string[] names = [];
+        try
+        {
+            names = list(directory);
+        }
+        catch (DiskException failure)
+        {
+            LogFailure(call, directory, failure);
+            throw;
+        }
+        if (Log(call, directory) is not { } log) return names;
+        log.Var(names.Length);
+        foreach (string name in names) log.Text(name);
+        return names;
+    }
+
+    /// <summary>A work with the log of its calls.</summary>
+    internal sealed class RecordedWork(RecordingDisk owner) : DiskWork
+    {
+        public long Number { get; private set; }
+        public DiskQueue Queue { get; private set; }
+        public DiskWork? Work { get; private set; }
+        public ByteWriter Log { get; } = new();
+
+        public void Begin(long number, DiskQueue queue, DiskWork work)
+        {
+            (Number, Queue, Work, Failure) = (number, queue, work, null);
+            Log.Clear();
+        }
+
+        public void End()
+        {
+            Work = null;
+            if (Log.Capacity > 64 * 1024) Log.Release();
+        }
+
+        public override void Run(IDisk disk)
+        {
+            var outer = t_work;
+            t_work = Log;
+            try
+            {
+                Work!.Failure = null;
+                Work.Run(owner);
+            }
+            finally
+            {
+                t_work = outer;
+            }
+        }
+    }
+
+    private sealed class RecordingLock(IDisposable held) : IDisposable, IRecordedHandle
+    {
+        public string? Path => null;
+
+        public void Dispose() => held.Dispose();
+    }
+}
+
+/// <summary>An open file of the recorded disk.</summary>
+internal sealed class RecordingFile(RecordingDisk disk, string path, IDiskFile file) : IDiskFile, IRecordedHandle
+{
+    /// <summary>Blocks of at least so many bytes are remembered by their checksum.</summary>
+    public const int LargeBytes = 256 * 1024;
+
+    private readonly List<(long Offset, int Length, uint Checksum)> _given = [];
+    private int _opening;
+
+    public string? Path => path;
+
+    /// <summary>The journal's segments are never read back as they were written, and are written all day.</summary>
+    public static bool Remembers(string path, int length) => length >= LargeBytes && !path.EndsWith(".segment", StringComparison.Ordinal);
+
+    public long Length
+    {
+        get
+        {
+            long length = Do(DiskCall.Length, f => f.Length);
+            disk.Log(DiskCall.Length, null)?.Int64(length);
+            return length;
+        }
+    }
+
+    public int Read(long offset, Span<byte> into) => Read(offset, into, pastCache: false);
+
+    public int ReadPastCache(long offset, Span<byte> into) => Read(offset, into, pastCache: true);
+
+    public void Write(long offset, ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            file.Write(offset, bytes);
+        }
+        catch (DiskException failure)
+        {
+            disk.LogFailure(DiskCall.Write, null, failure);
+            throw;
+        }
+        uint checksum = Crc32C.Of(bytes);
+        if (Remembers(path, bytes.Length)) Remember(offset, bytes.Length, checksum);
+        disk.Log(DiskCall.Write, null)?.UInt32(checksum);
+    }
+
+    public void Sync() => Say(DiskCall.Sync, f => f.Sync());
+
+    public void Allocate(long length) => Say(DiskCall.Allocate, f => f.Allocate(length));
+
+    public void Truncate(long length) => Say(DiskCall.Truncate, f => f.Truncate(length));
+
+    public void Dispose() => file.Dispose();
+
+    private int Read(long offset, Span<byte> into, bool pastCache)
+    {
+        int count;
+        try
+        {
+            count = pastCache ? file.ReadPastCache(offset, into) : file.Read(offset, into);
+        }
+        catch (DiskException failure)
+        {
+            disk.LogFailure(DiskCall.Read, null, failure);
+            throw;
+        }
+        if (disk.Log(DiskCall.Read, null) is not { } log) return count;
+        var bytes = into[..count];
+        log.Var(count);
+        bool given = WasGiven(offset, bytes);
+        log.Bool(given);
+        if (!given)
+        {
+            int used = bytes.LastIndexOfAnyExcept((byte)0) + 1; // a segment's rest is zeros
+            log.VarSized(bytes[..used]);
+        }
+        return count;
+    }
+
+    private bool WasGiven(long offset, ReadOnlySpan<byte> bytes)
+    {
+        if (!Remembers(path, bytes.Length) || _opening != disk.Opening) return false;
+        foreach (var (at, length, checksum) in _given)
+            if (at == offset && length == bytes.Length) return checksum == Crc32C.Of(bytes);
+        return false;
+    }
+
+    private void Remember(long offset, int length, uint checksum)
+    {
+        if (_opening != disk.Opening)
+        {
+            _given.Clear();
+            _opening = disk.Opening;
+        }
+        _given.RemoveAll(g => g.Offset < offset + length && offset < g.Offset + g.Length);
+        _given.Add((offset, length, checksum));
+    }
+
+    private T Do<T>(DiskCall call, Func<IDiskFile, T> what)
+    {
+        try
+        {
+            return what(file);
+        }
+        catch (DiskException failure)
+        {
+            disk.LogFailure(call, null, failure);
+            throw;
+        }
+    }
+
+    private void Say(DiskCall call, Action<IDiskFile> what)
+    {
+        Do(call, f =>
+        {
+            what(f);
+            return true;
+        });
+        disk.Log(call, null);
+    }
+}

@@ -1,0 +1,299 @@
+using System.Globalization;
+using System.Reflection;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Recorder.Capture;
+
+namespace Quorate.Runtime.Recorder.Doors;
+
+/// <summary>What a replay needs of who runs it.</summary>
+internal sealed class ReplayOptions
+{
+    /// <summary>The doors' objects that openings name, beside disk, network and seed: by the name under which the recording named them.</summary>
+    public required IReadOnlyList<(string Name, object Outside)> Named { get; init; }
+
+    /// <summary>Types that are the member's though they stand outside.</summary>
+    public required IReadOnlyList<Type> Pumped { get; init; }
+
+    /// <summary>Told the time of each turn.</summary>
+    public required Action<Instant> Clock { get; init; }
+
+    /// <summary>A line an event; null for none.</summary>
+    public Action<string>? Trace { get; init; }
+}
+
+/// <summary>What a replay came to.</summary>
+public sealed class ReplayOutcome
+{
+    public long Turns { get; set; }
+    public int Segments { get; set; }
+    public long Bytes { get; set; }
+    public long FirstMillis { get; set; }
+    public long LastMillis { get; set; }
+
+    /// <summary>The promise that was broken, with its place; null when none was.</summary>
+    public string? Breach { get; set; }
+
+    /// <summary>The first thing that went otherwise than recorded; null when nothing did.</summary>
+    public string? Difference { get; set; }
+
+    /// <summary>What in the record is not what was written; null when all is.</summary>
+    public string? Damage { get; set; }
+
+    /// <summary>Bytes of a last piece that was not written whole.</summary>
+    public long Torn { get; set; }
+
+    /// <summary>Why the member ended, when the record says so.</summary>
+    public string? Ended { get; set; }
+
+    public bool IsClean => Breach is null && Difference is null && Damage is null;
+}
+
+/// <summary>
+/// Runs a recorded member again, offline: the member is put together from the oldest opening, hears in each turn what it heard then, and what it sends and writes is compared with what it sent and wrote. Every local promise is checked
+/// after every step. It stops at the first breach or the first difference.
+/// </summary>
+internal sealed class Replay
+{
+    private readonly RecordReader _record;
+    private readonly ReplayOptions _options;
+    private readonly ReplayNetwork _network;
+    private readonly ReplayDisk _disk;
+    private readonly Member _member;
+    private readonly ReplayOutcome _outcome = new();
+    private Instant _now;
+    private bool _ended, _flushed;
+
+    /// <summary>Reads the opening. Throws <see cref="RecordException"/> or <see cref="ImageException"/> when it cannot.</summary>
+    public Replay(RecordReader record, ReplayOptions options)
+    {
+        (_record, _options) = (record, options);
+        _network = new ReplayNetwork(record, Say);
+        _disk = new ReplayDisk(record, Say);
+        var externals = new ImageExternals();
+        externals.Add("disk", _disk);
+        externals.Add("network", _network);
+        externals.Add("secure clients", _network);
+        externals.Add("secure members", _network);
+        externals.Add("seed", new ReplaySeed(record));
+        foreach (var (name, outside) in options.Named) externals.Add(name, outside);
+        foreach (var type in options.Pumped) externals.AddPumped(type);
+        var image = new ImageReader(record.Opening, externals, _network.Named, path => path is null ? new ReplayHandle() : new ReplayFile(_disk, path));
+        _member = ReadOpening(image);
+        CheckEveryStep();
+    }
+
+    public Member Member => _member;
+
+    public ReplayOutcome Run()
+    {
+        try
+        {
+            while (!_ended && _record.Peek() is var kind && kind != RecordEvent.None) Step(kind);
+        }
+        catch (InvariantException broken)
+        {
+            _outcome.Breach = Place() + ": " + broken.Message;
+        }
+        catch (ReplayDifference other)
+        {
+            _outcome.Difference = Place() + ": " + other.Message;
+        }
+        catch (RecordException bad)
+        {
+            _outcome.Damage = bad.Message;
+        }
+        catch (Exception broken) when (broken is not OutOfMemoryException)
+        {
+            // Whatever else a member throws ends its strand as a broken promise does (DESIGN §9.6).
+            _outcome.Breach = Place() + ": " + broken;
+        }
+        _outcome.Segments = _record.Segments;
+        _outcome.Torn = _record.Torn;
+        _outcome.Bytes = _network.Sent;
+        return _outcome;
+    }
+
+    private string Place() => string.Create(CultureInfo.InvariantCulture, $"turn {_outcome.Turns}, {DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMillis):HH:mm:ss.fff} UTC, {_record.File}, piece at offset {_record.Offset}");
+
+    private Member ReadOpening(ImageReader image)
+    {
+        var member = (Member)image.Ref()!;
+        var listeners = Many(image, () => (Func<Connection, IConnectionOwner?>)image.Ref()!);
+        var works = Many(image, () => (Number: image.Var(), Work: (DiskWork)image.Ref()!));
+        long given = image.Var();
+        var connections = Many(image, () => ReadConnection(image));
+        image.End();
+        _network.Listeners.AddRange(listeners);
+        foreach (var (number, work) in works) _disk.Resume(number, work);
+        _disk.CountFrom(given);
+        foreach (var (connection, owner) in connections) connection.Owner = owner;
+        return member;
+    }
+
+    private static (ReplayConnection, IConnectionOwner?) ReadConnection(ImageReader image)
+    {
+        var connection = (ReplayConnection)image.Ref()!;
+        connection.Urgent = image.Byte() != 0;
+        connection.Reading = image.Byte() != 0;
+        connection.Connecting = image.Byte() != 0;
+        connection.Closing = image.Byte() != 0;
+        int sent = (int)image.Var(), tapped = (int)image.Var();
+        byte[] output = image.Bytes((int)image.Var()), held = image.Bytes((int)image.Var());
+        connection.Resume(output, sent, tapped, held);
+        return (connection, (IConnectionOwner?)image.Ref());
+    }
+
+    private static List<T> Many<T>(ImageReader image, Func<T> one)
+    {
+        var all = new List<T>();
+        for (long count = image.Var(); count > 0; count--) all.Add(one());
+        return all;
+    }
+
+    /// <summary>A serving member pays for no check; its replay makes them all.</summary>
+    private void CheckEveryStep()
+    {
+        Set(_member.Options, nameof(MemberOptions.CheckInvariants));
+        if (_member.Host is { } host) Set(host, nameof(Runtime.Replica.ReplicaHost.CheckInvariants));
+    }
+
+    private static void Set(object o, string property) => o.GetType().GetField($"<{property}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(o, true);
+
+    private void Step(RecordEvent kind)
+    {
+        if (kind == RecordEvent.Left && !_flushed)
+        {
+            // Said between the pump and the turn's end: the turn's last sends left something.
+            _flushed = true;
+            _network.Flush();
+            return;
+        }
+        _record.Take();
+        switch (kind)
+        {
+            case RecordEvent.Turn: Turn(); break;
+            case RecordEvent.Pump:
+                Say("pump");
+                _member.Pump(_now);
+                break;
+            case RecordEvent.TurnEnd: EndTurn(); break;
+            case RecordEvent.Accepted: Accept(); break;
+            case RecordEvent.Connected: On("connected").Connected(); break;
+            case RecordEvent.Read: Read(); break;
+            case RecordEvent.Again: On("once more").Deliver([]); break;
+            case RecordEvent.Closed: Closed(); break;
+            case RecordEvent.Dropped: On("dropped").Abort(); break;
+            case RecordEvent.Took: Took(); break;
+            case RecordEvent.Ask: Ask(); break;
+            case RecordEvent.SegmentEnd:
+                Say("the next segment");
+                _member.Lighten(); // as its recorder did before the opening
+                if (!_record.NextSegment()) _ended = true;
+                else _network.Print = default;
+                break;
+            case RecordEvent.End:
+                _outcome.Ended = _record.Text();
+                Say("ended: " + _outcome.Ended);
+                _ended = true;
+                break;
+            default: throw new ReplayDifference($"the record says {kind}; the member asked for nothing");
+        }
+    }
+
+    private void Turn()
+    {
+        _now = new Instant(_record.Int64(), _record.Int64());
+        _outcome.Turns++;
+        _network.Sends = _disk.Misses = 0;
+        _flushed = false;
+        if (_outcome.FirstMillis == 0) _outcome.FirstMillis = _now.WallMillis;
+        _outcome.LastMillis = _now.WallMillis;
+        _options.Clock(_now);
+        Say("turn");
+        _member.BeginTurn(_now);
+    }
+
+    private void EndTurn()
+    {
+        var recorded = _record.Span(OutputPrint.Bytes).ToArray();
+        _network.Flush();
+        Span<byte> print = stackalloc byte[OutputPrint.Bytes];
+        _network.Print.Write(print);
+        if (!print.SequenceEqual(recorded)) throw new ReplayDifference("what was sent until this turn's end is not what was sent then");
+    }
+
+    private void Accept()
+    {
+        long number = _record.Var();
+        string remote = _record.Text();
+        int listener = (int)_record.Var();
+        Say($"accepted c{number} from {remote}");
+        if ((uint)listener >= (uint)_network.Listeners.Count) throw new ReplayDifference("a connection came through a listener that the member does not have");
+        var connection = _network.Add(number, remote);
+        connection.Owner = _network.Listeners[listener](connection);
+        if (connection.Owner is null) connection.Abort();
+    }
+
+    private ReplayConnection On(string what)
+    {
+        long number = _record.Var();
+        Say($"{what} c{number}");
+        return _network[number];
+    }
+
+    private void Read()
+    {
+        long number = _record.Var();
+        var fresh = _record.Sized();
+        Say($"read c{number}: {fresh.Length} bytes");
+        _network[number].Deliver(fresh);
+    }
+
+    private void Closed()
+    {
+        long number = _record.Var();
+        string reason = _record.Text();
+        Say($"closed c{number}: {reason}");
+        _network[number].Broke(reason);
+    }
+
+    private void Took()
+    {
+        _record.Var();
+        long number = _record.Var();
+        int length = (int)_record.Var(), unsent = (int)_record.Var();
+        Say($"sent c{number}: {unsent} bytes are left");
+        var connection = _network[number];
+        _network.Hear(connection);
+        connection.Left(length, unsent);
+    }
+
+    private void Ask()
+    {
+        var ask = (RecordAsk)_record.Byte();
+        string text = _record.Text();
+        var numbers = new long[_record.Var()];
+        for (int i = 0; i < numbers.Length; i++) numbers[i] = _record.Int64();
+        Say($"asked: {ask} {text} {string.Join(',', numbers)}");
+        switch (ask)
+        {
+            case RecordAsk.Add or RecordAsk.Remove or RecordAsk.Promote:
+                var change = ask switch { RecordAsk.Add => MembershipChange.Add, RecordAsk.Remove => MembershipChange.Remove, _ => MembershipChange.Promote };
+                _member.Change(change, new ReplicaId((byte)numbers[0]), text, static _ => { });
+                break;
+            case RecordAsk.Keep: _member.Change(MembershipChange.Keep, new ReplicaId((byte)numbers[0]), "", static _ => { }); break;
+            case RecordAsk.Voters: _member.Membership.SetVoters([.. numbers.Select(static n => new ReplicaId((byte)n))], static _ => { }); break;
+            case RecordAsk.Transfer: _member.Host!.Ask(ProposalKind.Transfer, null, new ReplicaId((byte)numbers[0]), static (_, _) => { }); break;
+            case RecordAsk.AcceptLoss: _member.Host!.AcceptLoss(new Instant(numbers[0], numbers[1]), numbers[2..], static (_, _) => { }); break;
+            case RecordAsk.Retire: _member.Retire(); break;
+            case RecordAsk.BeginClose: _member.BeginClose(); break;
+            case RecordAsk.Load:
+                int busy = (int)numbers.ElementAtOrDefault(3); // older records do not have it
+                _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text) { BusyPercent = busy });
+                break;
+            default: throw new ReplayDifference($"the record holds a question of kind {(byte)ask}");
+        }
+    }
+
+    private void Say(string what) => _options.Trace?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{_outcome.Turns,8} {(_now.Micros / 1000) % 100_000_000,10}.{_now.Micros % 1000:d3}  {what}"));
+}

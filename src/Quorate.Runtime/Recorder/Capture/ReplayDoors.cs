@@ -1,0 +1,228 @@
+using System.Globalization;
+
+namespace Quorate.Runtime.Recorder.Capture;
+
+/// <summary>The replay does something else than the record says: the first difference.</summary>
+#pragma warning disable CA1710 // the house calls it a difference: it is what a replay comes to
+internal sealed class ReplayDifference(string message) : Exception(message);
+#pragma warning restore CA1710
+
+/// <summary>The door of chance: what it gave then.</summary>
+internal sealed class ReplaySeed(RecordReader record) : ISeed
+{
+    public void Fill(Span<byte> bytes)
+    {
+        ReplayDoors.Expect(record, RecordEvent.Seed, "a seed");
+        var given = record.Sized();
+        if (given.Length != bytes.Length) throw new ReplayDifference($"{bytes.Length} bytes of chance are asked for, {given.Length} were given");
+        given.CopyTo(bytes);
+    }
+}
+
+internal static class ReplayDoors
+{
+    public static void Expect(RecordReader record, RecordEvent kind, string what)
+    {
+        if (record.Take() is var found && found != kind) throw new ReplayDifference($"the member asks for {what}; the record says {found}");
+    }
+}
+
+/// <summary>
+/// The disk as it answered. A work runs when the record hands it back, and its calls get what they got; a write is compared by its checksum. Large blocks that were written are kept, because a read of one is recorded by its checksum alone.
+/// </summary>
+internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDisk
+{
+    private readonly List<(long Number, DiskWork Work)> _outstanding = [];
+    private long _works;
+    private byte[]? _log;
+    private int _at;
+
+    public string BootId => "";
+
+    /// <summary>How often the member looked in vain since the last work, or since the turn began.</summary>
+    public int Misses { get; set; }
+
+    /// <summary>A work that was under way when the segment opened.</summary>
+    public void Resume(long number, DiskWork work)
+    {
+        _outstanding.Add((number, work));
+        _works = number;
+    }
+
+    /// <summary>The number that the last work before the opening had.</summary>
+    public void CountFrom(long works) => _works = works;
+
+    public string[] List(string directory) => Names(DiskCall.List, directory);
+
+    public string[] ListDirectories(string directory) => Names(DiskCall.ListDirectories, directory);
+
+    public void CreateDirectory(string directory) => Call(DiskCall.CreateDirectory, directory);
+
+    public bool Exists(string path)
+    {
+        Call(DiskCall.Exists, path);
+        return Byte() != 0;
+    }
+
+    public IDiskFile Open(string path, bool create)
+    {
+        Call(DiskCall.Open, path);
+        return new ReplayFile(this, path);
+    }
+
+    public void Rename(string from, string to) => Call(DiskCall.Rename, from);
+
+    public void Delete(string path) => Call(DiskCall.Delete, path);
+
+    public void SyncDirectory(string directory) => Call(DiskCall.SyncDirectory, directory);
+
+    public IDisposable Lock(string directory) => throw new ReplayDifference("a directory is locked in the middle of a record");
+
+    public void Submit(DiskQueue queue, DiskWork work) => _outstanding.Add((++_works, work));
+
+    public bool TryComplete(out DiskWork work)
+    {
+        work = null!;
+        if (record.Peek() != RecordEvent.Completed || record.PeekVar() != Misses)
+        {
+            Misses++;
+            return false;
+        }
+        Misses = 0;
+        record.Take();
+        record.Var();
+        long number = record.Var();
+        var failure = record.Bool() ? new DiskException((DiskFailure)record.Byte(), record.Text()) : null;
+        byte[] log = record.Sized().ToArray();
+        int at = _outstanding.FindIndex(o => o.Number == number);
+        if (at < 0) throw new ReplayDifference($"the record hands work {number} of the disk back, which the member has not given it");
+        work = _outstanding[at].Work;
+        _outstanding.RemoveAt(at);
+        Run(work, log);
+        work.Failure = failure;
+        say($"disk: {work.GetType().Name} {number} is done{(failure is null ? "" : ", it failed: " + failure.Message)}");
+        return true;
+    }
+
+    private void Run(DiskWork work, byte[] log)
+    {
+        (_log, _at) = (log, 0);
+        try
+        {
+            work.Failure = null;
+            work.Run(this);
+        }
+        catch (DiskException failed)
+        {
+            work.Failure = failed; // as it failed then; the record's own word replaces it
+        }
+        bool whole = _at == log.Length;
+        _log = null;
+        if (!whole) throw new ReplayDifference($"a {work.GetType().Name} asked the disk for less than it did");
+    }
+
+    internal void Call(DiskCall call, string? path)
+    {
+        if (_log is null) ReplayDoors.Expect(record, RecordEvent.Disk, $"the disk ({call} {path})");
+        var said = (DiskCall)Byte();
+        string? there = path is null || said != call ? null : Text();
+        if (said != call || there != path) throw new ReplayDifference($"the member asks the disk for {call} {path}; the record says {said} {there}");
+        if (Byte() == 0) return;
+        var failure = (DiskFailure)Byte();
+        throw new DiskException(failure, Text());
+    }
+
+    internal byte Byte() => Span(1)[0];
+
+    internal ReadOnlySpan<byte> Span(int count)
+    {
+        if (_log is not { } log) return record.Span(count);
+        if ((uint)count > (uint)(log.Length - _at)) throw new ReplayDifference("a work of the disk asks for more than it did");
+        _at += count;
+        return log.AsSpan(_at - count, count);
+    }
+
+    internal long Var()
+    {
+        ulong value = 0;
+        for (int shift = 0; ; shift += 7)
+        {
+            byte b = Byte();
+            value |= (ulong)(b & 0x7f) << shift;
+            if (b < 0x80 || shift > 56) return (long)value;
+        }
+    }
+
+    private string Text() => System.Text.Encoding.UTF8.GetString(Span(BitConverter.ToInt32(Span(4))));
+
+    private string[] Names(DiskCall call, string directory)
+    {
+        Call(call, directory);
+        var names = new string[(int)Var()];
+        for (int i = 0; i < names.Length; i++) names[i] = Text();
+        return names;
+    }
+}
+
+/// <summary>A file of the disk as it answered.</summary>
+internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
+{
+    private readonly List<(long Offset, byte[] Bytes)> _given = [];
+
+    public long Length
+    {
+        get
+        {
+            disk.Call(DiskCall.Length, null);
+            return BitConverter.ToInt64(disk.Span(8));
+        }
+    }
+
+    public int Read(long offset, Span<byte> into)
+    {
+        disk.Call(DiskCall.Read, null);
+        int count = (int)disk.Var();
+        if (count > into.Length) throw new ReplayDifference($"{into.Length} bytes of {path} are asked for, {count} were read");
+        if (disk.Byte() == 0)
+        {
+            int used = (int)disk.Var();
+            disk.Span(used).CopyTo(into);
+            into[used..count].Clear();
+            return count;
+        }
+        int at = _given.FindIndex(g => g.Offset == offset && g.Bytes.Length == count);
+        if (at < 0) throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture, $"{path}: what was read at {offset} had been written there, which the replay did not"));
+        _given[at].Bytes.CopyTo(into);
+        return count;
+    }
+
+    public int ReadPastCache(long offset, Span<byte> into) => Read(offset, into);
+
+    public void Write(long offset, ReadOnlySpan<byte> bytes)
+    {
+        disk.Call(DiskCall.Write, null);
+        uint checksum = BitConverter.ToUInt32(disk.Span(4));
+        if (checksum != Crc32C.Of(bytes)) throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture, $"{path}: {bytes.Length} bytes are written at {offset} that are not those that were"));
+        if (!RecordingFile.Remembers(path, bytes.Length)) return;
+        int length = bytes.Length;
+        _given.RemoveAll(g => g.Offset < offset + length && offset < g.Offset + g.Bytes.Length);
+        _given.Add((offset, bytes.ToArray()));
+    }
+
+    public void Sync() => disk.Call(DiskCall.Sync, null);
+
+    public void Allocate(long length) => disk.Call(DiskCall.Allocate, null);
+
+    public void Truncate(long length) => disk.Call(DiskCall.Truncate, null);
+
+    public void Dispose() => _given.Clear();
+}
+
+/// <summary>A handle without anything behind it.</summary>
+internal sealed class ReplayHandle : IDisposable
+{
+    public void Dispose()
+    {
+        // nothing was held
+    }
+}

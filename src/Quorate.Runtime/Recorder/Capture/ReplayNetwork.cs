@@ -1,0 +1,190 @@
+namespace Quorate.Runtime.Recorder.Capture;
+
+/// <summary>The doors of peers and clients as they were: who came, what was sent, how much of the own output was taken. It turns as <c>SocketNetwork</c> does, so that everything leaves in the same order.</summary>
+internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : INetwork
+{
+    private readonly Dictionary<long, ReplayConnection> _connections = [];
+    private readonly List<ReplayConnection> _dirty = [], _urgent = [];
+    private OutputPrint _print;
+
+    public List<Func<Connection, IConnectionOwner?>> Listeners { get; } = [];
+
+    /// <summary>Bytes that were sent.</summary>
+    public long Sent { get; private set; }
+
+    /// <summary>Sends of this turn.</summary>
+    public int Sends { get; set; }
+
+    public ref OutputPrint Print => ref _print;
+
+    public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection) ? connection : throw new ReplayDifference($"the record speaks of connection {number}, which the member does not have");
+
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new ReplayDifference($"the member listens on {address} in the middle of a record");
+
+    public Connection Connect(string address, IConnectionOwner owner)
+    {
+        ReplayDoors.Expect(record, RecordEvent.Dialled, $"a connection to {address}");
+        var connection = Add(record.Var(), record.Text());
+        connection.Connecting = true;
+        connection.Owner = owner;
+        say($"dialled {address}: c{connection.Number}");
+        return connection;
+    }
+
+    public ReplayConnection Add(long number, string remote)
+    {
+        var connection = new ReplayConnection(this) { Number = number, RemoteAddress = remote };
+        _connections[number] = connection;
+        return connection;
+    }
+
+    /// <summary>One that an opening names.</summary>
+    public Connection Named(long number, string remote, bool open)
+    {
+        if (_connections.TryGetValue(number, out var known)) return known;
+        var connection = Add(number, remote);
+        connection.Closed = !open;
+        return connection;
+    }
+
+    public void FlushPeers() => SendAll(_urgent);
+
+    public void Flush()
+    {
+        SendAll(_urgent);
+        SendAll(_dirty);
+    }
+
+    public void Forget(ReplayConnection connection) => _connections.Remove(connection.Number);
+
+    public void MarkDirty(ReplayConnection connection) => (connection.Urgent ? _urgent : _dirty).Add(connection);
+
+    public void Hear(ReplayConnection connection)
+    {
+        var fresh = connection.Fresh;
+        Sends++;
+        Sent += fresh.Length;
+        _print.Add(connection.Number, fresh);
+    }
+
+    private void SendAll(List<ReplayConnection> marked)
+    {
+        for (int i = 0; i < marked.Count; i++)
+        {
+            var connection = marked[i];
+            if (!connection.Closed) Hear(connection);
+            connection.Dirty = false;
+            if (record.Peek() == RecordEvent.Left && record.PeekVar() == Sends)
+            {
+                record.Take();
+                record.Var();
+                if (record.Var() is var number && number != connection.Number) throw new ReplayDifference($"the record says what connection {number} left unsent; the member sends on {connection.Number}");
+                connection.Left((int)record.Var(), (int)record.Var());
+            }
+            else connection.AllSent();
+        }
+        marked.Clear();
+    }
+}
+
+/// <summary>A connection as it was: what <c>SocketConnection</c> shows its owner, without a socket.</summary>
+internal sealed class ReplayConnection(ReplayNetwork network) : Connection
+{
+    private byte[] _held = [];
+    private int _sent, _heard;
+
+    public bool Connecting, Closing, Closed, Dirty;
+
+    public override int Unsent => Output.Length - _sent;
+
+    public override bool Reading { get; set; } = true;
+
+    /// <summary>Output that the print has not seen.</summary>
+    public ReadOnlySpan<byte> Fresh => Output.Written[_heard..];
+
+    /// <summary>As an opening says it.</summary>
+    public void Resume(byte[] output, int sent, int heard, byte[] held)
+    {
+        Output.Bytes(output);
+        (_sent, _heard, _held) = (sent, heard, held);
+    }
+
+    public override void Flush()
+    {
+        if (Dirty || Closed) return;
+        Dirty = true;
+        network.MarkDirty(this);
+    }
+
+    public override void Again()
+    {
+        // the record says when
+    }
+
+    public override void Close()
+    {
+        if (Closed || Closing) return;
+        Closing = true;
+        Owner = null;
+        _held = [];
+        Flush();
+    }
+
+    public override void Abort()
+    {
+        if (Closed) return;
+        Owner = null;
+        Shut();
+    }
+
+    public void Connected()
+    {
+        Connecting = false;
+        Owner?.OnConnected(this);
+        if (Output.Length > 0 || Closing) Flush();
+    }
+
+    /// <summary>New bytes behind those that were left; none: the owner is called once more with what it left.</summary>
+    public void Deliver(ReadOnlySpan<byte> fresh)
+    {
+        byte[] all = [.. _held, .. fresh];
+        _held = [];
+        int consumed = Owner?.OnBytes(this, all) ?? all.Length;
+        if (consumed < all.Length && !Closed && !Closing) _held = all[consumed..];
+    }
+
+    public void Broke(string reason)
+    {
+        if (Closed) return;
+        var owner = Owner;
+        Owner = null;
+        Shut();
+        owner?.OnClosed(this, reason);
+    }
+
+    /// <summary>So long the output stands, and so many bytes of it are unsent.</summary>
+    public void Left(int length, int unsent)
+    {
+        if (Closed) return;
+        if (length > Output.Length) throw new ReplayDifference($"connection {Number} holds {Output.Length} bytes of output; it held {length}");
+        Output.Consume(Output.Length - length);
+        _sent = length - unsent;
+        _heard = length;
+        if (unsent == 0 && Closing) Shut();
+    }
+
+    public void AllSent()
+    {
+        if (Closed || Connecting) return;
+        Left(0, 0);
+    }
+
+    private void Shut()
+    {
+        Closed = true;
+        _held = [];
+        Output.Release();
+        _sent = _heard = 0;
+        network.Forget(this);
+    }
+}

@@ -1,0 +1,35 @@
+using Quorate.Protocols.Pbft;
+using Quorate.Transport;
+
+namespace Quorate.Runtime.Signatures.Cryptography;
+
+/// <summary>What a direct client signs with, for one run, and by what it knows the members: their keys, as the group's common file says them.</summary>
+internal sealed class ClientKeys : IDisposable
+{
+    private readonly KnownKeys _known = new();
+    private readonly ThreadKeys _keys;
+    private readonly LinkCard _card;
+    private readonly Digest _domain;
+
+    public ClientKeys(KeyedGroup group)
+    {
+        var own = MemberKey.Fresh();
+        Public = own.Public;
+        foreach (var m in group.Latest.Members) _known.Add(new Signer(m.Id, m.Directory), m.Key);
+        _keys = new ThreadKeys(own, new Signer(default, Public.Number), _known, new VerifiedClaims());
+        _card = new LinkCard(_keys, group.Domain(KeyedGroup.Links));
+        _domain = group.Domain(0);
+    }
+
+    public PublicKey Public { get; }
+
+    /// <summary>What it shows of itself on every link.</summary>
+    public ReadOnlySpan<byte> Card => _card.Shown.Span;
+
+    public Envelope Sign(Envelope envelope) => Claims.Sign(envelope, _domain, digest => _keys.Sign(digest));
+
+    /// <summary>Null: that card is no member's.</summary>
+    public byte[]? SecretWith(CardQuestion answerer) => _card.SecretWith(answerer);
+
+    public void Dispose() => _card.Dispose();
+}

@@ -1,0 +1,21 @@
+using System.Collections.Concurrent;
+using Quorate.Protocols.Pbft;
+
+namespace Quorate.Runtime.Signatures.Cryptography;
+
+/// <summary>Whose key is which: the strand learns, the threads look up.</summary>
+internal sealed class KnownKeys
+{
+    private readonly ConcurrentDictionary<ulong, (ReplicaId Id, PublicKey Key)> _byNumber = new();
+
+    /// <summary>A number keeps its first key: else whoever makes a key with a member's number would speak for it.</summary>
+    public void Add(Signer signer, in PublicKey key) => _byNumber.TryAdd(signer.Directory, (signer.Id, key));
+
+    public void Remove(Signer signer)
+    {
+        if (_byNumber.TryGetValue(signer.Directory, out var known) && known.Id == signer.Id) _byNumber.TryRemove(signer.Directory, out _);
+    }
+
+    /// <summary>None for somebody unknown. An envelope names its origin by number alone, a vote says the member's id as well.</summary>
+    public PublicKey Of(Signer signer) => _byNumber.TryGetValue(signer.Directory, out var known) && (signer.Id.IsNone || signer.Id == known.Id) ? known.Key : default;
+}

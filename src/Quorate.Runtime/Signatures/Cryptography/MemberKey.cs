@@ -1,0 +1,140 @@
+using System.Security.Cryptography;
+using Quorate.Storage;
+using Quorate.Storage.FileSystem;
+
+namespace Quorate.Runtime.Signatures.Cryptography;
+
+/// <summary>
+/// A member's own key pair (ECDSA on P-256): a file beside its identity, made once by `quorate keys new`, readable by its user alone. It is never replaced: a member that lost key or directory comes back as somebody else, with both new (pbft.md §17 H6).
+/// </summary>
+internal sealed class MemberKey
+{
+    public const string FileName = "member.key";
+
+    private readonly string _pem;
+
+    private MemberKey(string pem)
+    {
+        _pem = pem;
+        using var pair = Open();
+        Public = PublicOf(pair);
+    }
+
+    public PublicKey Public { get; }
+
+    /// <summary>One that is written down nowhere: a direct client's, for one run.</summary>
+    public static MemberKey Fresh()
+    {
+        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return new MemberKey(pair.ExportPkcs8PrivateKeyPem());
+    }
+
+    public static string PathIn(string dataDirectory) => Path.Join(Path.GetFullPath(dataDirectory), FileName);
+
+    /// <summary>Throws <see cref="StorageRefusal"/> when a key stands there.</summary>
+    public static void RefuseAnother(string dataDirectory)
+    {
+        if (File.Exists(PathIn(dataDirectory))) throw new StorageRefusal($"{PathIn(dataDirectory)} exists: a key is never written over, since whoever loses it loses its votes");
+    }
+
+    /// <summary>Makes the file, whole from the moment that it can be seen. Throws <see cref="StorageRefusal"/> when there is one.</summary>
+    public static MemberKey Create(string dataDirectory)
+    {
+        RefuseAnother(dataDirectory);
+        string path = PathIn(dataDirectory), part = path + ".part";
+        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        string pem = pair.ExportPkcs8PrivateKeyPem() + "\n";
+        try
+        {
+            PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
+            using (var file = new FileStream(part, ForMeAlone()))
+            {
+                file.Write(System.Text.Encoding.ASCII.GetBytes(pem));
+                DurableSync.File(file);
+            }
+            File.Move(part, path, overwrite: false);
+            DurableSync.Directory(Path.GetDirectoryName(path)!);
+        }
+        catch (Exception no) when (no is DiskException or IOException or UnauthorizedAccessException)
+        {
+            throw new StorageRefusal($"the key cannot be written: {no.Message}");
+        }
+        return new MemberKey(pem);
+    }
+
+    /// <summary>Throws <see cref="StorageRefusal"/> with one clear line when there is none, or when it is none of ours.</summary>
+    public static MemberKey Read(string dataDirectory)
+    {
+        string path = PathIn(dataDirectory);
+        try
+        {
+            return new MemberKey(File.ReadAllText(path));
+        }
+        catch (Exception no) when (no is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new StorageRefusal($"there is no key in {dataDirectory}: make one with `quorate keys new --id N --data {dataDirectory}`");
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            throw new StorageRefusal($"the key cannot be read: {no.Message}");
+        }
+        catch (Exception no) when (no is CryptographicException or ArgumentException)
+        {
+            throw new StorageRefusal($"{path} holds no key of the curve P-256");
+        }
+    }
+
+    /// <summary>One for each thread: they are not made for two.</summary>
+    internal ECDsa Open()
+    {
+        var pair = ECDsa.Create();
+        try
+        {
+            pair.ImportFromPem(_pem);
+            if (pair.ExportParameters(includePrivateParameters: true) is { D: not null, Q.X.Length: PublicKey.Bytes / 2 }) return pair;
+            throw new CryptographicException("another curve, or no private key");
+        }
+        catch
+        {
+            pair.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Null when the point lies not on the curve.</summary>
+    internal static ECDsa? Open(in PublicKey key)
+    {
+        try
+        {
+            return ECDsa.Create(ParametersOf(key.ToBytes()));
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Of a point, x and then y.</summary>
+    internal static ECParameters ParametersOf(ReadOnlySpan<byte> point) =>
+        new() { Curve = ECCurve.NamedCurves.nistP256, Q = new ECPoint { X = point[..(PublicKey.Bytes / 2)].ToArray(), Y = point[(PublicKey.Bytes / 2)..].ToArray() } };
+
+    /// <summary>Whether anybody could sign for this key.</summary>
+    public static bool IsOnCurve(in PublicKey key)
+    {
+        using var opened = Open(key);
+        return opened is not null;
+    }
+
+    private static PublicKey PublicOf(ECDsa pair)
+    {
+        var q = pair.ExportParameters(includePrivateParameters: false).Q;
+        return PublicKey.Of([.. q.X!, .. q.Y!]);
+    }
+
+    private static FileStreamOptions ForMeAlone()
+    {
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        return options;
+    }
+}

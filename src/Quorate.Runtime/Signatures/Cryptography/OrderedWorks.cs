@@ -1,0 +1,132 @@
+using System.Runtime.ExceptionServices;
+
+namespace Quorate.Runtime.Signatures.Cryptography;
+
+/// <summary>
+/// Threads that share one queue; what they finish is handed back in the order in which it was asked for. They block while nothing is asked, and never spin.
+/// Asked and taken on one thread, the strand. A work that throws is a broken invariant: it is thrown again there.
+/// </summary>
+internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDisposable
+{
+    private sealed class Asked(TWork work)
+    {
+        private bool _done;
+
+        public TWork Work { get; } = work;
+        public ExceptionDispatchInfo? Failure { get; set; }
+        public bool IsDone => Volatile.Read(ref _done);
+
+        public void Finish() => Volatile.Write(ref _done, true);
+    }
+
+    private readonly Queue<Asked> _order = new(); // the strand's alone
+    private readonly Queue<Asked> _waiting = new();
+    private readonly object _gate = new();
+    private readonly Func<TTool> _open;
+    private readonly Action<TWork, TTool> _run;
+    private readonly Action _bell;
+    private readonly Thread[] _threads;
+    private TTool? _here;
+    private int _idle;
+    private bool _stopped;
+
+    /// <param name="name">Of the threads.</param>
+    /// <param name="threads">How many.</param>
+    /// <param name="open">Called on each thread at its beginning: what it works with.</param>
+    /// <param name="run">Does one work.</param>
+    /// <param name="bell">Called from the threads when something is finished; it wakes the strand.</param>
+    public OrderedWorks(string name, int threads, Func<TTool> open, Action<TWork, TTool> run, Action bell)
+    {
+        _open = open;
+        _run = run;
+        _bell = bell;
+        _threads = new Thread[threads];
+        for (int i = 0; i < threads; i++)
+        {
+            _threads[i] = new Thread(Loop) { Name = name, IsBackground = true };
+            _threads[i].Start();
+        }
+    }
+
+    /// <summary>Does it on the caller's thread, if nothing is being done by the others: a hop to a sleeping thread and back takes longer than a signature.</summary>
+    public bool TryHere(TWork work)
+    {
+        if (_order.TryPeek(out var first) && !first.IsDone) return false;
+        var asked = new Asked(work);
+        _order.Enqueue(asked);
+        Run(asked, _here ??= _open());
+        return true;
+    }
+
+    public void Submit(TWork work)
+    {
+        var asked = new Asked(work);
+        _order.Enqueue(asked);
+        lock (_gate)
+        {
+            _waiting.Enqueue(asked);
+            if (_idle > 0) Monitor.Pulse(_gate);
+        }
+    }
+
+    public bool TryComplete(out TWork work)
+    {
+        if (!_order.TryPeek(out var first) || !first.IsDone)
+        {
+            work = default!;
+            return false;
+        }
+        _order.Dequeue();
+        first.Failure?.Throw();
+        work = first.Work;
+        return true;
+    }
+
+    /// <summary>What waits is not done any more: nobody is left to take it.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _stopped = true;
+            Monitor.PulseAll(_gate);
+        }
+        foreach (var thread in _threads) thread.Join();
+        _here?.Dispose();
+    }
+
+    private void Loop()
+    {
+        using var tool = _open();
+        while (Next() is { } asked)
+        {
+            Run(asked, tool);
+            _bell();
+        }
+    }
+
+    private void Run(Asked asked, TTool tool)
+    {
+        try
+        {
+            _run(asked.Work, tool);
+        }
+#pragma warning disable CA1031 // thrown again on the strand, which it ends
+        catch (Exception broken)
+#pragma warning restore CA1031
+        {
+            asked.Failure = ExceptionDispatchInfo.Capture(broken);
+        }
+        asked.Finish();
+    }
+
+    private Asked? Next()
+    {
+        lock (_gate)
+        {
+            _idle++;
+            while (_waiting.Count == 0 && !_stopped) Monitor.Wait(_gate);
+            _idle--;
+            return _stopped ? null : _waiting.Dequeue();
+        }
+    }
+}

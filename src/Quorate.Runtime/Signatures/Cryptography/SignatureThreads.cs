@@ -1,0 +1,93 @@
+using System.Security.Cryptography;
+using Quorate.Protocols.Pbft;
+
+namespace Quorate.Runtime.Signatures.Cryptography;
+
+/// <summary>The real door of signatures: threads of its own, each with its own handles of the keys, and one memory of what was verified.</summary>
+internal sealed class SignatureThreads : ISignatures, IDisposable
+{
+    private readonly OrderedWorks<SignatureWork, ThreadKeys> _works;
+
+    /// <param name="own">The member's key pair.</param>
+    /// <param name="self">As the group names it.</param>
+    /// <param name="bell">Called from the threads when finished work waits; it wakes the strand.</param>
+    /// <param name="threads">How many; 0: one for each processor, four at most, since the strand needs one too.</param>
+    public SignatureThreads(MemberKey own, Signer self, Action bell, int threads = 0)
+    {
+        var verified = new VerifiedClaims();
+        Known.Add(self, own.Public);
+        _works = new OrderedWorks<SignatureWork, ThreadKeys>("quorate-signatures", threads > 0 ? threads : Math.Clamp(Environment.ProcessorCount, 1, 4), () => new ThreadKeys(own, self, Known, verified), static (work, keys) => work.Run(keys), bell);
+    }
+
+    internal KnownKeys Known { get; } = new();
+
+    public void Know(Signer signer, PublicKey key) => Known.Add(signer, key);
+
+    public void Forget(Signer signer) => Known.Remove(signer);
+
+    /// <summary>How many small works the strand may do by itself before this is set again: once a turn that brought little (like <see cref="Quorate.Storage.FileSystem.FileDisk.MaySyncHere"/>).</summary>
+    public int MayDoHere { get; set; }
+
+    public void Submit(SignatureWork work)
+    {
+        if (MayDoHere > 0 && work.IsSmall && _works.TryHere(work)) MayDoHere--;
+        else _works.Submit(work);
+    }
+
+    public bool TryComplete(out SignatureWork work) => _works.TryComplete(out work);
+
+    public void Dispose() => _works.Dispose();
+}
+
+/// <summary>The keys as one thread has them.</summary>
+internal sealed class ThreadKeys(MemberKey own, Signer self, KnownKeys known, VerifiedClaims verified) : IKeys, IDisposable
+{
+    /// <summary>r and s, 32 bytes each: the one form that is taken (pbft.md §10).</summary>
+    private const int SignatureBytes = 64;
+
+    private readonly ECDsa _own = own.Open();
+    private readonly Dictionary<PublicKey, ECDsa?> _open = [];
+
+    public Signer Own => self;
+
+    public ReadOnlyMemory<byte> Sign(in Digest signed)
+    {
+        Span<byte> hash = stackalloc byte[Digest.Bytes];
+        signed.CopyTo(hash);
+        byte[] signature = _own.SignHash(hash, DSASignatureFormat.IeeeP1363FixedFieldConcatenation);
+        verified.Add(own.Public, new Claim(self, signed, signature)); // it comes back in batches and certificates
+        return signature;
+    }
+
+    public bool Holds(in Claim claim) => known.Of(claim.By) is { IsNone: false } key && Holds(claim, key);
+
+    public bool Holds(in Claim claim, in PublicKey key)
+    {
+        if (claim.Signature.Length != SignatureBytes) return false;
+        if (verified.Contains(key, claim)) return true;
+        Span<byte> hash = stackalloc byte[Digest.Bytes];
+        claim.Signed.CopyTo(hash);
+        if (Opened(key)?.VerifyHash(hash, claim.Signature.Span, DSASignatureFormat.IeeeP1363FixedFieldConcatenation) != true) return false;
+        verified.Add(key, claim);
+        return true;
+    }
+
+    public void Dispose()
+    {
+        _own.Dispose();
+        CloseAll();
+    }
+
+    private ECDsa? Opened(in PublicKey key)
+    {
+        if (_open.TryGetValue(key, out var opened)) return opened;
+        if (_open.Count >= Limits.OpenKeys) CloseAll();
+        return _open[key] = MemberKey.Open(key);
+    }
+
+    private void CloseAll()
+    {
+        foreach (var opened in _open.Values) opened?.Dispose();
+        _open.Clear();
+    }
+}

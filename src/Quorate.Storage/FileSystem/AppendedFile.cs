@@ -1,0 +1,70 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Quorate.Storage.FileSystem;
+
+/// <summary>
+/// A file that only grows and is not read by who writes it. It goes past the page cache where the file system can (O_DIRECT): a copy there costs ten times the write itself, and drives out pages that somebody reads.
+/// Until it is closed it ends in zeros up to a whole block. Used by one thread; calls throw <see cref="IOException"/>.
+/// </summary>
+internal sealed unsafe class AppendedFile : IDisposable
+{
+    private readonly SafeFileHandle _handle;
+    private byte* _block; // what of the last, unfilled block is written already; then what waits
+    private int _capacity, _written, _filled;
+    private long _offset; // of the unfilled block
+
+    /// <summary>Takes the place of a file with this name; nobody but the owner reads it.</summary>
+    public AppendedFile(string path)
+    {
+        _handle = File.OpenHandle(path, FileMode.Create, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(_handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        // Refused where the file system has no such thing: then the same writes go through the cache.
+        if (OperatingSystem.IsLinux()) _ = Libc.fcntl(_handle, Libc.F_SETFL, Libc.O_DIRECT);
+    }
+
+    /// <summary>Bytes that wait for <see cref="Write"/>.</summary>
+    public int Waiting => _filled - _written;
+
+    /// <summary>Appends room, to be filled before the next call; it holds whatever was there.</summary>
+    public Span<byte> Take(int length)
+    {
+        int needed = Blocks(_filled + length);
+        if (needed > _capacity) Grow(needed);
+        _filled += length;
+        return new Span<byte>(_block + _filled - length, length);
+    }
+
+    /// <summary>Writes what waits. After an exception the file's end is unknown.</summary>
+    public void Write()
+    {
+        int end = Blocks(_filled), done = _filled / Limits.BlockBytes * Limits.BlockBytes;
+        new Span<byte>(_block + _filled, end - _filled).Clear();
+        RandomAccess.Write(_handle, new ReadOnlySpan<byte>(_block, end), _offset);
+        _filled -= done;
+        _written = _filled;
+        _offset += done;
+        new ReadOnlySpan<byte>(_block + done, _filled).CopyTo(new Span<byte>(_block, _filled));
+    }
+
+    /// <summary>What waits is lost.</summary>
+    public void Dispose()
+    {
+        if (_block == null) return;
+        NativeMemory.AlignedFree(_block);
+        _block = null;
+        using (_handle) RandomAccess.SetLength(_handle, _offset + _written);
+    }
+
+    private static int Blocks(int bytes) => checked(bytes + Limits.BlockBytes - 1) / Limits.BlockBytes * Limits.BlockBytes;
+
+    private void Grow(int bytes)
+    {
+        int capacity = Math.Max(bytes, 2 * _capacity);
+        var grown = (byte*)NativeMemory.AlignedAlloc((nuint)capacity, Limits.BlockBytes);
+        new ReadOnlySpan<byte>(_block, _filled).CopyTo(new Span<byte>(grown, _filled));
+        NativeMemory.AlignedFree(_block);
+        _block = grown;
+        _capacity = capacity;
+    }
+}

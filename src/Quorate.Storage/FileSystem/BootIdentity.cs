@@ -1,0 +1,36 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+
+namespace Quorate.Storage.FileSystem;
+
+/// <summary>Identifies the current boot of the machine. The result does not change when the machine sleeps.</summary>
+internal static unsafe partial class BootIdentity
+{
+    /// <summary>Returns the boot id on Linux, and elsewhere the time of the boot, to the minute.</summary>
+    public static string Read()
+    {
+        const string file = "/proc/sys/kernel/random/boot_id";
+        if (File.Exists(file)) return File.ReadAllText(file).Trim();
+        long minute = BootTime().Ticks / TimeSpan.TicksPerMinute * TimeSpan.TicksPerMinute;
+        return new DateTime(minute, DateTimeKind.Utc).ToString("O", CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Environment.TickCount64 leaves out sleep on macOS, and from .NET 11 on Windows, so it is only the last resort.</summary>
+    private static DateTime BootTime()
+    {
+        if (OperatingSystem.IsMacOS())
+        {
+            long* time = stackalloc long[2]; // struct timeval, which begins with the seconds
+            nuint size = 2 * sizeof(long);
+            if (sysctlbyname("kern.boottime", time, &size, null, 0) == 0) return DateTime.UnixEpoch.AddSeconds(time[0]);
+        }
+        return DateTime.UtcNow - TimeSpan.FromMilliseconds(OperatingSystem.IsWindows() ? GetTickCount64() : Environment.TickCount64);
+    }
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int sysctlbyname(string name, void* value, nuint* size, void* newValue, nuint newSize);
+
+    [LibraryImport("kernel32")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
+    private static partial long GetTickCount64();
+}

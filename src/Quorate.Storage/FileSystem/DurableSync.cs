@@ -1,0 +1,51 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Quorate.Storage.FileSystem;
+
+/// <summary>
+/// Syncs files and directories on every system, and throws <see cref="IOException"/> if that fails. On Unix the framework's own
+/// FlushToDisk does not report a failed sync.
+/// </summary>
+internal static partial class DurableSync
+{
+    private const int EBADF = 9, ENOTTY = 25, MacNotSupported = 45, MacFullSync = 51, MacCloseOnExec = 0x1000000;
+
+    public static void File(FileStream file)
+    {
+        file.Flush();
+        File(file.SafeFileHandle);
+    }
+
+    public static void File(SafeFileHandle file)
+    {
+        if (OperatingSystem.IsWindows()) RandomAccess.FlushToDisk(file);
+        else if (Sync(file) is not 0 and var error) throw new IOException("fsync: " + Marshal.GetPInvokeErrorMessage(error), error);
+    }
+
+    /// <summary>Makes the names in a directory durable. Throws <see cref="DiskException"/>. Windows has no such call.</summary>
+    public static void Directory(string directory)
+    {
+        if (OperatingSystem.IsWindows()) return;
+        int closeOnExec = OperatingSystem.IsLinux() ? Libc.O_CLOEXEC : OperatingSystem.IsMacOS() ? MacCloseOnExec : 0;
+        int descriptor = Libc.open(directory, Libc.O_RDONLY | closeOnExec, 0);
+        if (descriptor < 0) throw Libc.LastError(directory, "open");
+        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        // Some file systems cannot sync a directory, and say so with one of these errors. PostgreSQL ignores the same two.
+        if (Sync(handle) is not (0 or Libc.EINVAL or EBADF) and var error) throw Libc.Error(directory, "fsync", error);
+    }
+
+    /// <summary>Returns 0 or the error. On macOS only F_FULLFSYNC reaches the medium; fsync serves where that is not supported.</summary>
+    private static int Sync(SafeFileHandle file)
+    {
+        if (OperatingSystem.IsMacOS())
+        {
+            if (Libc.fcntl(file, MacFullSync, 0) != -1) return 0;
+            if (Marshal.GetLastPInvokeError() is not (MacNotSupported or ENOTTY or Libc.EINVAL) and var error) return error;
+        }
+        return fsync(file) == 0 ? 0 : Marshal.GetLastPInvokeError();
+    }
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int fsync(SafeHandle file);
+}

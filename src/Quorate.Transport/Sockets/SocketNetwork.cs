@@ -1,0 +1,319 @@
+using System.Collections.Concurrent;
+using System.Net;
+
+namespace Quorate.Transport.Sockets;
+
+/// <summary>
+/// The doors of peers and clients on real sockets, as one strand turns them: wait, read every ready socket, (the member pumps,) send once
+/// a connection. <see cref="EpollNetwork"/> is the fast side,
+/// <see cref="ManagedNetwork"/> the portable one. Everything but <see cref="Post"/> and <see cref="Sockets.Bell.Ring"/> is the strand's.
+/// </summary>
+internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisposable
+{
+    /// <summary>Bytes of the strand's read buffer: what one read takes at most.</summary>
+    internal const int ReadBytes = 256 * 1024;
+
+    /// <summary>Connections that wait to be accepted: a reconnect storm after a failover fits.</summary>
+    internal const int Backlog = 4096;
+
+    /// <summary>Connections accepted from one listener in one turn.</summary>
+    internal const int AcceptsATurn = 256;
+
+    /// <summary>Micros without accepting after the process ran out of descriptors.</summary>
+    internal const long AcceptPauseMicros = 100_000;
+
+    /// <summary>
+    /// Bytes that one turn reads from clients: whoever is ready beyond that is read first in the next turn. Members are always read.
+    /// </summary>
+    internal const int TurnBytes = 512 * 1024;
+
+    /// <summary>Reads that one turn makes at most of one member's link.</summary>
+    internal const int MemberReads = 8;
+
+    private const long SweepMicros = 5_000_000;
+
+    private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly List<SocketConnection> _dirty = [], _urgent = [], _interest = [], _broken = [];
+    private List<SocketConnection> _again = [], _againNow = [], _late = [], _lateNow = [];
+    private long _turn;
+    private int _rest;
+    private long _numbers, _sweepAt = Instant.Never, _noted;
+    private SecureSide? _secure;
+
+    protected INotes Notes { get; } = notes;
+    internal byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBytes, pinned: true);
+
+    /// <summary>Rung by other threads when they have finished work for the strand.</summary>
+    public Bell Bell { get; } = bell;
+
+    /// <summary>Hears what passes; null for nobody. Set before anything is opened.</summary>
+    public NetworkTap? Tap { get; set; }
+
+    /// <summary>Its connections behind TLS (<see cref="SecureDoors"/>).</summary>
+    internal SecureSide Secure => _secure ??= new SecureSide(this);
+
+    /// <summary>Bytes of clients' buffers that no owner accounts for: unused capacity, and the output of closing connections.</summary>
+    internal long SpareBytes { get; set; }
+
+    /// <summary>Above this, connections release such buffers at once instead of keeping them until a sweep.</summary>
+    internal long MostSpareBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
+
+    /// <summary>Open connections.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>Micros of the last turn's clock.</summary>
+    protected long Now { get; private set; } = BootClock.Micros();
+
+    /// <summary>The fast side where the platform has it, else the portable one.</summary>
+    public static SocketNetwork ForThisPlatform(INotes notes) => OperatingSystem.IsLinux() ? new EpollNetwork(notes) : new ManagedNetwork(notes);
+
+    /// <summary>From any thread: runs on the strand at the beginning of its next turn.</summary>
+    public void Post(Action question)
+    {
+        _posted.Enqueue(question);
+        Bell.Ring();
+    }
+
+    public abstract string Listen(string address, Func<Connection, IConnectionOwner?> accept);
+
+    /// <summary>Milliseconds that a name server has.</summary>
+    private const int ResolveMillis = 1_500;
+
+    /// <summary>A name is resolved on another thread; every address that it has is tried.</summary>
+    public Connection Connect(string address, IConnectionOwner owner)
+    {
+        var (host, port) = Endpoints.Split(address);
+        var connection = NewDial();
+        Dialling(connection, owner);
+        if (IPAddress.TryParse(host, out var number)) ((IDial)connection).Dial([new IPEndPoint(number, port)]);
+        else _ = Task.Run(() => ResolveAsync(host, port, connection));
+        return connection;
+    }
+
+    internal void Dialling(SocketConnection connection, IConnectionOwner owner)
+    {
+        connection.Connecting = true;
+        connection.Owner = owner;
+        Count++;
+        Tap?.Dialled(connection);
+    }
+
+    /// <summary>
+    /// On another thread. The framework asks for one name once at a time, however often it is dialled; a name server that does not answer
+    /// is given up before the dial is.
+    /// </summary>
+    private async Task ResolveAsync(string host, int port, SocketConnection connection)
+    {
+        using var patience = new CancellationTokenSource(ResolveMillis);
+        try
+        {
+            var found = await Endpoints.ResolveAsync(host, port, patience.Token).ConfigureAwait(false);
+            Post(() => ((IDial)connection).Dial(found));
+        }
+        catch (NetworkException unknown)
+        {
+            Post(() => connection.Break(unknown.Message));
+        }
+    }
+
+    /// <summary>Sends what urgent connections hold.</summary>
+    public void FlushPeers() => SendAll(_urgent);
+
+    public virtual void Dispose()
+    {
+        _secure?.Dispose();
+        Bell.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    /// <summary>There is work that needs no event: the next wait does not sleep.</summary>
+    internal bool Busy => _again.Count > 0 || _late.Count > 0 || _broken.Count > 0 || !_posted.IsEmpty || _secure is { IsBusy: true };
+
+    /// <summary>When a turn is needed though nothing arrives.</summary>
+    internal virtual long NextWake => _sweepAt;
+
+    /// <summary>Sleeps until something arrives, the bell is rung, or the time is over (-1: none).</summary>
+    internal abstract void Wait(int timeoutMillis);
+
+    /// <summary>What the wait found.</summary>
+    protected abstract void ReadReady();
+
+    protected abstract void ForEach(Action<object> each);
+
+    private protected abstract SocketConnection NewDial();
+
+    internal long NextNumber() => ++_numbers;
+
+    /// <summary>The read half of a turn.</summary>
+    internal void Read(long now)
+    {
+        Now = now;
+        TurnParts.Enter(TurnPart.Questions);
+        while (_posted.TryDequeue(out var question)) question();
+        (_againNow, _again) = (_again, _againNow);
+        _turn++;
+        _rest = TurnBytes;
+        ReadLate();
+        ReadReadyAfterAgain();
+        TellBroken();
+        if (now < _sweepAt) return;
+        Sweep();
+    }
+
+    /// <summary>The write half of a turn: one send a connection that has output.</summary>
+    internal void Flush()
+    {
+        SendAll(_urgent);
+        SendAll(_dirty);
+        // Closing one may mark others; interest is applied last, once.
+        foreach (var connection in _interest)
+        {
+            connection.InterestMarked = false;
+            if (!connection.Closed) connection.ApplyInterest();
+        }
+        _interest.Clear();
+        Tap?.Flushed();
+    }
+
+    /// <summary>A connection of this kind of network between two turns; false when it is closed.</summary>
+    public static bool TryState(Connection connection, out ConnectionState state)
+    {
+        state = connection is SocketConnection { Closed: false } open ? open.State : default;
+        return state.Connection is not null;
+    }
+
+    /// <summary>Sends what there is once more and lets every socket go.</summary>
+    internal void CloseAll()
+    {
+        Flush();
+        ForEach(item => ((SocketConnection)item).Abort());
+        _secure?.ForEach(item => ((SocketConnection)item).Abort());
+    }
+
+    internal void MarkDirty(SocketConnection connection)
+    {
+        (connection.Urgent ? _urgent : _dirty).Add(connection);
+        if (_sweepAt == Instant.Never) _sweepAt = Now + SweepMicros;
+    }
+
+    internal void MarkAgain(SocketConnection connection) => _again.Add(connection);
+    internal void MarkBroken(SocketConnection connection) => _broken.Add(connection);
+
+    internal void MarkInterest(SocketConnection connection)
+    {
+        if (connection.InterestMarked) return;
+        connection.InterestMarked = true;
+        _interest.Add(connection);
+    }
+
+    internal void Gone(SocketConnection connection)
+    {
+        Count--;
+        if (connection is SecureConnection secure) _secure!.Remove(secure);
+        else Forget(connection);
+    }
+
+    private protected abstract void Forget(SocketConnection connection);
+
+    internal void Accepted(SocketConnection connection, Func<Connection, IConnectionOwner?> accept)
+    {
+        Count++;
+        Tap?.Accepted(connection, accept);
+        connection.Owner = accept(connection);
+        if (connection.Owner == null) connection.Abort();
+    }
+
+    /// <summary>At most one such note in ten seconds.</summary>
+    private protected void NoteSeldom(string text)
+    {
+        if (_noted != 0 && Now - _noted < 10_000_000) return;
+        _noted = Now;
+        Notes.Note(NoteKind.ConnectionRefused, 2, text);
+    }
+
+    /// <summary>Who asked again is served with what it left, and reads nothing new in this turn: what it may hold stays bounded, and it gets one budget a turn.</summary>
+    private void ReadReadyAfterAgain()
+    {
+        ReadReady();
+        _secure?.Turn(ReadBuffer);
+        foreach (var connection in _againNow)
+        {
+            connection.AgainAsked = false;
+            if (connection.Closed || connection.Closing) continue;
+            Tap?.Again(connection);
+            connection.DeliverHeld();
+        }
+        _againNow.Clear();
+    }
+
+    /// <summary>
+    /// Whether this connection is read now: once a turn, and clients only while the turn has bytes left.
+    /// Many large requests at once would else make one turn of all of them, and the members would hear nothing of this one meanwhile.
+    /// </summary>
+    internal bool MayRead(SocketConnection connection)
+    {
+        if (connection.Urgent) return true;
+        if (connection.ReadIn == _turn) return false;
+        if (_rest <= 0)
+        {
+            if (!connection.IsLate) _late.Add(connection);
+            connection.IsLate = true;
+            return false;
+        }
+        connection.ReadIn = _turn;
+        return true;
+    }
+
+    internal void WasRead(SocketConnection connection, int bytes)
+    {
+        if (!connection.Urgent) _rest -= bytes;
+    }
+
+    private void ReadLate()
+    {
+        (_lateNow, _late) = (_late, _lateNow);
+        foreach (var connection in _lateNow)
+        {
+            connection.IsLate = false;
+            connection.ReadReady(ReadBuffer);
+        }
+        _lateNow.Clear();
+    }
+
+    private void TellBroken()
+    {
+        for (int i = 0; i < _broken.Count; i++) _broken[i].TellBroken();
+        _broken.Clear();
+    }
+
+    private void SendAll(List<SocketConnection> marked)
+    {
+        if (Tap is { } tap)
+            for (int i = 0; i < marked.Count; i++) marked[i].SendTapped(tap);
+        else
+            for (int i = 0; i < marked.Count; i++) marked[i].SendMarked();
+        marked.Clear();
+    }
+
+    private void Sweep()
+    {
+        bool more = false;
+        Action<object> sweep = item =>
+        {
+            var connection = (SocketConnection)item;
+            if (connection.Closed) return;
+            if (connection.Closing && ++connection.ClosingSweeps >= 2) connection.GiveUp();
+            else more |= connection.Sweep();
+        };
+        ForEach(sweep);
+        _secure?.ForEach(sweep);
+        _sweepAt = more ? Now + SweepMicros : Instant.Never;
+    }
+}
+
+/// <summary>A connection that can be dialled.</summary>
+internal interface IDial
+{
+    /// <summary>Tries these addresses one after the other.</summary>
+    void Dial(IPEndPoint[] endPoints);
+}

@@ -1,0 +1,92 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+
+namespace Quorate.Transport.Sockets;
+
+/// <summary>
+/// Where the time of the main loop's turns went, and whether the thread ran at all meanwhile. It costs two clock calls a part of a turn,
+/// and none a request.
+/// What the system says of the thread is asked at most every <see cref="SampleMicros"/>, before a turn: that much of what is said of a
+/// slow one may belong to those before it.
+/// </summary>
+internal sealed class TurnWatch : ITurnWatch
+{
+    /// <summary>Microseconds of a turn that an operator hears of.</summary>
+    public const long SlowMicros = 50_000;
+
+    private const long SampleMicros = 5_000, LongestOfMicros = 30_000_000;
+
+    /// <summary>By <see cref="TurnPart"/>.</summary>
+    private static readonly string[] s_names =
+    [
+        "other work", "requests of clients", "messages of other members", "questions of operators",
+        "proposing and deciding", "writing the journal", "applying entries", "a snapshot", "sending",
+    ];
+
+    private static readonly double s_ticksAMicro = Stopwatch.Frequency / 1e6;
+
+    private readonly long[] _ticks = new long[s_names.Length];
+    private TurnPart _part;
+    private long _since, _sampledAt, _ranAt, _longest, _longestBefore, _longestSince;
+    private TimeSpan _pausedAt;
+
+    /// <summary>Turns over <see cref="SlowMicros"/> since the start.</summary>
+    public long SlowTurns { get; private set; }
+
+    /// <summary>The longest turn of the last 30 to 60 seconds.</summary>
+    public long LongestMicros => Math.Max(_longest, _longestBefore);
+
+    public TurnPart Enter(TurnPart part)
+    {
+        var before = _part;
+        if (part == before) return before;
+        long now = Stopwatch.GetTimestamp();
+        _ticks[(int)before] += now - _since;
+        (_since, _part) = (now, part);
+        return before;
+    }
+
+    /// <summary>A turn begins, at this monotone microsecond.</summary>
+    public void Begin(long now)
+    {
+        Array.Clear(_ticks);
+        (_since, _part) = (Stopwatch.GetTimestamp(), TurnPart.Other);
+        if (now - _sampledAt < SampleMicros) return;
+        (_sampledAt, _ranAt, _pausedAt) = (now, BootClock.ThreadMicros(), GC.GetTotalPauseDuration());
+    }
+
+    /// <summary>The turn ended. True: it was a slow one.</summary>
+    public bool End(long began, long now)
+    {
+        long took = now - began;
+        if (now - _longestSince > LongestOfMicros) (_longestBefore, _longest, _longestSince) = (_longest, 0, now);
+        _longest = Math.Max(_longest, took);
+        if (took < SlowMicros) return false;
+        SlowTurns++;
+        return true;
+    }
+
+    /// <summary>What a slow turn did, for an operator. A cause is named only when it was seen.</summary>
+    public string Describe(long began, long now)
+    {
+        Enter(TurnPart.Other);
+        long took = now - began, ran = BootClock.ThreadMicros() - _ranAt;
+        long paused = (long)(GC.GetTotalPauseDuration() - _pausedAt).TotalMicroseconds;
+        var text = new StringBuilder().Append(CultureInfo.InvariantCulture, $"this member's main loop stood still for {took / 1000} ms");
+        string between = ": ";
+        foreach (int part in Enumerable.Range(0, _ticks.Length).OrderByDescending(i => _ticks[i]).Take(3))
+        {
+            long micros = (long)(_ticks[part] / s_ticksAMicro);
+            if (micros < took / 10) break;
+            text.Append(between).Append(CultureInfo.InvariantCulture, $"{s_names[part]} {micros / 1000} ms");
+            between = ", ";
+        }
+        long waited = ran < 0 ? 0 : now - _sampledAt - ran - paused, journal = (long)(_ticks[(int)TurnPart.Journal] / s_ticksAMicro);
+        if (paused >= 1000) text.Append(CultureInfo.InvariantCulture, $"; garbage collection paused it for {paused / 1000} ms");
+        if (waited < took / 2) return text.ToString();
+        if (journal >= took / 2) return text.Append("; its disk is slow").ToString();
+        text.Append(CultureInfo.InvariantCulture, $"; it waited {Math.Min(waited, took) / 1000} ms for a processor: ");
+        return text.Append("the machine is overloaded, or stopped this process").ToString();
+    }
+}

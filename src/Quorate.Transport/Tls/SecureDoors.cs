@@ -1,0 +1,159 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using Quorate.Wire.Tls;
+
+namespace Quorate.Transport.Sockets;
+
+/// <summary>
+/// The doors of a network behind TLS. Accepting, dialling and handshakes are done on tasks: the strand gets a connection when it stands,
+/// and nobody who cannot greet costs it anything.
+/// </summary>
+/// <param name="network">Whose strand serves the connections.</param>
+/// <param name="certificates">Of this end.</param>
+/// <param name="asked">What whoever connects has to show.</param>
+/// <param name="notes">Hears who was refused, and why.</param>
+internal sealed class SecureDoors(SocketNetwork network, Certificates certificates, AskedCertificate asked, HandshakeNotes notes) : INetwork
+{
+    /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
+    private const int Strangers = 256;
+    private const int PatienceMillis = 5_000, PauseMillis = 100;
+
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
+    {
+        var socket = Endpoints.Listen(address);
+        network.Tap?.Listening(accept);
+        var side = network.Secure;
+        side.End.Register(socket.Dispose);
+        _ = Task.Run(() => AcceptAllAsync(socket, accept, side));
+        return Endpoints.Text(socket.LocalEndPoint);
+    }
+
+    public Connection Connect(string address, IConnectionOwner owner)
+    {
+        var (host, port) = Endpoints.Split(address);
+        var connection = network.Secure.NewConnection(notes, "");
+        network.Dialling(connection, owner);
+        _ = Task.Run(() => DialAsync(host, port, connection));
+        return connection;
+    }
+
+    public void FlushPeers() => network.FlushPeers();
+
+    private async Task AcceptAllAsync(Socket listener, Func<Connection, IConnectionOwner?> accept, SecureSide side)
+    {
+        var places = new SemaphoreSlim(Strangers);
+        while (!side.End.IsCancellationRequested)
+        {
+            await places.WaitAsync().ConfigureAwait(false);
+            try
+            {
+                var socket = await listener.AcceptAsync(side.End).ConfigureAwait(false);
+                _ = Task.Run(() => GreetAsync(socket, accept, side, places));
+                continue;
+            }
+            catch (SocketException failed)
+            {
+                notes.Say("", "no connection can be accepted: " + failed.Message);
+                await Task.Delay(PauseMillis).ConfigureAwait(false);
+            }
+            catch (Exception over) when (over is OperationCanceledException or ObjectDisposedException)
+            {
+                return; // the network ended
+            }
+            places.Release();
+        }
+    }
+
+    private async Task GreetAsync(Socket socket, Func<Connection, IConnectionOwner?> accept, SecureSide side, SemaphoreSlim places)
+    {
+        string from = "";
+        try
+        {
+            from = Endpoints.Text(socket.RemoteEndPoint);
+            // it was born of a listener that does not block, and a stream wants one that may
+            (socket.Blocking, socket.NoDelay) = (true, true);
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(side.End);
+            patience.CancelAfter(PatienceMillis);
+            var stream = await TlsHandshake.AcceptAsync(socket, certificates, asked, patience.Token).ConfigureAwait(false);
+            string shown = (stream.RemoteCertificate as X509Certificate2)?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
+            network.Post(() =>
+            {
+                var connection = side.NewConnection(notes, from, shown);
+                connection.Opened(stream);
+                network.Accepted(connection, accept);
+            });
+        }
+        catch (TlsException refused)
+        {
+            // A port check says nothing and goes: nobody has to look.
+            if (!side.End.IsCancellationRequested) notes.Say(from, refused.Message, refused.Message == TlsWords.Silent ? 0 : 2);
+        }
+        catch (SocketException gone)
+        {
+            notes.Say(from, gone.Message, 0);
+        }
+        finally
+        {
+            places.Release();
+        }
+    }
+
+    private async Task DialAsync(string host, int port, SecureConnection connection)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(network.Secure.End);
+        patience.CancelAfter(PatienceMillis);
+        string failure = "the name has no address";
+        try
+        {
+            var found = IPAddress.TryParse(host, out var number) ? [new IPEndPoint(number, port)]
+                : await Endpoints.ResolveAsync(host, port, patience.Token).ConfigureAwait(false);
+            foreach (var endPoint in found)
+            {
+                if (await TryAsync(host, endPoint, patience.Token).ConfigureAwait(false) is var (stream, why) && stream is not null)
+                {
+                    network.Post(() => Conclude(connection, stream));
+                    return;
+                }
+                failure = why;
+            }
+        }
+        catch (NetworkException unknown)
+        {
+            failure = unknown.Message;
+        }
+        network.Post(() => connection.Break(failure));
+    }
+
+    private async Task<(SslStream? Stream, string Why)> TryAsync(string host, IPEndPoint endPoint, CancellationToken patience)
+    {
+        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(endPoint, patience).ConfigureAwait(false);
+            return (await TlsHandshake.ConnectAsync(socket, host, certificates.Present, patience).ConfigureAwait(false), "");
+        }
+        catch (TlsException refused)
+        {
+            return (null, "TLS: " + refused.Message);
+        }
+        catch (Exception failed) when (failed is SocketException or OperationCanceledException)
+        {
+            socket.Dispose();
+            return (null, failed is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "connection refused"
+                : failed is SocketException ? failed.Message : "no answer");
+        }
+    }
+
+    private static void Conclude(SecureConnection connection, SslStream stream)
+    {
+        if (connection.Closed)
+        {
+            stream.Dispose();
+            return;
+        }
+        connection.Opened(stream);
+        connection.ConnectedNow();
+    }
+}

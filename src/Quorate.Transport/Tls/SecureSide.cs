@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+
+namespace Quorate.Transport.Sockets;
+
+/// <summary>
+/// What a poll set is for plain sockets: the TLS connections of a network, and which of them the strand has to look at. A connection stays
+/// listed while it has something that nobody took, so that one that was held back is looked at again.
+/// </summary>
+internal sealed class SecureSide : IDisposable
+{
+    private readonly SocketNetwork _network;
+    private readonly ConcurrentQueue<SecureConnection> _marked = new();
+    private readonly CancellationTokenSource _end = new();
+    private readonly List<SecureConnection> _open = [];
+    private List<SecureConnection> _ready = [], _now = [];
+
+    public SecureSide(SocketNetwork network)
+    {
+        _network = network;
+        End = _end.Token;
+    }
+
+    /// <summary>The next wait must not sleep.</summary>
+    public bool IsBusy => _ready.Count > 0 || !_marked.IsEmpty;
+
+    /// <summary>Cancelled when the network ends.</summary>
+    public CancellationToken End { get; }
+
+    /// <summary>From any thread.</summary>
+    public void Marked(SecureConnection connection)
+    {
+        _marked.Enqueue(connection);
+        _network.Bell.Ring();
+    }
+
+    public void List(SecureConnection connection)
+    {
+        if (connection.IsListed) return;
+        connection.IsListed = true;
+        _ready.Add(connection);
+    }
+
+    /// <summary>Reads and writes where something can be done.</summary>
+    public void Turn(byte[] buffer)
+    {
+        while (_marked.TryDequeue(out var connection))
+        {
+            connection.Unmark();
+            List(connection);
+        }
+        (_now, _ready) = (_ready, _now);
+        foreach (var connection in _now)
+        {
+            connection.IsListed = false;
+            if (connection.Turn(buffer)) List(connection);
+        }
+        _now.Clear();
+    }
+
+    /// <summary>On the strand; its number is the next one of the network.</summary>
+    public SecureConnection NewConnection(HandshakeNotes notes, string remote, string certificate = "")
+    {
+        var connection = new SecureConnection(_network, this, notes)
+        {
+            Number = _network.NextNumber(), RemoteAddress = remote, Certificate = certificate, Place = _open.Count,
+        };
+        _open.Add(connection);
+        return connection;
+    }
+
+    public void Remove(SecureConnection connection)
+    {
+        // The last one takes the place, so that leaving costs the same however many there are.
+        var last = _open[^1];
+        _open[connection.Place] = last;
+        last.Place = connection.Place;
+        _open.RemoveAt(_open.Count - 1);
+    }
+
+    public void ForEach(Action<object> each)
+    {
+        for (int i = _open.Count - 1; i >= 0; i--) each(_open[i]);
+    }
+
+    public void Dispose()
+    {
+        _end.Cancel();
+        _end.Dispose();
+    }
+}

@@ -1,0 +1,272 @@
+using static Quorate.Wire.OperationTraits;
+
+namespace Quorate.Wire;
+
+/// <summary>
+/// Lists every request that a typed, message, gossip or HTTP client can send, with the permission and the space that it needs
+/// (docs/design/access.md). A member refuses a request that has no row, so a new operation starts here.
+/// </summary>
+internal static class OperationTable
+{
+    private const int Paths = (int)RequestPath.Http + 1, Codes = byte.MaxValue + 1;
+
+    public static IReadOnlyList<Operation> All { get; } = new Builder().Build();
+
+    private static readonly Operation?[]?[] s_index = Index();
+
+    private static readonly ILookup<string, Operation> s_routes =
+        All.Where(static row => row.Path == RequestPath.Http).ToLookup(static row => row.Route, StringComparer.Ordinal);
+
+    /// <summary>Gets the rows of an HTTP route, one for each method. There are none if this release has no such route.</summary>
+    public static IEnumerable<Operation> OfRoute(string route) => s_routes[route];
+
+    /// <summary>Finds the row of a typed, message or gossip request.</summary>
+    /// <returns>The row, or <see langword="null"/> if this release has no such operation.</returns>
+    public static Operation? Find(RequestPath path, PrimitiveKind kind, byte code) => s_index[SlotOf(path, kind)]?[code];
+
+    /// <summary>Gets the word for a kind of primitive that audit lines and refusals use.</summary>
+    public static string NameOf(PrimitiveKind kind) =>
+        kind == MessageLimits.Kind ? "topic" : kind == PeerLine.Kind ? "peers" : kind.ToString().ToLowerInvariant();
+
+    private static int SlotOf(RequestPath path, PrimitiveKind kind) => (int)path * Codes + (path == RequestPath.Gossip ? 0 : (int)kind);
+
+    private static Operation?[]?[] Index()
+    {
+        var index = new Operation?[]?[Paths * Codes];
+        foreach (var row in All.Where(static row => row.Path != RequestPath.Http))
+            (index[SlotOf(row.Path, row.Kind)] ??= new Operation?[Codes])[row.Code] = row;
+        return index;
+    }
+
+    private sealed class Builder
+    {
+        private readonly List<Operation> _rows = [];
+        private PrimitiveKind _kind;
+
+        public List<Operation> Build()
+        {
+            Of(() => Command(0, "confirm", Permission.None, RoomNeed.None), PrimitiveKind.Session);
+            Of(Lines, PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, PrimitiveKind.Election);
+            Of(Leases, PrimitiveKind.Lock);
+            Of(() => Command((byte)LineOperation.Share, "share", Permission.None, RoomNeed.None), PrimitiveKind.ReaderWriterLock);
+            Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
+                PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree);
+            Of(() => Ask((byte)DataOperation.Family, "family", Permission.ReadOrWrite, Fenced), PrimitiveKind.Map);
+            Of(Countdowns, PrimitiveKind.Countdown);
+            Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);
+            Of(() => Queues(InTransaction), PrimitiveKind.WorkQueue);
+            Of(() => Queues(None), PrimitiveKind.Queue);
+            Of(Barriers, PrimitiveKind.Barrier);
+            Of(Transactions, PrimitiveKind.Transaction);
+            Of(Own, PrimitiveKind.Own);
+            Of(Groups, PrimitiveKind.Groups);
+            Of(Peers, PeerLine.Kind);
+            Of(Messages, MessageLimits.Kind);
+            Gossip();
+            HttpMonitoring();
+            HttpData();
+            HttpAdministration();
+            return _rows;
+        }
+
+        private void Lines()
+        {
+            Command((byte)LineOperation.Join, "join", Permission.Hold, RoomNeed.Reserve);
+            Command((byte)LineOperation.Leave, "leave", Permission.None, RoomNeed.None);
+            Ask((byte)LineOperation.Holders, "holders", Permission.ReadOrHold);
+            Watch(Permission.ReadOrHold);
+        }
+
+        private void Leases()
+        {
+            Command((byte)LineOperation.Lease, "lease", Permission.Hold, RoomNeed.None);
+            Command((byte)LineOperation.Renew, "renew", Permission.Hold, RoomNeed.None);
+            Command((byte)LineOperation.Return, "return", Permission.Hold, RoomNeed.None); // it names a token, which is no secret
+        }
+
+        private void Data(OperationTraits change)
+        {
+            Command((byte)DataOperation.Change, "change", Permission.Write, RoomNeed.None, Fenced | HasChanges | change);
+            Command((byte)DataOperation.Mark, "mark", Permission.ReadOrWrite, RoomNeed.Reserve, Fenced); // fenced reads need it too
+            Ask((byte)DataOperation.Get, "get", Permission.Read, Fenced);
+            Ask((byte)DataOperation.Read, "read", Permission.Read, Fenced);
+            Ask((byte)DataOperation.Count, "count", Permission.Read, Fenced);
+            Watch(Permission.Read);
+        }
+
+        private void Countdowns()
+        {
+            Data(InTransaction);
+            Command((byte)CountdownOperation.Signal, "signal", Permission.Write, RoomNeed.Data, Fenced);
+            Command((byte)CountdownOperation.Reset, "reset", Permission.Write, RoomNeed.Data, Fenced);
+        }
+
+        private void Records()
+        {
+            Data(None);
+            Command((byte)RecordOperation.Append, "append", Permission.Write, RoomNeed.Data, Fenced);
+        }
+
+        private void Queues(OperationTraits add)
+        {
+            Command((byte)QueueOperation.Take, "take", Permission.Write, RoomNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Leave, "leave", Permission.None, RoomNeed.None);
+            Command((byte)QueueOperation.Mark, "mark", Permission.ReadOrWrite, RoomNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Add, "add", Permission.Write, RoomNeed.Data, Fenced | add);
+            Command((byte)QueueOperation.Complete, "complete", Permission.Write, RoomNeed.None, Fenced);
+            Command((byte)QueueOperation.Retry, "retry", Permission.Write, RoomNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Extend, "extend", Permission.Write, RoomNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Clear, "clear", Permission.Write, RoomNeed.None, Fenced);
+            Command((byte)QueueOperation.Put, "put", Permission.Write, RoomNeed.Data, Fenced);
+            Ask((byte)QueueOperation.Count, "count", Permission.ReadOrWrite, Fenced);
+            Ask((byte)QueueOperation.Get, "get", Permission.ReadOrWrite, Fenced);
+            Watch(Permission.ReadOrWrite);
+        }
+
+        private void Barriers()
+        {
+            Command((byte)BarrierOperation.Arrive, "arrive", Permission.Write, RoomNeed.Reserve);
+            Command((byte)BarrierOperation.Leave, "leave", Permission.None, RoomNeed.None);
+            Watch(Permission.ReadOrWrite);
+        }
+
+        private void Transactions()
+        {
+            Command((byte)TransactionOperation.Run, "run", Permission.None, RoomNeed.None, HasParts);
+            Command((byte)TransactionOperation.Prepare, "prepare", Permission.SomeData, RoomNeed.Reserve, HasParts | Holds);
+            Command((byte)TransactionOperation.Finish, "finish", Permission.None, RoomNeed.None);
+            Command((byte)TransactionOperation.Begin, "begin", Permission.SomeData, RoomNeed.None);
+            Command((byte)TransactionOperation.Decide, "decide", Permission.SomeData, RoomNeed.None, HasParts | Holds);
+            Command((byte)TransactionOperation.Settle, "settle", Permission.None, RoomNeed.None);
+            Command((byte)TransactionOperation.Ask, "ask", Permission.None, RoomNeed.None);
+            Command((byte)TransactionOperation.Reserve, "reserve", Permission.None, RoomNeed.None, HasParts | PartsOnlyName | Holds);
+            Command((byte)TransactionOperation.Release, "release", Permission.None, RoomNeed.None);
+            MemberOnly((byte)TransactionOperation.Resolve, "resolve");
+            MemberOnly((byte)TransactionOperation.Finished, "finished");
+        }
+
+        private void Own()
+        {
+            Command((byte)OwnOperation.Ask, "ask", Permission.Write, RoomNeed.Data, Fenced);
+            Watch(Permission.Read);
+        }
+
+        /// <summary>Every client may read the catalogue, because it needs it to find the partition of a name.</summary>
+        private void Groups()
+        {
+            Command((byte)GroupOperation.Create, "create", Permission.Manage, RoomNeed.Data, NamesGroup);
+            Command((byte)GroupOperation.Delete, "delete", Permission.Manage, RoomNeed.None, NamesGroup);
+            Command((byte)GroupOperation.Balance, "balance", Permission.Manage, RoomNeed.Reserve);
+            Command((byte)GroupOperation.Promote, "promote", Permission.Manage, RoomNeed.Reserve, NamesGroup);
+            Command((byte)GroupOperation.SetReplicas, "setreplicas", Permission.Manage, RoomNeed.Reserve, NamesGroup);
+            Ask((byte)GroupOperation.Read, "read", Permission.None);
+            Watch(Permission.None);
+            MemberOnly((byte)GroupOperation.Offer, "offer");
+            MemberOnly((byte)GroupOperation.Ready, "ready");
+            MemberOnly((byte)GroupOperation.Over, "over");
+            MemberOnly((byte)GroupOperation.Forget, "forget");
+            MemberOnly((byte)GroupOperation.View, "view");
+            MemberOnly((byte)GroupOperation.Move, "move");
+            MemberOnly((byte)GroupOperation.Moved, "moved");
+            MemberOnly((byte)GroupOperation.Stray, "stray");
+            MemberOnly((byte)GroupOperation.Drain, "drain");
+            MemberOnly((byte)GroupOperation.Explain, "explain");
+            MemberOnly((byte)GroupOperation.Lost, "lost");
+            MemberOnly((byte)GroupOperation.Renew, "renew");
+            MemberOnly((byte)GroupOperation.Epoch, "epoch");
+            MemberOnly((byte)GroupOperation.BeginAnew, "beginanew");
+            MemberOnly((byte)GroupOperation.Abandon, "abandon");
+        }
+
+        private void Peers()
+        {
+            Ask((byte)PeerOperation.Say, "say", Permission.None);
+            Ask((byte)PeerOperation.Watch, "list", Permission.None);
+            Ask((byte)PeerOperation.Addresses, "addresses", Permission.None);
+        }
+
+        private void Messages()
+        {
+            Ask((byte)MessageOperation.Publish, "publish", Permission.Write);
+            Ask((byte)MessageOperation.Send, "send", Permission.Write);
+            Ask((byte)MessageOperation.Ask, "ask", Permission.Write);
+            Ask((byte)MessageOperation.Reply, "reply", Permission.Write);
+            Ask((byte)MessageOperation.Take, "take", Permission.ByTopicRole);
+            Ask((byte)MessageOperation.Leave, "leave", Permission.None);
+        }
+
+        private void Gossip()
+        {
+            Gossip(GossipFrame.Read, "read", Permission.Read, RoomNeed.None);
+            Gossip(GossipFrame.List, "list", Permission.Read, RoomNeed.None);
+            Gossip(GossipFrame.Watch, "watch", Permission.Read, RoomNeed.None);
+            Gossip(GossipFrame.Write, "write", Permission.Write, RoomNeed.Data);
+            Gossip(GossipFrame.Remove, "remove", Permission.Write, RoomNeed.None);
+            Gossip(GossipFrame.Add, "add", Permission.ReadAndWrite, RoomNeed.Data);
+        }
+
+        private void HttpMonitoring()
+        {
+            foreach (string route in (string[])["/health", "/health/live", "/health/ready", "/metrics"])
+                Http(route, Permission.None, Probe, HttpVerb.Get, HttpVerb.Head);
+            string[] others = ["/", "/health/safe-to-stop", "/api/status", "/api/members", "/api/groups", "/api/openapi.json"];
+            foreach (string route in others) Http(route, Permission.None, None, HttpVerb.Get, HttpVerb.Head);
+        }
+
+        /// <summary>Space is not checked here: the member's own typed request for the same change has a row that does.</summary>
+        private void HttpData()
+        {
+            const string maps = "/api/maps/{**key}", counters = "/api/counters/{**key}", locks = "/api/locks/{**key}";
+            Http(maps, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http(maps, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
+            Http(counters, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http(counters, Permission.ReadAndWrite, ServesData, HttpVerb.Post);
+            Http(locks, Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http(locks, Permission.Hold, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
+            Http("/registers/{**key}", Permission.None, None, HttpVerb.Get, HttpVerb.Head);
+            Http("/registers/{**key}", Permission.Write, None, HttpVerb.Put, HttpVerb.Delete);
+            Http("/ring", Permission.None, None, HttpVerb.Get);
+            Http("/ring", Permission.Write, None, HttpVerb.Post);
+        }
+
+        private void HttpAdministration()
+        {
+            foreach (string change in (string[])["add", "remove", "keep", "promote", "voters", "accept-loss", "approve"])
+                Http("/api/members/" + change, Permission.Manage, None, HttpVerb.Post);
+            Http("/api/transfer", Permission.Manage, None, HttpVerb.Post);
+            Http("/api/members/keys", Permission.None, None, HttpVerb.Post); // it lists public keys
+        }
+
+        private void Http(string route, Permission permission, OperationTraits traits, params ReadOnlySpan<HttpVerb> verbs)
+        {
+            foreach (var verb in verbs)
+            {
+                string name = "http " + verb.ToString().ToLowerInvariant();
+                _rows.Add(new(RequestPath.Http, default, (byte)verb, name, permission, RoomNeed.None, traits) { Route = route });
+            }
+        }
+
+        private void Of(Action rows, params ReadOnlySpan<PrimitiveKind> kinds)
+        {
+            foreach (var kind in kinds)
+            {
+                _kind = kind;
+                rows();
+            }
+        }
+
+        private void Command(byte code, string name, Permission permission, RoomNeed room, OperationTraits traits = None) =>
+            _rows.Add(new(RequestPath.Command, _kind, code, $"{NameOf(_kind)} {name}", permission, room, traits));
+
+        private void MemberOnly(byte code, string name) => Command(code, name, Permission.MemberOnly, RoomNeed.None);
+
+        private void Ask(byte code, string name, Permission permission, OperationTraits traits = None) =>
+            _rows.Add(new(RequestPath.Ask, _kind, code, $"{NameOf(_kind)} {name}", permission, RoomNeed.None, traits));
+
+        private void Watch(Permission permission) =>
+            _rows.Add(new(RequestPath.Watch, _kind, 0, $"{NameOf(_kind)} watch", permission, RoomNeed.None, None));
+
+        private void Gossip(GossipFrame frame, string name, Permission permission, RoomNeed room) =>
+            _rows.Add(new(RequestPath.Gossip, default, (byte)frame, "gossip " + name, permission, room, None));
+    }
+}

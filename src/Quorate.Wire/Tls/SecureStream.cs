@@ -1,0 +1,181 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Quorate.Wire.Tls;
+
+/// <summary>
+/// A TLS connection that works on tasks: they encrypt, decrypt and wait for the socket. The thread that serves only copies plain bytes in
+/// and out, and never waits. Two pipes stand between them; each takes <see cref="Room"/> bytes, so a slow end holds the other one back.
+/// </summary>
+internal sealed class SecureStream
+{
+    /// <summary>What a call says beside a number of bytes.</summary>
+    public const int WouldBlock = -1, Failed = -2;
+
+    private const int Room = 128 * 1024, RecordBytes = 16 * 1024;
+    private static readonly TimeSpan s_rest = TimeSpan.FromSeconds(10), s_farewell = TimeSpan.FromSeconds(1);
+
+    private readonly SslStream _stream;
+    private readonly Action _ready;
+    private readonly Pipe _in = new(OfRoom(Room)), _out = new(OfRoom(0)); // what waits in the second one is counted here
+    private Task _receiving = Task.CompletedTask, _sending = Task.CompletedTask;
+    private int _waiting, _wantsRoom;
+    private volatile string? _failure;
+
+    /// <param name="stream">Behind its handshake; closed with this.</param>
+    /// <param name="ready">Called on any thread: there may be something to read, or room to write.</param>
+    public SecureStream(SslStream stream, Action ready) => (_stream, _ready) = (stream, ready);
+
+    /// <summary>The certificate that the other end showed; null for none.</summary>
+    public X509Certificate2? Shown => _stream.RemoteCertificate as X509Certificate2;
+
+    /// <summary>The last read took everything: <c>ready</c> is called when there is more.</summary>
+    public bool IsDry { get; private set; }
+
+    /// <summary>It broke, whether or not everything was read.</summary>
+    public bool IsBroken => _failure is not null;
+
+    /// <summary>The words for the last Failed.</summary>
+    public string FailureText => _failure ?? "";
+
+    /// <summary>Once, when whoever hears <c>ready</c> can bear it.</summary>
+    public void Begin()
+    {
+        _receiving = Task.Run(ReceiveAsync);
+        _sending = Task.Run(SendAsync);
+    }
+
+    /// <summary>A count, 0 at the end of the stream, WouldBlock or Failed.</summary>
+    public int Read(Span<byte> into)
+    {
+        IsDry = !_in.Reader.TryRead(out var got);
+        if (IsDry) return WouldBlock;
+        int count = (int)Math.Min(into.Length, got.Buffer.Length);
+        var taken = got.Buffer.Slice(0, count);
+        taken.CopyTo(into);
+        _in.Reader.AdvanceTo(taken.End);
+        if (count > 0)
+        {
+            IsDry = count == got.Buffer.Length && !got.IsCompleted;
+            return count;
+        }
+        IsDry = !got.IsCompleted;
+        return IsDry ? WouldBlock : _failure is null ? 0 : Failed;
+    }
+
+    /// <summary>A count, WouldBlock or Failed. After less than was offered <c>ready</c> is called when there is room.</summary>
+    public int Write(ReadOnlySpan<byte> bytes)
+    {
+        if (_failure is not null) return Failed;
+        int count = Math.Min(bytes.Length, Room - Volatile.Read(ref _waiting));
+        if (count > 0)
+        {
+            _out.Writer.Write(bytes[..count]);
+            Interlocked.Add(ref _waiting, count);
+            var flushed = _out.Writer.FlushAsync(); // it has no bound of its own, so it never waits
+            if (flushed.IsCompletedSuccessfully) _ = flushed.Result;
+        }
+        if (count >= bytes.Length) return count;
+        Interlocked.Exchange(ref _wantsRoom, 1);
+        TellRoom(Volatile.Read(ref _waiting)); // the sender may have been faster than the line above
+        return count > 0 ? count : WouldBlock;
+    }
+
+    /// <summary>Lets it go; with <paramref name="orderly"/>, what was written still arrives.</summary>
+    public void Close(bool orderly)
+    {
+        _in.Reader.Complete();
+        _out.Writer.Complete();
+        if (orderly) _ = EndAsync();
+        else _stream.Dispose();
+    }
+
+    private async Task ReceiveAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false); // an idle connection holds no buffer
+                int count = await _stream.ReadAsync(_in.Writer.GetMemory(RecordBytes)).ConfigureAwait(false);
+                if (count == 0) break;
+                _in.Writer.Advance(count);
+                var flushed = _in.Writer.FlushAsync();
+                _ready();
+                if (!(await flushed.ConfigureAwait(false)).IsCompleted) continue;
+                await HearOutAsync().ConfigureAwait(false);
+                break;
+            }
+        }
+        catch (Exception broken) when (IsOfTheWire(broken))
+        {
+            _failure ??= TlsWords.Of(broken);
+        }
+        finally
+        {
+            await _in.Writer.CompleteAsync().ConfigureAwait(false);
+            _ready();
+        }
+    }
+
+    /// <summary>Nobody reads any more: what still comes is dropped.</summary>
+    private async Task HearOutAsync()
+    {
+        byte[] drop = new byte[RecordBytes];
+        while (await _stream.ReadAsync(drop).ConfigureAwait(false) > 0)
+        {
+        }
+    }
+
+    private async Task SendAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                var filled = await _out.Reader.ReadAsync().ConfigureAwait(false);
+                int count = (int)filled.Buffer.Length;
+                foreach (var piece in filled.Buffer) await _stream.WriteAsync(piece).ConfigureAwait(false);
+                _out.Reader.AdvanceTo(filled.Buffer.End);
+                TellRoom(Interlocked.Add(ref _waiting, -count));
+                if (filled.IsCompleted) break;
+            }
+            await _stream.ShutdownAsync().ConfigureAwait(false);
+        }
+        catch (Exception broken) when (IsOfTheWire(broken))
+        {
+            _failure ??= TlsWords.Of(broken);
+            _ready();
+        }
+        finally
+        {
+            await _out.Reader.CompleteAsync().ConfigureAwait(false);
+        }
+    }
+
+    private static PipeOptions OfRoom(int bytes) => new(
+        pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, minimumSegmentSize: RecordBytes, useSynchronizationContext: false);
+
+    private void TellRoom(int waiting)
+    {
+        if (waiting <= Room / 2 && Interlocked.Exchange(ref _wantsRoom, 0) == 1) _ready();
+    }
+
+    /// <summary>
+    /// Closing with unread bytes resets the connection, and may take from the other end what was sent last: so it is heard out for a
+    /// moment.
+    /// </summary>
+    private async Task EndAsync()
+    {
+        await Task.WhenAny(_sending, Task.Delay(s_rest)).ConfigureAwait(false);
+        await Task.WhenAny(_receiving, Task.Delay(s_farewell)).ConfigureAwait(false);
+        await _stream.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private static bool IsOfTheWire(Exception broken) =>
+        broken is IOException or AuthenticationException or ObjectDisposedException or InvalidOperationException or SocketException;
+}

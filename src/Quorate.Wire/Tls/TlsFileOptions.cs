@@ -1,0 +1,23 @@
+using System.Net.Security;
+
+namespace Quorate.Wire.Tls;
+
+/// <summary>
+/// A client's TLS options that come from files. <see cref="TlsHandshake"/> reads changed files before each connection. Other consumers,
+/// such as an HTTP client, get the certificates that were read first.
+/// </summary>
+internal sealed class TlsFileOptions : SslClientAuthenticationOptions
+{
+    public TlsFileOptions(Certificates certificates)
+    {
+        var first = certificates.Present;
+        (Certificates, ClientCertificateContext, CertificateChainPolicy) = (certificates, first.Context, first.Policy());
+        RemoteCertificateValidationCallback = (stream, shown, chain, errors) =>
+            (LastRefusal = TlsTrust.WhyNot(errors, shown, chain, ((SslStream)stream).TargetHostName, first.Authorities)) is null;
+    }
+
+    public Certificates Certificates { get; }
+
+    /// <summary>Gets why the latest certificate was refused, which the framework's exception omits; null if it was accepted.</summary>
+    public string? LastRefusal { get; private set; }
+}

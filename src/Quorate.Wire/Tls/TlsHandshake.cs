@@ -1,0 +1,139 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Quorate.Wire.Tls;
+
+/// <summary>Whether whoever connects has to show a certificate.</summary>
+internal enum AskedCertificate : byte
+{
+    None,
+
+    /// <summary>One that is shown must be good.</summary>
+    Want,
+    Need,
+}
+
+/// <summary>
+/// The beginning of a TLS connection, on tasks. A failure is a <see cref="TlsException"/> that says in an operator's words what the other
+/// end did.
+/// </summary>
+internal static class TlsHandshake
+{
+    private const byte Greeting = 0x16;
+    private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
+
+    /// <summary>Somebody connected. On a failure the socket is closed.</summary>
+    public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, AskedCertificate asked,
+        CancellationToken patience)
+    {
+        try
+        {
+            byte[] first = new byte[1];
+            int count = await socket.ReceiveAsync(first, SocketFlags.Peek, patience).ConfigureAwait(false);
+            if (count == 0) throw new TlsException(TlsWords.Silent);
+            if (first[0] != Greeting) throw new TlsException(TlsWords.Plain);
+        }
+        catch (Exception failed)
+        {
+            socket.Dispose();
+            throw Told(failed, null);
+        }
+        return await AcceptAsync(new NetworkStream(socket, ownsSocket: true), certificates, asked, patience).ConfigureAwait(false);
+    }
+
+    /// <summary>The same over whatever carries the bytes. On a failure that is closed.</summary>
+    public static async Task<SslStream> AcceptAsync(Stream wire, Certificates certificates, AskedCertificate asked,
+        CancellationToken patience)
+    {
+        var stream = new SslStream(wire);
+        string? refused = null;
+        try
+        {
+            var identity = certificates.Present;
+            await stream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = identity.Context, EnabledSslProtocols = Versions, CertificateChainPolicy = identity.Policy(),
+                ClientCertificateRequired = asked != AskedCertificate.None, CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
+                {
+                    if (shown is null && asked != AskedCertificate.Need) return true;
+                    return (refused = TlsTrust.WhyNot(errors, shown, chain, "", identity.Authorities)) is null;
+                },
+            }, patience).ConfigureAwait(false);
+            return stream;
+        }
+        catch (Exception failed)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            throw Told(failed, refused);
+        }
+    }
+
+    /// <summary>
+    /// We connected. <paramref name="options"/> may name a callback of its own, which judges then. On a failure the wire is closed.
+    /// </summary>
+    /// <param name="wire">Connected.</param>
+    /// <param name="host">Whom the other end's certificate has to name.</param>
+    /// <param name="options">Of the caller; copied.</param>
+    /// <param name="patience">Ends it.</param>
+    public static Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
+        CancellationToken patience) => options is TlsFileOptions files
+        ? ConnectAsync(wire, host, files.Certificates.Refresh(), patience) : ConnectAsync(wire, host, options, null, patience);
+
+    public static Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
+        CancellationToken patience) => ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, options, patience);
+
+    /// <summary>The same with a certificate and authorities that were read from files.</summary>
+    public static Task<SslStream> ConnectAsync(Socket socket, string host, TlsIdentity identity, CancellationToken patience) =>
+        ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, identity, patience);
+
+    private static Task<SslStream> ConnectAsync(Stream wire, string host, TlsIdentity identity, CancellationToken patience) =>
+        ConnectAsync(wire, host,
+            new SslClientAuthenticationOptions { ClientCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy() },
+            identity.Authorities, patience);
+
+    private static async Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
+        X509Certificate2Collection? authorities, CancellationToken patience)
+    {
+        var stream = new SslStream(wire);
+        string? refused = null;
+        try
+        {
+            string named = string.IsNullOrEmpty(options.TargetHost) ? host : options.TargetHost;
+            var judge = options.RemoteCertificateValidationCallback;
+            await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+            {
+                TargetHost = named,
+                EnabledSslProtocols = options.EnabledSslProtocols == SslProtocols.None ? Versions : options.EnabledSslProtocols,
+                ClientCertificates = options.ClientCertificates, ClientCertificateContext = options.ClientCertificateContext,
+                LocalCertificateSelectionCallback = options.LocalCertificateSelectionCallback,
+                CertificateChainPolicy = options.CertificateChainPolicy,
+                CertificateRevocationCheckMode = options.CertificateRevocationCheckMode,
+                CipherSuitesPolicy = options.CipherSuitesPolicy, EncryptionPolicy = options.EncryptionPolicy,
+                RemoteCertificateValidationCallback = (sender, shown, chain, errors) =>
+                {
+                    if (judge is not null && judge(sender, shown, chain, errors)) return true;
+                    refused = TlsTrust.WhyNot(errors, shown, chain, named, authorities)
+                        ?? (judge is null ? null : "its certificate is refused by the program's own check");
+                    return refused is null;
+                },
+            }, patience).ConfigureAwait(false);
+            return stream;
+        }
+        catch (Exception failed)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            throw Told(failed, refused);
+        }
+    }
+
+    private static TlsException Told(Exception failed, string? refused) => failed switch
+    {
+        TlsException told => told,
+        _ when refused is not null => new TlsException(refused, failed),
+        OperationCanceledException => new TlsException(TlsWords.Late, failed),
+        _ => new TlsException(TlsWords.Of(failed), failed),
+    };
+}

@@ -1,0 +1,149 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Quorate.Wire.Tls;
+
+/// <summary>What was read from <see cref="TlsFiles"/>: the own certificate with its key, and the authorities.</summary>
+internal sealed class TlsIdentity
+{
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1", ClientAuth = "1.3.6.1.5.5.7.3.2";
+
+    private TlsIdentity(X509Certificate2? own, X509Certificate2Collection between, X509Certificate2Collection? authorities)
+    {
+        (Own, Authorities) = (own, authorities);
+        Context = own is null ? null : SslStreamCertificateContext.Create(own, between, offline: true);
+    }
+
+    /// <summary>Null: none was named.</summary>
+    public X509Certificate2? Own { get; }
+
+    /// <summary>The same with what stands between it and its authority, ready to be shown.</summary>
+    public SslStreamCertificateContext? Context { get; }
+
+    /// <summary>Null: those that the system knows.</summary>
+    public X509Certificate2Collection? Authorities { get; }
+
+    /// <summary>Whether the extended key usage of the own certificate, if it has one, allows both ends of a connection.</summary>
+    public bool IsForServersAndClients => Own?.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usage
+        || usage.EnhancedKeyUsages.Cast<Oid>().Count(static oid => oid.Value is ServerAuth or ClientAuth) == 2;
+
+    /// <summary>Whether the authorities include both an intermediate and the authority that issued it.</summary>
+    public bool TrustsRootOfIntermediate =>
+        Authorities is { } all && all.Any(c => c.Issuer != c.Subject && all.Any(issuer => issuer.Subject == c.Issuer));
+
+    /// <summary>How the other end's certificate is judged.</summary>
+    public X509ChainPolicy Policy()
+    {
+        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+        if (Authorities is null) return policy;
+        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        policy.CustomTrustStore.AddRange(Authorities);
+        return policy;
+    }
+
+    /// <summary>Throws <see cref="TlsException"/>.</summary>
+    public static TlsIdentity Read(TlsFiles files)
+    {
+        var between = new X509Certificate2Collection();
+        try
+        {
+            var own = files.Certificate.Length == 0 ? null : ReadOwn(files, between);
+            return new TlsIdentity(own, between, files.Authority.Length == 0 ? null : ReadAuthorities(files));
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            // The files are read more than once, and may be replaced in between.
+            throw new TlsException($"{string.Join(", ", files.Paths)} cannot be read: {no.Message}", no);
+        }
+    }
+
+    private static X509Certificate2 ReadOwn(TlsFiles files, X509Certificate2Collection between)
+    {
+        byte[] bytes = Bytes(files.Certificate);
+        try
+        {
+            var own = IsPem(bytes) ? ReadPem(files, between) : ReadPkcs12(files, bytes, between);
+            // Windows cannot show a certificate whose key stands in no store.
+            return OperatingSystem.IsWindows()
+                ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;
+        }
+        catch (Exception no) when (no is CryptographicException or ArgumentException)
+        {
+            throw new TlsException($"{files.Certificate}: {Why(files, bytes, no)}", no);
+        }
+    }
+
+    private static X509Certificate2 ReadPem(TlsFiles files, X509Certificate2Collection between)
+    {
+        string key = files.Key.Length > 0 ? files.Key : files.Certificate;
+        if (!Text(key).Contains("PRIVATE KEY-----", StringComparison.Ordinal))
+            throw new TlsException(files.Key.Length == 0 ? $"{key} has no private key: name the file that has it"
+                : $"{key} is no private key in PEM");
+        between.ImportFromPemFile(files.Certificate);
+        if (between.Count > 0) between.RemoveAt(0);
+        return files.Password.Length > 0 && Text(key).Contains("ENCRYPTED", StringComparison.Ordinal)
+            ? X509Certificate2.CreateFromEncryptedPemFile(files.Certificate, files.Password, key)
+            : X509Certificate2.CreateFromPemFile(files.Certificate, key);
+    }
+
+    private static X509Certificate2 ReadPkcs12(TlsFiles files, byte[] bytes, X509Certificate2Collection between)
+    {
+        var all = X509CertificateLoader.LoadPkcs12Collection(bytes, files.Password);
+        var own = all.FirstOrDefault(static c => c.HasPrivateKey) ?? throw new TlsException($"{files.Certificate} has no private key");
+        between.AddRange(all.Where(c => c != own).ToArray());
+        return own;
+    }
+
+    private static X509Certificate2Collection ReadAuthorities(TlsFiles files)
+    {
+        byte[] bytes = Bytes(files.Authority);
+        var found = new X509Certificate2Collection();
+        try
+        {
+            if (IsPem(bytes)) found.ImportFromPemFile(files.Authority);
+            else if (IsJavas(bytes)) throw new TlsException($"{files.Authority}: {JavaOnly}");
+            else found = X509CertificateLoader.LoadPkcs12Collection(bytes, files.AuthorityPassword);
+        }
+        catch (CryptographicException no)
+        {
+            throw new TlsException($"{files.Authority}: no authority can be read from it: {no.Message}", no);
+        }
+        return found.Count > 0 ? found : throw new TlsException($"{files.Authority} has no certificate of an authority");
+    }
+
+    private const string JavaOnly = "this is Java's own format (JKS), which only Java reads: "
+        + "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12 makes one for everybody";
+
+    private static string Why(TlsFiles files, byte[] bytes, Exception no)
+    {
+        if (IsJavas(bytes)) return JavaOnly;
+        if (no is CryptographicException && !IsPem(bytes))
+            return files.Password.Length == 0 ? "it is no PEM; if it is PKCS12, it needs its password"
+                : "it is no PKCS12 file, or the password is wrong";
+        if (no.Message.Contains("match", StringComparison.OrdinalIgnoreCase))
+            return $"the key in {files.Key} belongs to another certificate";
+        return files.Password.Length == 0
+            && Text(files.Key.Length > 0 ? files.Key : files.Certificate).Contains("ENCRYPTED", StringComparison.Ordinal)
+            ? "its key needs a password" : "it cannot be used: " + no.Message;
+    }
+
+    private static bool IsPem(ReadOnlySpan<byte> bytes) => bytes.IndexOf("-----BEGIN"u8) >= 0;
+
+    private static bool IsJavas(ReadOnlySpan<byte> bytes) => bytes.StartsWith((ReadOnlySpan<byte>)[0xfe, 0xed, 0xfe, 0xed]);
+
+    private static string Text(string path) => System.Text.Encoding.Latin1.GetString(Bytes(path));
+
+    private static byte[] Bytes(string path)
+    {
+        try
+        {
+            return File.ReadAllBytes(path);
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            throw new TlsException(no is FileNotFoundException or DirectoryNotFoundException ? $"there is no file {path}"
+                : $"{path} cannot be read: {no.Message}", no);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Quorate.Wire.Tls;
+
+/// <summary>Decides whether the certificate of the other end is trusted. Corrects the framework's verdict in two cases.</summary>
+internal static class TlsTrust
+{
+    private const X509ChainStatusFlags NoTrustedRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
+
+    /// <summary>Returns why the certificate is refused, or null if it is trusted.</summary>
+    /// <param name="errors">What the framework found.</param>
+    /// <param name="shown">The certificate.</param>
+    /// <param name="chain">The chain that the framework built.</param>
+    /// <param name="host">The name or address that was dialed; empty at the accepting end.</param>
+    /// <param name="authorities">The configured authorities; null if the framework's trust applies.</param>
+    public static string? WhyNot(
+        SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host, X509Certificate2Collection? authorities)
+    {
+        // The framework trusts only self-signed authorities. Above a listed intermediate the root may be missing, or not listed.
+        var faults = X509ChainStatusFlags.NoError;
+        foreach (var status in chain?.ChainStatus ?? []) faults |= status.Status;
+        bool reaches = chain is not null && authorities is not null && ReachesAuthority(chain, authorities);
+        Mutants.Swap(Mutant.AnyRootTrusted, ref reaches, true);
+        if (reaches)
+        {
+            faults &= ~NoTrustedRoot;
+            if (faults == X509ChainStatusFlags.NoError) errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
+        }
+        if (shown is X509Certificate2 certificate && OmitsAddress(certificate, host))
+            errors |= SslPolicyErrors.RemoteCertificateNameMismatch;
+        return TlsWords.WhyNot(errors, shown, faults, host);
+    }
+
+    /// <summary>Returns whether the chain passes through a listed authority, and is not broken below it.</summary>
+    private static bool ReachesAuthority(X509Chain chain, X509Certificate2Collection authorities)
+    {
+        foreach (var element in chain.ChainElements)
+        {
+            if (authorities.Any(a => a.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span))) return true;
+            if (element.ChainElementStatus.Any(static s => (s.Status & NoTrustedRoot) != 0)) return false;
+        }
+        return false;
+    }
+
+    /// <summary>The framework accepts an IP address in the common name, even if the alternative names list only other hosts.</summary>
+    private static bool OmitsAddress(X509Certificate2 certificate, string host) =>
+        IPAddress.TryParse(host, out var address)
+        && certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault() is { } names
+        && !names.EnumerateIPAddresses().Any(a => a.GetAddressBytes().AsSpan().SequenceEqual(address.GetAddressBytes()))
+        && !names.EnumerateDnsNames().Contains(host);
+}

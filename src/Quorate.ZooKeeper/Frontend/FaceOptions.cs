@@ -1,0 +1,63 @@
+using Quorate.Runtime.Frontends;
+
+namespace Quorate.ZooKeeper;
+
+/// <summary>Settings of the client port; those that ZooKeeper has carry its names (DESIGN §8).</summary>
+internal sealed class FaceOptions : ServingLimits
+{
+    /// <summary>user:BASE64 of the digest identity that no access list binds; empty: there is none.</summary>
+    public string SuperDigest { get; init; } = "";
+
+    /// <summary>createTTL and createContainer; off, createTTL is Unimplemented (zookeeper.md §1.4).</summary>
+    public bool ExtendedTypesEnabled { get; init; } = true;
+
+    /// <summary>
+    /// Four-letter words that are answered, separated by commas; `*` for all. Empty: all, but on an address that others reach not those
+    /// that cost much or reset figures (wchc, wchp, crst, srst).
+    /// </summary>
+    public string FourLetterWords { get; init; } = "";
+
+    /// <summary>Bytes of the largest frame (jute.maxbuffer).</summary>
+    public int MaxRequestBytes { get; init; } = Limits.MaxRequestBytes;
+
+    /// <summary>What `srvr`, `mntr` and `envi` call us: the ZooKeeper whose answers these are, then our own name.</summary>
+    public string VersionText { get; init; } = "3.9.5-quorate-0.2.0, built on 2026-12-26 00:00 UTC";
+
+    /// <summary>HOST:PORT of the client port, for `conf`.</summary>
+    public string ClientAddress { get; init; } = "127.0.0.1:2181";
+
+    /// <summary>The port for clients with TLS, for `conf`; -1: there is none.</summary>
+    public int SecurePort { get; init; } = -1;
+
+    /// <summary>HOST:PORT on which clients with TLS connect; empty if there is none.</summary>
+    public string SecureAddress { get; init; } = "";
+
+    /// <summary>For `conf`.</summary>
+    public string DataDirectory { get; init; } = "";
+
+    /// <summary>Makes the identity user:BASE64 of user:password. A flight recorder hands it over as a door's answer, so that no password stands in a record.</summary>
+    public Func<string, string> Digest { get; init; } = ZooKeeperConnection.DigestOf;
+}
+
+/// <summary>What four-letter words tell of the member behind the face.</summary>
+internal interface IMemberFigures
+{
+    /// <summary>standalone, leader, follower or observer.</summary>
+    string Mode { get; }
+
+    ulong Term { get; }
+    long UptimeMillis { get; }
+
+    /// <summary>HOST:PORT on which clients connect, as it was bound.</summary>
+    string ClientAddress { get; }
+
+    /// <summary>Bytes of disk that snapshots take, the room that is kept for the next one included; and those of the log.</summary>
+    long SnapshotBytes { get; }
+    long JournalBytes { get; }
+
+    /// <summary>More lines for `mntr`: key without `zk_`, and value.</summary>
+    void AddTo(List<KeyValuePair<string, string>> lines);
+
+    /// <summary>What `conf` tells of an ensemble beside its members.</summary>
+    void AddConfiguration(List<KeyValuePair<string, string>> lines);
+}

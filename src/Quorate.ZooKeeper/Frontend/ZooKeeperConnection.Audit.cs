@@ -1,0 +1,80 @@
+using System.Globalization;
+using System.Text;
+using Quorate.Primitives.Tree;
+using Quorate.Runtime.Frontends;
+
+namespace Quorate.ZooKeeper;
+
+/// <summary>Writes as the audit log tells them.</summary>
+internal sealed partial class ZooKeeperConnection
+{
+    private const int NamedPaths = 16, RefusedPathBytes = 1024;
+    private readonly AuditedClient? _audited;
+
+    /// <summary>What the certificate names, or the first identity that is no address.</summary>
+    private string Who
+    {
+        get
+        {
+            if (_connection.Certificate.Length > 0) return IAudit.NameOf(_connection.Certificate);
+            var identities = Identities.Read(_identities);
+            while (identities.Next())
+                if (!identities.Scheme.SequenceEqual("ip"u8)) return $"{Encoding.UTF8.GetString(identities.Scheme)}:{UserOf(identities.Id)}";
+            return "";
+        }
+    }
+
+    /// <summary>Of a digest identity the user alone: what follows is made of his password.</summary>
+    private static string UserOf(ReadOnlySpan<byte> id)
+    {
+        int colon = id.IndexOf((byte)':');
+        return Encoding.UTF8.GetString(colon < 0 ? id : id[..colon]);
+    }
+
+    /// <summary>A write that was taken, as the tree will read it.</summary>
+    private void Audit(ReadOnlySpan<byte> request)
+    {
+        var r = new ByteReader(request);
+        r.Sized();
+        var op = (TreeOp)r.Byte();
+        if (op != TreeOp.Multi)
+        {
+            _audited!.Begin(Who, NameOf(op), Encoding.UTF8.GetString(r.Sized()));
+            return;
+        }
+        var parts = new List<string>();
+        int count = r.Int32();
+        for (int i = 0; i < Math.Min(count, NamedPaths) && r.Ok; i++)
+        {
+            var part = SubRequest.Read((TreeOp)r.Byte(), ref r);
+            parts.Add($"{NameOf(part.Op)} {Encoding.UTF8.GetString(part.Path)}");
+        }
+        if (count > NamedPaths) parts.Add(string.Create(CultureInfo.InvariantCulture, $"and {count - NamedPaths} more"));
+        _audited!.Begin(Who, NameOf(op), string.Join(", ", parts));
+    }
+
+    /// <summary>Records a write that this member refused before it was numbered. The paths of a multi are not decoded.</summary>
+    private void AuditRefused(int op, JuteReader body, int error)
+    {
+        _face.Scratch.Clear();
+        var path = op == OpCode.Multi ? default : body.String(_face.Scratch, out _);
+        string reason = error == ErrorCode.SystemError ? "the disks or the memory are full" : "the request is malformed or too large";
+        string name = Encoding.UTF8.GetString(path[..Math.Min(path.Length, RefusedPathBytes)]);
+        _audited!.Refuse(Who, NameOf((TreeOp)op), name, IAudit.Refused + reason);
+    }
+
+    /// <summary>As ZooKeeper writes them: setData, createTtl.</summary>
+    private static string NameOf(TreeOp op)
+    {
+        string name = op.ToString();
+        return char.ToLowerInvariant(name[0]) + name[1..];
+    }
+
+    private void Audited(ReadOnlySpan<byte> record, long zxid)
+    {
+        var result = new TreeResult(record);
+        int error = result.Error;
+        while (result.IsMulti && result.Failed && error is 0 or -2 && result.Next()) error = result.Error;
+        _audited!.End(error == 0 ? IAudit.Done : string.Create(CultureInfo.InvariantCulture, $"error {error}"), zxid);
+    }
+}

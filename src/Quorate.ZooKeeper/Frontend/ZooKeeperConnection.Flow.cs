@@ -1,0 +1,121 @@
+using Quorate.Runtime.Frontends;
+
+namespace Quorate.ZooKeeper;
+
+/// <summary>
+/// What a connection may do now (sessions.md §7.2), beyond what every client's connection does: answers that are made in slices.
+/// </summary>
+internal sealed partial class ZooKeeperConnection
+{
+    /// <summary>
+    /// A slice for a client that has read everything, however little room the member has: else nobody would ever be served when others do
+    /// not read.
+    /// </summary>
+    private const int LeastSlice = 16 * 1024;
+
+    private LongAnswer? _long, _last;
+
+    /// <summary>Where the next bytes for the client go: behind the last answer that is being made.</summary>
+    private ByteWriter Out => _last?.Behind ?? _connection.Output;
+
+    private protected override bool IsBehind => _long is not null;
+
+    private protected override long BehindBytes
+    {
+        get
+        {
+            long bytes = 0;
+            for (var answer = _long; answer is not null; answer = answer.Next) bytes += answer.Behind.Length;
+            return bytes;
+        }
+    }
+
+    private protected override long KeptBytes
+    {
+        get
+        {
+            long bytes = 0;
+            for (var answer = _long; answer is not null; answer = answer.Next) bytes += answer.HeldBytes;
+            return bytes;
+        }
+    }
+
+    private protected override void CatchUp() => CallLong();
+
+    private protected override int GoOnLong()
+    {
+        if (_long is null) return 0;
+        BeginTurn();
+        if (_left == 0 && _stage == Stage.Open) _sessions.Touch(this); // it waits for us, and its pings wait behind the answer
+        int before = _turnBytes;
+        if (MakeLong())
+        {
+            if (_stage == Stage.Ending)
+            {
+                End();
+                return 0;
+            }
+            Drain();
+            Release(Hold.Answer);
+        }
+        Flush();
+        return _turnBytes - before;
+    }
+
+    private protected override bool MayGoOn()
+    {
+        if (_long is null) return base.MayGoOn();
+        Holding(Hold.Answer);
+        return false;
+    }
+
+    /// <summary>An answer begins that may take several turns; <see cref="Answer"/> makes its first slice.</summary>
+    private void Begin(LongAnswer answer)
+    {
+        if (_last is null) _long = answer;
+        else _last.Next = answer;
+        _last = answer;
+    }
+
+    /// <summary>Goes on with what is being made, as far as this turn and the client's reading allow; true when all is made.</summary>
+    private bool MakeLong()
+    {
+        while (_long is { } answer)
+        {
+            long room = _shares.Backlog.Room - _connection.Unsent;
+            if (_connection.Unsent == 0) room = Math.Max(room, LeastSlice);
+            long most = Math.Min(_face.Options.TurnReplyBytes - _turnBytes, room), left = most;
+            if (most <= 0)
+            {
+                if (room > 0) CallLong();
+                else _shares.Backlog.Add(this);
+                return false;
+            }
+            bool whole = answer.Go(_face.Tree, _connection.Output, ref left);
+            _turnBytes += (int)(most - left);
+            if (answer.IsTooLong)
+            {
+                HangUp(2, ClosingReasons.TooLong);
+                return false;
+            }
+            if (!whole) continue;
+            _connection.Output.Bytes(answer.Behind.Written);
+            Answered(answer.Since, answer.Zxid);
+            _long = answer.Next;
+            if (_long is null) _last = null;
+            _face.TakeBack(answer);
+        }
+        return true;
+    }
+
+    private void DropLong()
+    {
+        for (var answer = _long; answer is not null;)
+        {
+            var next = answer.Next;
+            _face.TakeBack(answer);
+            answer = next;
+        }
+        _long = _last = null;
+    }
+}

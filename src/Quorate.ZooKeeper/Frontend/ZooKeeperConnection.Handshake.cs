@@ -1,0 +1,150 @@
+using System.Buffers.Binary;
+using Quorate.Runtime.Frontends;
+
+namespace Quorate.ZooKeeper;
+
+/// <summary>The first frame (zookeeper.md §1.2). What it asks is answered from the log, never from the local table (sessions.md §5.2); all that is pipelined behind it waits.</summary>
+internal sealed partial class ZooKeeperConnection
+{
+    /// <summary>Version, lastZxidSeen, time-out, session, and the password's length.</summary>
+    private const int ShortestConnect = 28;
+
+    private bool _readOnlyByte;
+    private long _lastZxidSeen;
+    private Asked? _asked;
+
+    /// <summary>What a client asked for that has seen more than is applied here.</summary>
+    private sealed record Asked(long Session, byte[] Password);
+
+    private int TakeFirst(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length < 4) return 0;
+        int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
+        if (FourLetterWords.IsWord(length)) return bytes.Length < FourLetterWords.LengthOf(length) ? 0 : AnswerWord(length);
+        if (length < ShortestConnect || length > _face.Options.MaxRequestBytes)
+        {
+            RefuseFrame(length, bytes);
+            return 0;
+        }
+        if (bytes.Length - 4 < length) return 0;
+        if (!_sessions.Serving)
+        {
+            // Before the window: without a leader that opens for nobody, and who waits for it would wait here (sessions.md §6.2).
+            Refuse(1, ClosingReasons.NotServing);
+            return 0;
+        }
+        if (!_sessions.WindowOpen)
+        {
+            WaitForWindow();
+            return 0;
+        }
+        Connect(bytes.Slice(4, length));
+        return 4 + length;
+    }
+
+    /// <summary>A long text is sent in slices before the connection ends.</summary>
+    private int AnswerWord(int length)
+    {
+        if (_face.FourLetters.Answer(length, _connection.IsSecure, _connection.Output) is not { } text)
+        {
+            End();
+            return 0;
+        }
+        _stage = Stage.Ending;
+        text.Since = _sessions.Now.Micros;
+        Begin(text);
+        if (MakeLong()) End();
+        else if (_stage != Stage.Gone) _face.Long.Add(text);
+        return 0;
+    }
+
+    private void Connect(ReadOnlySpan<byte> body)
+    {
+        var r = new JuteReader(body);
+        r.Int(); // its version is not looked at
+        _lastZxidSeen = r.Long();
+        _timeout = _face.Options.Negotiate(r.Int());
+        long session = r.Long();
+        var password = r.Buffer(out _);
+        _readOnlyByte = r.Remaining > 0;
+        if (r.Failed) Refuse(2, ClosingReasons.Undecodable);
+        else if (!_sessions.Serving) Refuse(1, ClosingReasons.NotServing);
+        else if (session == 0 && !_sessions.TakesClients) Refuse(2, ClosingReasons.NoRoom);
+        if (_stage == Stage.Gone) return;
+        _stage = Stage.Handshaking;
+        Count(OpCode.Notification, 0);
+        if (_lastZxidSeen <= _sessions.LastZxid)
+        {
+            Ask(session, password);
+            return;
+        }
+        _asked = new Asked(session, password.ToArray());
+        _sessions.Sync(this);
+    }
+
+    private void Ask(long session, ReadOnlySpan<byte> password)
+    {
+        if (session != 0) _sessions.Attach(this, session, password, _timeout);
+        else if (_sessions.RefuseSession(this, _timeout, ClientAddress.IsLocal(Address)) is { } full) Refuse(2, full);
+        else _sessions.Open(this, _timeout);
+    }
+
+    /// <summary>
+    /// The client has seen a later zxid than this member had applied. Now all is applied that was decided when it came: if it is still
+    /// ahead, it knows another history.
+    /// It is refused before its session hears of it, so that the session ends with its time-out, and its locks with it (zookeeper.md §1.2).
+    /// One whose session does not exist is told so, or it would try for ever: this state is no older than its question.
+    /// </summary>
+    private void GoOnConnecting()
+    {
+        if (_asked is not { } asked) return;
+        if (!_sessions.WindowOpen)
+        {
+            _sessions.Sync(this);
+            return;
+        }
+        _asked = null;
+        string zxids = string.Create(s_plain, $" (it saw zxid 0x{_lastZxidSeen:x}, the last one here is 0x{_sessions.LastZxid:x})");
+        if (_lastZxidSeen <= _sessions.LastZxid) Ask(asked.Session, asked.Password);
+        else if (asked.Session != 0 && !_sessions.Knows(asked.Session)) RefuseSession(ClosingReasons.UnknownSession);
+        else Refuse(2, ClosingReasons.Ahead, zxids);
+    }
+
+    /// <summary>A time-out of 0 says that there is no such session.</summary>
+    private void RefuseSession(string reason)
+    {
+        ConnectReply(0, 0, stackalloc byte[16]);
+        _stage = Stage.Ending;
+        Refuse(1, reason);
+    }
+
+    public override void OnHandshake(in HandshakeResult result)
+    {
+        if (_stage != Stage.Handshaking) return;
+        BeginTurn();
+        if (result.Verdict != HandshakeVerdict.Attached)
+        {
+            RefuseSession(result.Verdict == HandshakeVerdict.WrongPassword ? ClosingReasons.WrongPassword : ClosingReasons.UnknownSession);
+            return;
+        }
+        _stage = Stage.Open;
+        _sessionId = result.Session;
+        _timeout = result.TimeoutMillis;
+        ConnectReply(result.TimeoutMillis, result.Session, result.Password);
+        Answered(_established, 0);
+        Flush();
+        if (_hold != Hold.None) Release(Hold.Handshake);
+    }
+
+    private void ConnectReply(int timeout, long session, ReadOnlySpan<byte> password)
+    {
+        var w = _connection.Output;
+        int frame = w.BeginFrame();
+        w.JuteInt(0);
+        w.JuteInt(timeout);
+        w.JuteLong(session);
+        w.JuteBuffer(password);
+        if (_readOnlyByte) w.JuteBool(false);
+        w.EndFrame(frame);
+    }
+}

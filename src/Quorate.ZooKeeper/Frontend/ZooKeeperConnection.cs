@@ -1,0 +1,108 @@
+using System.Buffers.Binary;
+using Quorate.Runtime.Frontends;
+
+namespace Quorate.ZooKeeper;
+
+/// <summary>
+/// One client's connection: bytes in, bytes out. It is one queue (sessions.md §7): writes are forwarded in the turn that reads them, everything else waits behind what is unanswered, and what nothing holds back is answered at once.
+/// This part: its life, and the cutting of frames.
+/// </summary>
+internal sealed partial class ZooKeeperConnection : PacedConnection
+{
+    /// <summary>Bytes of the longest frame that is called too large; a longer one is no frame at all.</summary>
+    private const int LongestFrame = 128 * 1024 * 1024;
+
+    private readonly ZooKeeperFace _face;
+    private bool _noMore; // behind a close or an unknown operation nothing is read
+
+    internal ZooKeeperConnection(ZooKeeperFace face, Connection connection, ISessions sessions, int slot, long now)
+        : base(face.Shares, connection, sessions)
+    {
+        _face = face;
+        Slot = slot;
+        (Address, _identities) = face.IdentityOf(ClientAddress.HostOf(connection.RemoteAddress));
+        _established = now;
+        _audited = face.Audit is null ? null : new AuditedClient(face.Audit, connection);
+    }
+
+    /// <summary>The small number by which the watch table knows it.</summary>
+    internal int Slot { get; }
+
+    private protected override int ParkedBytes => (_queue?.WaitingBytes ?? 0) + _identities.Length;
+
+    public override void OnClosed(Connection connection, string reason)
+    {
+        if (_stage == Stage.Open && !_noMore) _shares.Closings.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
+        Leave();
+    }
+
+    public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        if (_stage >= Stage.Ending) return bytes.Length;
+        if (MustWait(bytes.Length)) return 0;
+        BeginTurn();
+        Drain();
+        int used = 0;
+        while (used < bytes.Length && _stage < Stage.Ending)
+        {
+            int took = _stage switch
+            {
+                Stage.Fresh => TakeFirst(bytes[used..]),
+                Stage.Open => TakeRequest(bytes[used..]),
+                _ => 0,
+            };
+            if (took == 0) break;
+            used += took;
+        }
+        if (_stage == Stage.Handshaking && used < bytes.Length) Holding(Hold.Handshake);
+#if MUTANTS
+        if (Mutants.On(Mutant.TouchBehindHandshake) && _stage == Stage.Handshaking && used < bytes.Length) _sessions.Touch(this);
+#endif
+        HoldInput(bytes.Length - used);
+        _called = false;
+        Flush();
+        return _stage >= Stage.Ending || _noMore ? bytes.Length : used;
+    }
+
+    private int TakeRequest(ReadOnlySpan<byte> bytes)
+    {
+        if (_noMore) return bytes.Length;
+        if (bytes.Length < 4) return 0;
+        if (_long is not null)
+        {
+            Holding(Hold.Answer);
+            return 0;
+        }
+        int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
+        if (length < 8 || length > _face.Options.MaxRequestBytes)
+        {
+            RefuseFrame(length, bytes);
+            return 0;
+        }
+        if (bytes.Length - 4 < length || !MayGoOn()) return 0;
+        if (!Dispatch(bytes.Slice(4, length))) return 0;
+        _turnRequests++;
+        return 4 + length;
+    }
+
+    /// <summary>A length that no frame may have: either the request is too large, or these bytes are no frame.</summary>
+    private void RefuseFrame(int length, ReadOnlySpan<byte> bytes)
+    {
+        int most = _face.Options.MaxRequestBytes;
+        if (length <= most || length > LongestFrame)
+        {
+            Refuse(2, ClosingReasons.Foreign, ": it sent " + ClientAddress.Shown(bytes));
+            return;
+        }
+        string detail = string.Create(s_plain, $": {length:N0} bytes; at most {most:N0} are taken");
+        Refuse(2, ClosingReasons.TooLarge, detail + ". Raise jute.maxbuffer at every member and at the client");
+    }
+
+    private protected override void OnLeft()
+    {
+        _audited?.Leave();
+        GiveQueueBack();
+        DropLong();
+        _face.Forget(this);
+    }
+}

@@ -1,0 +1,233 @@
+using Quorate.Primitives.Tree;
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Memory;
+
+namespace Quorate.ZooKeeper;
+
+/// <summary>
+/// The client port: hands out a <see cref="ZooKeeperConnection"/> for each client, keeps what they share (watches, queues on loan, figures), and passes the tree's events on.
+/// Events come while a transaction is applied and are written before any reply that shows it (sessions.md §7.5).
+/// </summary>
+internal sealed class ZooKeeperFace : IFace
+{
+    /// <summary>
+    /// Watches of connections that are gone, removed in one turn. The slot of a connection that had more is given out again when all are
+    /// gone.
+    /// </summary>
+    private const int RemovedATurn = 4096;
+
+    private readonly ISessions _sessions;
+    private readonly IEnsemble? _ensemble;
+    private readonly List<ZooKeeperConnection?> _slots = [];
+    private readonly List<ZooKeeperConnection> _overrun = [];
+    private readonly List<int> _freeSlots = [];
+    private readonly Queue<int> _leaving = new();
+    private int _removable = RemovedATurn;
+    private readonly List<ParkQueue> _spare = [];
+    private readonly List<LongRead> _spareReads = [];
+    private readonly ByteWriter _event = new(256);
+    private (string Written, string Address, byte[] Identities) _newestAddress = ("", "", []);
+
+    public ZooKeeperFace(
+        DataTree tree, ISessions sessions, FaceOptions options, INotes notes, IMemberFigures? figures = null, IEnsemble? ensemble = null)
+    {
+        Tree = tree;
+        _sessions = sessions;
+        Options = options;
+        _ensemble = ensemble;
+        Long = new LongAnswers(tree);
+        Digests = new Digests(tree);
+        Shares = new ClientShares(options, notes);
+        Watches = new WatchTable(Shares.Memory);
+        FourLetters = new FourLetterWords(this, sessions, figures);
+    }
+
+    public FaceOptions Options { get; }
+
+    /// <summary>Null: nobody keeps who changed what.</summary>
+    public IAudit? Audit { get; init; }
+
+    /// <summary>Clients that are connected, before their handshake, too.</summary>
+    public int ConnectionCount { get; private set; }
+
+    /// <summary>As ZooKeeper counts them: data watches and child watches; a persistent one is both.</summary>
+    public int WatchCount => Watches.DataCount + Watches.ChildCount;
+
+    /// <summary>Requests read and answers written since the last `srst`.</summary>
+    public long Received { get; internal set; }
+
+    public long Sent { get; internal set; }
+
+    /// <summary>What its clients share with those of other faces.</summary>
+    public ClientShares Shares { get; }
+
+    internal DataTree Tree { get; }
+    internal WatchTable Watches { get; }
+    internal FourLetterWords FourLetters { get; }
+    internal Digests Digests { get; }
+
+    /// <summary>Answers that are made in slices.</summary>
+    internal LongAnswers Long { get; }
+
+    internal ByteWriter Request { get; } = new(4096);
+    internal ByteWriter Scratch { get; } = new(1024);
+    internal LatencyFigures Latency;
+    internal IReadOnlyList<ZooKeeperConnection?> Slots => _slots;
+
+    /// <summary>A client connected. Null: one too many of its address.</summary>
+    public IConnectionOwner? Accept(Connection connection)
+    {
+        int slot = _freeSlots.Count > 0 ? _freeSlots[^1] : _slots.Count;
+        var client = new ZooKeeperConnection(this, connection, _sessions, slot, _sessions.Now.Micros);
+        if (!Shares.Admit(client)) return null;
+        if (slot == _slots.Count)
+        {
+            _slots.Add(client);
+        }
+        else
+        {
+            _freeSlots.RemoveAt(_freeSlots.Count - 1);
+            _slots[slot] = client;
+        }
+        ConnectionCount++;
+        connection.Owner = client;
+        return client;
+    }
+
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
+    {
+        var listeners = Watches.Fire(type, path);
+        if (listeners.IsEmpty) return;
+        _event.Clear();
+        WriteEvent(_event, type, path, zxid);
+        foreach (int slot in listeners)
+        {
+            if (_slots[slot] is not { } client || !client.MayHear(access)) continue;
+            if (Shares.Backlog.IsOverrun) _overrun.Add(client);
+            else client.SendEvent(_event.Written);
+            Shares.Backlog.Wrote(_event.Length);
+        }
+        // An event cannot wait. Disconnecting changes the watch table, so it follows the loop.
+        foreach (var client in _overrun) client.HangUp(2, ClientMemory.OutputFull);
+        _overrun.Clear();
+    }
+
+    /// <summary>
+    /// Before a change to a node or to its children, answers that are made in slices keep what they still need of it (sessions.md §7.4).
+    /// </summary>
+    public void Changing(int row)
+    {
+        Digests.Changing(_sessions.LastZxid);
+#if MUTANTS
+        if (Mutants.On(Mutant.ListChangesInTheMiddle)) return;
+#endif
+        Long.Changing(row);
+    }
+
+    public void Removing(int row)
+    {
+        Digests.Changing(_sessions.LastZxid);
+#if MUTANTS
+        if (Mutants.On(Mutant.ListChangesInTheMiddle)) return;
+#endif
+        Long.Removing(row);
+    }
+
+    public void HangUpAll(string reason)
+    {
+        Digests.Forget(); // the state may be replaced before clients come back
+        for (int i = 0; i < _slots.Count; i++) _slots[i]?.HangUp(reason);
+        Shares.Closings.Pump(_sessions.Now); // a member that stops does not pump its face again
+    }
+
+    public void Pump(Instant now)
+    {
+        Shares.Pump(now);
+        if (_ensemble is not null && _ensemble.TryRead(out byte[]? text)) ShowEnsemble(text, now);
+        _removable = RemovedATurn;
+        while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek(), ref _removable)) _freeSlots.Add(_leaving.Dequeue());
+    }
+
+    public long NextWake => _leaving.Count > 0 ? 0 : Shares.NextWake;
+
+    /// <summary>
+    /// /zookeeper/config changes here, and whoever watches it hears of it. A client that comes back from another member may have seen the
+    /// last zxid and not this, so it counts as of the next one.
+    /// </summary>
+    private void ShowEnsemble(byte[]? text, Instant now)
+    {
+        var node = "/zookeeper/config"u8;
+        if (text.AsSpan().SequenceEqual(Tree.Data(Tree.Find(node)))) return;
+        Long.Changing(Tree.Find(node));
+        Tree.ShowEnsemble(text, _sessions.LastZxid + 1, now.WallMillis);
+        Event(WatchEvent.DataChanged, node, _sessions.LastZxid, Tree.Access(Tree.Find(node)));
+    }
+
+    public void WindowOpened() => Shares.WindowOpened();
+
+    internal static void WriteEvent(ByteWriter w, int type, ReadOnlySpan<byte> path, long zxid)
+    {
+        int frame = w.BeginFrame();
+        w.ReplyHeader(-1, zxid, 0);
+        w.JuteInt(type);
+        w.JuteInt(WatchEvent.SyncConnected);
+        w.JuteBuffer(path);
+        w.EndFrame(frame);
+    }
+
+    /// <summary>An address as a connection keeps it, with the identity that it gives: connections of one address, which mostly come together, share both.</summary>
+    internal (string Address, byte[] Identities) IdentityOf(ReadOnlySpan<char> written)
+    {
+        if (!written.SequenceEqual(_newestAddress.Written))
+        {
+            string address = ClientAddress.Whole(written);
+            string kept = address.AsSpan().SequenceEqual(written) ? address : written.ToString();
+            _newestAddress = (kept, address, Identities.OfAddress(address));
+        }
+        return (_newestAddress.Address, _newestAddress.Identities);
+    }
+
+    internal ParkQueue LendQueue()
+    {
+        if (_spare.Count == 0) return new ParkQueue();
+        var queue = _spare[^1];
+        _spare.RemoveAt(_spare.Count - 1);
+        return queue;
+    }
+
+    internal void TakeBack(ParkQueue queue)
+    {
+        queue.Reset();
+        if (_spare.Count < 256) _spare.Add(queue);
+    }
+
+    internal LongRead LendRead()
+    {
+        if (_spareReads.Count == 0) return new LongRead();
+        var read = _spareReads[^1];
+        _spareReads.RemoveAt(_spareReads.Count - 1);
+        return read;
+    }
+
+    /// <summary>An answer is whole, or nobody waits for it any more.</summary>
+    internal void TakeBack(LongAnswer answer)
+    {
+        Long.Remove(answer);
+        answer.Reset();
+        if (answer is LongRead read && _spareReads.Count < 16) _spareReads.Add(read);
+    }
+
+    internal void Forget(ZooKeeperConnection client)
+    {
+        _slots[client.Slot] = null;
+        if (Watches.RemoveOwner(client.Slot, ref _removable)) _freeSlots.Add(client.Slot);
+        else _leaving.Enqueue(client.Slot);
+        ConnectionCount--;
+    }
+
+    internal void ResetFigures()
+    {
+        Received = Sent = 0;
+        Latency = default;
+    }
+}

@@ -1,0 +1,110 @@
+using Quorate.Protocols.AtomicCommit;
+using Quorate.Storage;
+
+namespace Quorate.Commit;
+
+/// <summary>
+/// A resource's place in transactions: its core of two-phase commit, and what that wrote and said. On the main loop.
+/// </summary>
+internal sealed class CommitPlace : IDisposable
+{
+    private const long LookMicros = 5_000_000;
+
+    private readonly TwoPhaseCore _core = new(new TwoPhaseOptions());
+    private readonly Outbox _outbox = new();
+    private readonly List<HeldWord> _held = [];
+    private readonly CommitTurn _turn;
+    private readonly PartitionLog _log;
+    private Ticket _durable;
+    private long _lookAt;
+
+    private readonly record struct HeldWord(Ticket After, ReplicaId To, ProtocolMessage Message);
+
+    /// <param name="number">The resource's number.</param>
+    /// <param name="resource">The resource.</param>
+    /// <param name="log">Its records.</param>
+    /// <param name="turn">What it stands in.</param>
+    /// <param name="post">To the main loop.</param>
+    /// <param name="notes">For the log.</param>
+    public CommitPlace(int number, ICommitResource resource, PartitionLog log, CommitTurn turn, Action<Action> post, INotes notes)
+    {
+        Number = new ReplicaId((byte)number);
+        (_log, _turn) = (log, turn);
+        Resource = new ResourceCalls(number, resource, post, Hear, notes);
+    }
+
+    public ReplicaId Number { get; }
+    public ResourceCalls Resource { get; }
+    public IEntrySource Entries => _log;
+
+    /// <summary>Something became durable, and its core does not know yet.</summary>
+    public bool HasNews => _log.Durable > _durable;
+
+    public long NextWake => Math.Min(_core.NextWake, _lookAt);
+
+    public void Start(Instant now, ulong run, ClusterConfiguration all)
+    {
+        var recovered = _log.Recover(Number, run);
+        _core.Start(now, recovered with { Run = run, Configurations = [new ConfigurationAt(0, all)] }, _outbox);
+        Act();
+    }
+
+    public void Receive(Instant now, Sender from, ProtocolMessage message)
+    {
+        _core.Receive(now, from, message, _outbox);
+        Act();
+    }
+
+    public void Propose(Instant now, long proposal, CommitRequest request)
+    {
+        _core.Propose(now, [new Proposal(proposal, ProposalKind.Command, request.Encode())], _outbox);
+        Act();
+    }
+
+    /// <summary>What became durable, and what is due.</summary>
+    public void Pump(Instant now)
+    {
+        if (HasNews)
+        {
+            _durable = _log.Durable;
+            foreach (var word in _held)
+                if (word.After <= _durable) _turn.Send(Number, word.To, word.Message);
+            _held.RemoveAll(w => w.After <= _durable);
+            _core.Durable(now, _durable, _outbox);
+            Act();
+        }
+        if (_core.NextWake <= now.Micros)
+        {
+            _core.Wake(now, _outbox);
+            Act();
+        }
+        if (_lookAt > now.Micros) return;
+        _lookAt = now.Micros + LookMicros;
+        Resource.Look();
+    }
+
+    public void Dispose() => Resource.Dispose();
+
+    /// <summary>What the resource says. What is prepared for a coordinator that nobody can ask stays until a person ends it.</summary>
+    private void Hear(ResourceWord word)
+    {
+        if (_turn.IsClosing || (word.Says == ResourceSays.Holds && !_turn.Knows(Number, word.Id))) return;
+        Receive(_turn.Now, Sender.Host, ResourceWord.Of(word.Says, word.Id));
+    }
+
+    private void Act()
+    {
+        foreach (ref readonly var verb in _outbox.Verbs)
+        {
+            switch (verb.Kind)
+            {
+                case VerbKind.Persist: _log.Gather(verb, _outbox.EntriesOf(verb)); break;
+                case VerbKind.Send when verb.Ticket > _durable: _held.Add(new HeldWord(verb.Ticket, verb.To, verb.Message!)); break;
+                case VerbKind.Send: _turn.Send(Number, verb.To, verb.Message!); break;
+                case VerbKind.Ask: Resource.Ask(ResourceWord.Decode(verb.Result.Span)); break;
+                case VerbKind.Answer: _turn.Answer(verb.Proposal, verb.Answer, verb.Text); break;
+            }
+        }
+        _outbox.Clear();
+    }
+}

@@ -1,0 +1,203 @@
+using Quorate.Protocols.AtomicCommit;
+using Quorate.Storage;
+using Quorate.Transport;
+using Quorate.Transport.Sockets;
+
+namespace Quorate.Commit;
+
+/// <summary>
+/// The main loop's side of two-phase commit: a core for each resource of this process, one journal under all of them, and the links to
+/// other processes. Between cores of one process a word goes straight, in its order.
+/// </summary>
+internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
+{
+    /// <summary>Names the kind of process in greetings: members of clusters refuse it, and it refuses them.</summary>
+    private const ulong Cluster = 0x32_50_43_31; // "2PC1"
+
+    private readonly Dictionary<int, string> _elsewhere;
+    private readonly Dictionary<ReplicaId, ReplicaId> _processes = []; // by resource: the process that speaks for it
+    private readonly List<CommitPlace> _places = [];
+    private readonly Queue<Word> _words = new();
+    private readonly Dictionary<long, Action<AnswerKind, string?>> _asked = [];
+    private readonly HashSet<TransactionId> _strangers = [];
+    private readonly PayloadChunks _chunks = new();
+    private readonly CommitCodec _codec = new();
+    private readonly MemberStore _store;
+    private readonly INotes _notes;
+    private readonly Mesh _mesh;
+    private long _proposals;
+
+    private readonly record struct Word(ReplicaId From, ReplicaId To, ProtocolMessage Message);
+
+    public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, INetwork network, Action<Action> post, INotes notes)
+    {
+        (_store, _notes) = (store, notes);
+        _elsewhere = new(options.Elsewhere);
+        Self = new ReplicaId((byte)options.Here.Keys.Min());
+        foreach (int number in options.Here.Keys) _processes.Add(new ReplicaId((byte)number), Self);
+        foreach (var (number, address) in _elsewhere)
+            _processes.Add(new ReplicaId((byte)number), new ReplicaId((byte)_elsewhere.Where(e => e.Value == address).Min(e => e.Key)));
+        // A directory's own number is in it: one that was emptied never gives a transaction the name of an earlier one.
+        var identity = store.Identity;
+        Run = unchecked(identity.Directory + identity.Run);
+        _mesh = new Mesh(network, notes, new MeshIdentity(Self, identity.Directory, identity.Run, Cluster, 1, options.Address), this);
+        foreach (var (number, resource) in options.Here.OrderBy(h => h.Key))
+            _places.Add(new CommitPlace(number, resource, store.Journal.Partition(number), this, post, notes));
+        if (_elsewhere.Count > 0) _mesh.Listen(options.Address);
+    }
+
+    /// <summary>The first of this process's resources, whose core coordinates what is begun here.</summary>
+    public ReplicaId Self { get; }
+
+    public ulong Run { get; }
+    public Instant Now { get; private set; }
+
+    /// <summary>Nothing is taken any more.</summary>
+    public bool IsClosing { get; private set; }
+
+    /// <summary>Called when everything is on the disk after <see cref="BeginClose"/>.</summary>
+    public Action? Closed { get; set; }
+
+    /// <summary>Before the first turn.</summary>
+    public void Start(Instant now)
+    {
+        Now = now;
+        _mesh.SetPeers([.. _processes.Values.Distinct().Where(p => p != Self).Select(p => (p, _elsewhere[p.Value]))]);
+        var all = new ClusterConfiguration(_processes.Keys.Select(static number => new ConfiguredMember(number, 0, true, "")));
+        foreach (var place in _places) place.Start(now, Run, all);
+    }
+
+    public void BeginTurn(Instant now)
+    {
+        Now = now;
+        _mesh.BeginTurn(now);
+    }
+
+    public long Pump(Instant now)
+    {
+        Now = now;
+        if (IsClosing)
+        {
+            _store.Pump(now);
+            if (_store.IsClosed) Closed!();
+            return _store.NextWake;
+        }
+        do
+        {
+            Work();
+            _store.Pump(now);
+            if (_store.Failed is { } failed) throw failed; // ends the loop: what was to be written may be lost
+        }
+        while (_places.Exists(static p => p.HasNews));
+        _mesh.Pump(now);
+        long wake = Math.Min(_store.NextWake, _mesh.NextWake);
+        foreach (var place in _places) wake = Math.Min(wake, place.NextWake);
+        return wake;
+    }
+
+    /// <summary>Asks for a commit; the answer comes in a later turn, or never when this process stops.</summary>
+    public void Commit(CommitRequest request, Action<AnswerKind, string?> answer)
+    {
+        if (IsClosing) return;
+        _asked.Add(++_proposals, answer);
+        PlaceOf(Self)!.Propose(Now, _proposals, request);
+    }
+
+    public void Answer(long proposal, AnswerKind answer, string? reason)
+    {
+        if (_asked.Remove(proposal, out var tell)) tell(answer, reason);
+    }
+
+    /// <summary>What was gathered goes to the disk.</summary>
+    public void BeginClose()
+    {
+        IsClosing = true;
+        _store.BeginClose();
+    }
+
+    public void Dispose()
+    {
+        foreach (var place in _places) place.Dispose();
+        _store.Dispose();
+    }
+
+    public IEnumerable<ResourceCalls> Resources => _places.Select(static p => p.Resource);
+
+    // ---- Words
+
+    public void Send(ReplicaId from, ReplicaId to, ProtocolMessage message)
+    {
+        var process = _processes[to];
+        if (process == Self)
+        {
+            _words.Enqueue(new Word(from, to, message));
+            return;
+        }
+        if (_mesh.Begin(process, FrameKind.Protocol) is not { } frame) return; // whoever waits for it asks again
+        frame.Byte(to.Value);
+        frame.Byte(from.Value);
+        _codec.Encode(message, _places[0].Entries, frame);
+        _mesh.End(process);
+    }
+
+    public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body)
+    {
+        if (kind != FrameKind.Protocol) return true;
+        if (body.Length < 2 || _codec.Decode(body[2..], _chunks, default) is not { } message) return false;
+        var (to, sender) = (new ReplicaId(body[0]), new ReplicaId(body[1]));
+        if (_processes.GetValueOrDefault(sender) != from.Id || PlaceOf(to) is null) return false;
+        _words.Enqueue(new Word(sender, to, message));
+        return true;
+    }
+
+    public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link)
+    {
+        // What waits for this peer is said again soon.
+    }
+
+    public void OnLinkDown(ReplicaId peer)
+    {
+        // A core judges nobody by a link.
+    }
+
+    public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
+    {
+        // Two-phase commit has no bodies. What comes all the same is dropped, here and below.
+    }
+
+    public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes)
+    {
+        // As above.
+    }
+
+    public void OnBulkEnd(Sender from, bool whole)
+    {
+        // As above.
+    }
+
+    /// <summary>
+    /// Whether somebody can be asked about a transaction. A coordinator whose data directory is gone cannot say that something aborted.
+    /// </summary>
+    public bool Knows(ReplicaId place, TransactionId id)
+    {
+        if (_processes.TryGetValue(id.Coordinator, out var process) && (process != Self || IsOfThisDirectory(id))) return true;
+        if (_strangers.Add(id))
+            _notes.Note(NoteKind.Waiting, 2, $"resource {place.Value} holds {TransactionName.Of(id)} prepared, and nobody here knows its " +
+                "coordinator's records any more: find out what the other resources did with it, and commit or undo it by hand");
+        return false;
+    }
+
+    private bool IsOfThisDirectory(TransactionId id) => unchecked(id.Run - _store.Identity.Directory) - 1 < _store.Identity.Run;
+
+    private CommitPlace? PlaceOf(ReplicaId number) => _places.Find(p => p.Number == number);
+
+    private void Work()
+    {
+        foreach (var place in _places) place.Pump(Now);
+        while (_words.TryDequeue(out var word))
+        {
+            if (word.Message is Inquiry m && m.Id.Coordinator == word.To && !Knows(word.From, m.Id)) continue;
+            PlaceOf(word.To)!.Receive(Now, new Sender(word.From), word.Message);
+        }
+    }
+}

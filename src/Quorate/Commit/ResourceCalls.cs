@@ -1,0 +1,128 @@
+using System.Globalization;
+using Quorate.Protocols.AtomicCommit;
+
+namespace Quorate.Commit;
+
+/// <summary>
+/// The words between a core and its resource, which may take its time: off the main loop, one after the other for each transaction, side by
+/// side for several. What fails is tried again. Called on the main loop; what it hears is posted there.
+/// </summary>
+internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceWord> hear, INotes notes)
+    : IDisposable
+{
+    private const int FirstPauseMillis = 50, LongestPauseMillis = 5_000;
+
+    private readonly Dictionary<TransactionId, Line> _lines = [];
+    private readonly CancellationTokenSource _stopped = new();
+    private HashSet<TransactionId>? _moved;
+    private Task _looking = Task.CompletedTask;
+
+    /// <summary>A transaction's words that are under way.</summary>
+    private readonly record struct Line(Task Last, int Words);
+
+    public void Ask(ResourceWord word)
+    {
+        var line = _lines.GetValueOrDefault(word.Id, new Line(Task.CompletedTask, 0));
+        _lines[word.Id] = new Line(Task.Run(() => AnswerAsync(line.Last, word)), line.Words + 1);
+        _moved?.Add(word.Id);
+    }
+
+    /// <summary>
+    /// Asks what is prepared. What was spoken of meanwhile is left out: whether it is still prepared, its own words say.
+    /// </summary>
+    public void Look()
+    {
+        if (_moved is not null) return;
+        _moved = [.. _lines.Keys];
+        _looking = Task.Run(LookAsync);
+    }
+
+    /// <summary>No call is under way when it returns, and none will be.</summary>
+    public async Task StopAsync()
+    {
+        await _stopped.CancelAsync().ConfigureAwait(false);
+        foreach (var call in _lines.Values.Select(l => l.Last).Append(_looking).ToArray())
+            await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // each ends by this cancellation at the latest
+    }
+
+    public void Dispose() => _stopped.Dispose();
+
+    private async Task AnswerAsync(Task before, ResourceWord word)
+    {
+        await before.ConfigureAwait(false);
+        string name = TransactionName.Of(word.Id);
+        var says = word.Ask switch
+        {
+            ResourceAsk.Prepare => await PrepareAsync(name).ConfigureAwait(false),
+            ResourceAsk.Commit => await TryAsync("commit " + name, async stopped =>
+            {
+                await resource.CommitAsync(name, stopped).ConfigureAwait(false);
+                return ResourceSays.Done;
+            }).ConfigureAwait(false),
+            _ => await AbortAsync(name).ConfigureAwait(false) ? ResourceSays.Undone : ResourceSays.NothingHere,
+        };
+        post(() =>
+        {
+            var line = _lines[word.Id];
+            if (line.Words == 1) _lines.Remove(word.Id);
+            else _lines[word.Id] = line with { Words = line.Words - 1 };
+            hear(new ResourceWord(word.Id, (byte)says));
+        });
+    }
+
+    /// <summary>Whoever fails in the middle may have prepared or not: it is undone, which is a No.</summary>
+    private async Task<ResourceSays> PrepareAsync(string name)
+    {
+        try
+        {
+            return await resource.PrepareAsync(name, _stopped.Token).ConfigureAwait(false) switch
+            {
+                CommitVote.Yes => ResourceSays.Yes,
+                CommitVote.ReadOnly => ResourceSays.ReadOnly,
+                CommitVote.No => ResourceSays.No,
+                _ => ResourceSays.NothingHere,
+            };
+        }
+        catch (Exception failed) when (!_stopped.IsCancellationRequested)
+        {
+            notes.Note(NoteKind.Protocol, 2, $"resource {place} could not prepare {name}, so it aborts: {failed.Message}");
+            return await AbortAsync(name).ConfigureAwait(false) ? ResourceSays.No : ResourceSays.NothingHere;
+        }
+    }
+
+    private Task<bool> AbortAsync(string name) => TryAsync("abort " + name, stopped => resource.AbortAsync(name, stopped));
+
+    private async Task LookAsync()
+    {
+        var names = await TryAsync("say what is prepared", resource.FindPreparedAsync).ConfigureAwait(false);
+        post(() =>
+        {
+            var moved = _moved!;
+            _moved = null;
+            foreach (string name in names)
+                if (TransactionName.Read(name) is { } id && !moved.Contains(id)) hear(new ResourceWord(id, (byte)ResourceSays.Holds));
+        });
+    }
+
+    /// <summary>Until it succeeds, or this process stops. The first of its failures is logged, and their end.</summary>
+    private async Task<T> TryAsync<T>(string what, Func<CancellationToken, Task<T>> ask)
+    {
+        for (int failures = 0, pause = FirstPauseMillis; ; failures++, pause = Math.Min(2 * pause, LongestPauseMillis))
+        {
+            try
+            {
+                var answer = await ask(_stopped.Token).ConfigureAwait(false);
+                if (failures > 0)
+                    notes.Note(NoteKind.Protocol, 1, string.Create(CultureInfo.InvariantCulture,
+                        $"resource {place} could {what} after {failures} failures"));
+                return answer;
+            }
+            catch (Exception failed) when (!_stopped.IsCancellationRequested)
+            {
+                if (failures == 0)
+                    notes.Note(NoteKind.Waiting, 2, $"resource {place} could not {what}, and is asked again: {failed.Message}");
+            }
+            await Task.Delay(pause, _stopped.Token).ConfigureAwait(false);
+        }
+    }
+}

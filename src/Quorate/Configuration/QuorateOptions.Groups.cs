@@ -1,0 +1,172 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Quorate.Primitives.Groups;
+using Quorate.Runtime.Groups;
+using Quorate.Wire;
+
+namespace Quorate;
+
+// Partition groups that are to exist, and what they ask of members.
+public sealed partial class QuorateOptions
+{
+    private static readonly string[] s_ofGroups = ["partitions", "replicas", "protocol", "storage", "label"];
+    private string _groups = "", _labels = "";
+
+    /// <summary>
+    /// What there is to say of this member: zone=a,rack=r3. Replicas of partition groups stand in different zones as far as there are so
+    /// many, there in different racks, and there on different hosts. A group may ask for any label.
+    /// </summary>
+    public string Labels
+    {
+        get => _labels;
+        set => _labels = Parsed(value) is { } labels ? Wire.Labels.Text(labels) : value;
+    }
+
+    /// <summary>Call after <see cref="Check"/>.</summary>
+    internal IReadOnlyList<Label> OwnLabels() => Parsed(Labels)!;
+
+    private static Label[]? Parsed(string labels) => Wire.Labels.Parse(labels, isChoice: false, out _);
+
+    private string? CheckLabels() =>
+        Wire.Labels.Parse(Labels, isChoice: false, out string why) is null ? "labels: " + why
+            : Labels.Length > 0 && (IsRingAlone || Protocol == "caspaxos")
+                ? Wrong("labels", Labels, $"empty with {(IsRingAlone ? "totem=" + Totem : "the protocol " + Protocol)}: nobody asks there")
+            : null;
+
+    /// <summary>
+    /// Partition groups that are to exist: orders=8,cache=4:primary-backup. Whoever leads the cluster makes those that are missing, and
+    /// changes nothing that is there. Behind the number of partitions may stand the protocol, replicas=N, storage=mapped or memory, and
+    /// label=disk=ssd, which may be said again.
+    /// </summary>
+    public string Groups
+    {
+        get => _groups;
+        set => _groups = string.Join(',', SettingValues.Parts(AroundColon().Replace(value, ":")));
+    }
+
+    /// <summary>Call after <see cref="Check"/>.</summary>
+    internal IReadOnlyList<WantedGroup> WantedGroups() =>
+        [.. SettingValues.Parts(Groups).Select(part => Parse(part, out _)).OfType<WantedGroup>()];
+
+    private string? CheckGroups()
+    {
+        var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        string before = "";
+        foreach (string part in SettingValues.Parts(Groups))
+        {
+            if (IsMeantAsLabel(part, before))
+                return $"groups: '{part}' behind '{before}' may be a label or a group: write {before}:label=... for a label, and "
+                    + $"{part}: for a group";
+            before = part;
+            if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
+            if (GroupCatalogue.Refusal(group.Name, group.Protocol ?? GroupRow.UsualProtocol, group.Partitions ?? GroupRow.UsualPartitions,
+                group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {refusal}";
+            if (GroupCatalogue.RefusalOf(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
+            if (!names.Add(group.Name)) return $"groups: {group.Name} is there twice in {Groups}";
+        }
+        return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab" ? null
+            : Wrong("groups", Groups, $"empty with the protocol {Protocol}: groups need raft, multi-paxos or zab");
+    }
+
+    /// <summary>NAME, NAME=PARTITIONS, and behind a colon each what else there is to say.</summary>
+    private static WantedGroup? Parse(string part, out string wrong)
+    {
+        string[] words = part.Split(':');
+        int equals = words[0].IndexOf('=', StringComparison.Ordinal);
+        if (equals >= 0) words = [words[0][..equals], words[0][(equals + 1)..], .. words[1..]];
+        var group = new WantedGroup(words[0]);
+        wrong = words is [var alone] && alone.All(char.IsAsciiDigit)
+            ? "a number alone is no group: write NAME=PARTITIONS, as in orders=8" : "";
+        foreach (string word in words[1..])
+            if (wrong.Length == 0 && word.Length > 0) (group, wrong) = With(group, word);
+        return wrong.Length == 0 ? group : null;
+    }
+
+    /// <summary>People know label=zone=a,b from the command. Here a comma begins the next group.</summary>
+    private static bool IsMeantAsLabel(string part, string before)
+    {
+        if (part.Contains(':', StringComparison.Ordinal) || !before.Contains(":label", StringComparison.OrdinalIgnoreCase)) return false;
+        int equals = part.IndexOf('=', StringComparison.Ordinal);
+        return equals < 0 || part[..equals].ToLowerInvariant() is Wire.Labels.Zone or Wire.Labels.Rack;
+    }
+
+    private static (WantedGroup Group, string Wrong) With(WantedGroup group, string word)
+    {
+        int equals = word.IndexOf('=', StringComparison.Ordinal);
+        string value = SettingValues.Plain(word[(equals + 1)..]);
+        string name = equals < 0 ? "" : SettingValues.Word(word[..equals], [.. s_ofGroups, "labels"]);
+        bool isNumber = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int number);
+        return name switch
+        {
+            "" or "partitions" when isNumber => (group with { Partitions = number }, ""),
+            "replicas" when isNumber => (group with { Replicas = number }, ""),
+            "storage" => (group with { Storage = value.ToLowerInvariant() }, ""),
+            "" or "protocol" => (group with { Protocol = SettingValues.Word(value, GroupCatalogue.Protocols) }, ""),
+            "partitions" or "replicas" => (group, $"'{value}' is no number of {name}"),
+            "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true,
+                out string why) is { } labels ? (group with { Labels = labels }, "") : (group, why),
+            _ => (group, $"there is no '{name}' of a group: it has {Or(s_ofGroups)}"),
+        };
+    }
+
+    /// <summary>
+    /// In files and .NET's configuration groups may be an object of NAME: PARTITIONS, or of NAME: { partitions, protocol, replicas }, or a
+    /// list of texts: all arrive here as names behind a dot. The labels of a group may be a text, a list or an object.
+    /// </summary>
+    internal static IEnumerable<GivenSetting> JoinGroups(IEnumerable<GivenSetting> layer)
+    {
+        GivenSetting first = default;
+        var parts = new List<(string Name, string Said)>(); // as they were written
+        foreach (var given in layer)
+        {
+            if (!IsPartOfGroups(given.Name))
+            {
+                yield return given;
+                continue;
+            }
+            if (first.Name is null) first = given;
+            string name = given.Name[7..], value = SettingValues.Plain(given.Value);
+            int dot = name.LastIndexOfAny(['.', ':']);
+            string last = name[(dot + 1)..];
+            if (LabelsOfGroup().Match(name) is { Success: true } labels)
+                (name, value) = (labels.Groups["group"].Value, LabelWords(labels.Groups["key"].Value, value));
+            else if (dot > 0 && IsMeantOfGroups(last)) (name, value) = (name[..dot], $"{last}={value}");
+            int at = parts.FindIndex(p => p.Name == name);
+            if (at < 0)
+            {
+                at = parts.Count;
+                parts.Add((name, name));
+            }
+            bool isOfList = name.All(char.IsAsciiDigit) && !char.IsAsciiDigit(value.FirstOrDefault('0'));
+            parts[at] = (name, isOfList ? value : $"{parts[at].Said}:{value}");
+        }
+        if (parts.Count > 0) yield return first with { Name = "groups", Written = "", Value = string.Join(',', parts.Select(p => p.Said)) };
+    }
+
+    /// <summary>zone=a,b in the words of a group, where a comma begins the next one: label=zone=a:label=zone=b.</summary>
+    private static string LabelWords(string key, string value)
+    {
+        var words = new List<string>();
+        foreach (string part in SettingValues.Parts(value))
+        {
+            int equals = part.IndexOf('=', StringComparison.Ordinal);
+            if (equals >= 0) key = part[..equals];
+            words.Add("label=" + (equals >= 0 || key.Length == 0 ? part : $"{key}={part}"));
+        }
+        return string.Join(':', words);
+    }
+
+    /// <summary>Also when it is misspelled: `cache.partition` would else be a group of its own, and nobody be told.</summary>
+    private static bool IsMeantOfGroups(string word) =>
+        s_ofGroups.Contains(SettingValues.Word(word, s_ofGroups)) || Settings.Nearest(word, s_ofGroups) is not null;
+
+    private static bool IsPartOfGroups(string name) =>
+        name.Length > 7 && name.StartsWith("groups", StringComparison.OrdinalIgnoreCase) && name[6] is ('.' or ':');
+
+    /// <summary>cache.labels, cache.labels.0, cache.labels.zone, cache.labels.zone.0.</summary>
+    [GeneratedRegex(@"^(?<group>.+?)[.:]labels?(?:[.:](?<key>\D.*?)?(?:(?<=[.:])\d+|[.:]\d+)?)?$", RegexOptions.IgnoreCase)]
+    private static partial Regex LabelsOfGroup();
+
+    [GeneratedRegex(@"\s*:\s*")]
+    private static partial Regex AroundColon();
+}

@@ -1,0 +1,46 @@
+namespace Quorate;
+
+/// <summary>Lists the settings that protect a member, and finds combinations of them that protect less than they appear to.</summary>
+internal static class SecuritySettings
+{
+    /// <summary>Returns whether an empty value from a file or the environment must not replace an earlier value.</summary>
+    public static bool Has(Setting setting) => EffectOfEmpty(setting) is not null
+        || setting.Name is "tlsKey" or "tlsPassword" or "tlsAuthorityPassword" or "httpChanges" or "keys" or "4lw.commands.whitelist";
+
+    /// <summary>Returns which protection is off while the setting is empty, or null if none is.</summary>
+    public static string? EffectOfEmpty(Setting setting) => setting.Name switch
+    {
+        "users" => "every client that connects has all permissions",
+        "auditLog" => "no audit log is kept",
+        "secureClientPort" => "there is no port for clients with TLS",
+        "tlsCertificate" => "this member does not use TLS",
+        "tlsAuthority" => "clients need no certificate of your own authority",
+        "tlsClients" => "clients need a certificate only if tlsAuthority is set",
+        "tlsMembers" => "links between members are not encrypted",
+        _ => null,
+    };
+
+    /// <summary>Returns a warning for each TLS setting that is valid but does not have the effect that it suggests.</summary>
+    public static IEnumerable<string> TlsWarnings(QuorateOptions options)
+    {
+        bool hasCertificate = options.TlsCertificate.Length > 0;
+        bool hasSecurePort = options.HasClientPort && options.SecureAddress() is not null;
+        bool hasHttps = options.Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
+        bool securesMembers = options.TlsFilesOfMembers is not null;
+        if (options.SecureClientPort.Length > 0 && !hasSecurePort)
+        {
+            yield return "secureClientPort: there is no port with TLS, since " + (options.HasClientPort
+                ? "no certificate is named: name one with tlsCertificate" : "this kind of member serves clients only over HTTP");
+        }
+        if (hasCertificate && !hasSecurePort && !hasHttps && !securesMembers)
+            yield return "tlsCertificate: nothing is encrypted, because no port uses it: set secureClientPort, tlsMembers or HTTPS";
+        if (options.AskedOfClients == Wire.Tls.AskedCertificate.None) yield break;
+        if (!hasSecurePort && (options.TlsClients.Length > 0 || !securesMembers))
+        {
+            yield return (options.TlsClients.Length > 0 ? "tlsClients" : "tlsAuthority")
+                + ": no client is asked for a certificate, because only secureClientPort asks for one, and there is no such port";
+        }
+        if (hasSecurePort && options.TlsAuthority.Length == 0)
+            yield return "tlsClients: a client certificate of any authority that the system trusts is accepted: set tlsAuthority";
+    }
+}

@@ -1,0 +1,66 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.ExceptionServices;
+using Quorate.Primitives;
+
+namespace Quorate.Custom;
+
+/// <summary>A user's primitive as it is registered.</summary>
+internal abstract class OwnKind(string name)
+{
+    public string Name => name;
+
+    [Experimental("QUORATE001")]
+    public static OwnKind Of<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(kind);
+        ArgumentNullException.ThrowIfNull(primitive);
+        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("a kind has no slash", nameof(kind));
+        return new OwnKind<TRequest, TAnswer>(kind, primitive);
+    }
+
+    /// <summary>For one member.</summary>
+    public abstract OwnFunction Function();
+
+    /// <summary>Throws an <see cref="ArgumentException"/> when a kind is there twice.</summary>
+    public static Dictionary<string, OwnFunction> Functions(IEnumerable<OwnKind> kinds)
+    {
+        var functions = new Dictionary<string, OwnFunction>(StringComparer.Ordinal);
+        foreach (var kind in kinds)
+            if (!functions.TryAdd(kind.Name, kind.Function()))
+                throw new ArgumentException($"the primitive \"{kind.Name}\" is registered twice");
+        return functions;
+    }
+}
+
+[Experimental("QUORATE001")]
+internal sealed class OwnKind<TRequest, TAnswer>(string name, CustomPrimitive<TRequest, TAnswer> primitive) : OwnKind(name)
+{
+    public override OwnFunction Function()
+    {
+        var thread = new OwnThread($"primitive {Name}");
+        return (request, rows) => Answer(thread, request, rows);
+    }
+
+    private byte[] Answer(OwnThread thread, byte[] request, Rows rows)
+    {
+        if (thread.IsBusy) throw new FunctionException($"an earlier request to the primitive \"{Name}\" has not ended yet at the leader");
+        var seen = new OwnRows(rows);
+        byte[] answer = [];
+        ExceptionDispatchInfo? failure = null;
+        bool inTime = thread.TryRun(() =>
+        {
+            try
+            {
+                answer = OwnValues.Write(primitive.Answer(OwnValues.Read<TRequest>(request), seen));
+            }
+            catch (Exception failed)
+            {
+                failure = ExceptionDispatchInfo.Capture(failed); // thrown again where the member waits
+            }
+        });
+        seen.End();
+        if (!inTime) throw new FunctionException($"the primitive \"{Name}\" takes longer than a tenth of a second: nothing changed");
+        failure?.Throw();
+        return answer;
+    }
+}

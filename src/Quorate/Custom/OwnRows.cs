@@ -1,0 +1,83 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Quorate.Client;
+using Quorate.Primitives;
+
+namespace Quorate.Custom;
+
+/// <summary>
+/// The rows that a user's function sees. It runs on a thread of its own; when the member waits for it no longer, it reaches nothing any
+/// more.
+/// </summary>
+[Experimental("QUORATE001")]
+internal sealed class OwnRows(Rows rows) : CustomRows
+{
+    private readonly Lock _gate = new();
+    private bool _isOver;
+
+    public override DateTimeOffset Now { get; } = DateTimeOffset.FromUnixTimeMilliseconds(rows.TimeMillis);
+
+    public override T? Get<T>(string key) where T : default
+    {
+        byte[]? value;
+        lock (_gate) value = Reach().TryGet(Encoding.UTF8.GetBytes(key), out var row) ? row.Value.ToArray() : null;
+        return value is null ? default : OwnValues.Read<T>(value);
+    }
+
+    public override void Set<T>(string key, T value)
+    {
+        byte[] written = OwnValues.Write(value);
+        lock (_gate) Reach().SetValue(Encoding.UTF8.GetBytes(key), written);
+    }
+
+    public override void Remove(string key)
+    {
+        lock (_gate) Reach().Delete(Encoding.UTF8.GetBytes(key));
+    }
+
+    public override IEnumerable<KeyValuePair<string, T>> Read<T>(string prefix)
+    {
+        byte[] first = Encoding.UTF8.GetBytes(prefix);
+        byte[]? last = null;
+        while (Next(first, last) is var (key, value))
+        {
+            last = key;
+            yield return new(Encoding.UTF8.GetString(key), OwnValues.Read<T>(value));
+        }
+    }
+
+    /// <summary>Returns when the function is in none of these rows, and none lets it in again.</summary>
+    public void End()
+    {
+        lock (_gate) _isOver = true;
+    }
+
+    private (byte[] Key, byte[] Value)? Next(byte[] prefix, byte[]? last)
+    {
+        lock (_gate)
+        {
+            var reached = Reach();
+            bool found = last is null ? reached.TryGetFrom(prefix, out var row) : reached.TryGetAfter(last, out row);
+            return found && row.Key.StartsWith(prefix) ? (row.Key.ToArray(), row.Value.ToArray()) : null;
+        }
+    }
+
+    private Rows Reach() => _isOver ? throw new InvalidOperationException("the request is over, and its rows with it") : rows;
+}
+
+/// <summary>Values as the client for .NET has them by default.</summary>
+internal static class OwnValues
+{
+    private static readonly JsonValues s_json = new(new(System.Text.Json.JsonSerializerDefaults.Web));
+
+    public static byte[] Write<T>(T value)
+    {
+        if (value is byte[] bytes) return bytes;
+        var written = new ByteWriter();
+        s_json.Write(value, written);
+        return written.Written.ToArray();
+    }
+
+    public static T Read<T>(byte[] value) =>
+        typeof(T) == typeof(byte[]) ? (T)(object)value : s_json.Read<T>(value);
+}

@@ -1,0 +1,26 @@
+using Quorate.Runtime.Memory;
+
+namespace Quorate.Hosting;
+
+/// <summary>The metrics of a member's memory budgets (docs/memory.md).</summary>
+internal readonly record struct MemoryFigures(
+    long Used, long Limit, MemoryLevel Level, long Refused, long Watches, long WatchesLimit, long WatchesRefused)
+{
+    public static IReadOnlyList<Figure<MemberFigures>> Table { get; } =
+    [
+        new("quorate.memory.used", "By", "memory of this member's data that counts against memoryBudget", false, f => f.Memory.Used),
+        new("quorate.memory.limit", "By", "memoryBudget: above it, writes that add data are refused", false, f => f.Memory.Limit),
+        new("quorate.memory.level", "", "0 normal, 1 above 80% of the budget, 2 data is refused, 3 new locks are refused too", false,
+            f => (int)f.Memory.Level),
+        new("quorate.memory.refused", "{write}", "writes that this member refused because the memory of a replica was full", true,
+            f => f.Memory.Refused),
+        new("quorate.memory.watches.used", "By", "memory of watches, follows and subscriptions", false, f => f.Memory.Watches),
+        new("quorate.memory.watches.limit", "By", "the share of clientMemoryBudget for watches, follows and subscriptions", false,
+            f => f.Memory.WatchesLimit),
+        new("quorate.memory.watches.refused", "{watch}", "watches, follows and subscriptions refused for lack of memory", true,
+            f => f.Memory.WatchesRefused),
+    ];
+
+    public static MemoryFigures Of(MemoryWatch data, ClientMemory clients) =>
+        new(data.Used, data.Limits.Data, data.Level, data.Refused, clients.Watches, data.Limits.Watches, clients.Refused);
+}

@@ -1,0 +1,80 @@
+using Quorate.Primitives.Tree;
+using Quorate.Runtime;
+using Quorate.Runtime.Health;
+using Quorate.Runtime.Recorder.Capture;
+
+namespace Quorate.Hosting;
+
+/// <summary>Makes the figures of a member that keeps ZooKeeper's tree.</summary>
+internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tree, Recording? recording) : IFigures
+{
+    private const long WordsMicros = 1_000_000;
+    private MemberFigures _last = MemberFigures.Nothing;
+    private Kernel.Role _role;
+    private long _elections, _mended, _nextWords, _nextGroups;
+    private int _marked;
+
+    public void Watch()
+    {
+        var standing = member.Standing;
+        bool stands = standing.Role is Kernel.Role.Candidate or Kernel.Role.Leader;
+        if (standing.Role != _role && stands && _role is not Kernel.Role.Candidate) _elections++;
+        _role = standing.Role;
+        if (standing.Marked < _marked) _mended += _marked - standing.Marked;
+        _marked = standing.Marked;
+    }
+
+    public LoopFigures Look(Instant now)
+    {
+        var (standing, sessions, formed) = (member.Standing, member.Sessions, member.Formed);
+        return _last = WithGroups(now, new MemberFigures
+        {
+            Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasRoom && sessions.HasMemory),
+            Memory = MemoryFigures.Of(member.Memory, faces.Face.Shares.Memory),
+            TakesClients = member.Serving && sessions.TakesClients,
+            Damaged = standing.Marked, DamagedHighest = standing.MarkedHighest, Mended = _mended,
+            Role = (int)standing.Role, Term = standing.Term, Leader = standing.Leader.Value, Elections = _elections,
+            Commit = standing.Commit, Applied = sessions.AppliedIndex, AppliedBytes = member.Host?.AppliedBytes ?? 0,
+            Sessions = sessions.SessionCount, WindowBytes = sessions.WindowBytes,
+            Connections = faces.ConnectionCount, Watches = faces.WatchCount,
+            Received = faces.Received, Sent = faces.Sent, Rejected = faces.Face.Shares.Rejected,
+            Nodes = tree.NodeCount, DataBytes = tree.DataBytes,
+            Frames = member.Mesh.FramesSent, Refusals = member.Mesh.Refusals, PeerBytes = member.Peers?.SentBytes ?? 0,
+            Messages = member.Messages?.Passed ?? 0, MessagesLost = member.Messages?.Lost ?? 0,
+            Batches = member.Store.Journal.BatchesWritten,
+            RecordedBytes = recording?.Written ?? 0, RecordGaps = recording?.Gaps ?? 0,
+            RecordOpeningMicros = recording?.OpeningMicros ?? 0,
+            Links = MemberLinks.Of(sessions.Configuration, member.Options.Self, member.Mesh, _last.Links),
+            Words = Told(now), EmptiedPartitions = member.Health.Emptied.Count,
+        });
+    }
+
+    // Once a second, too: there may be many.
+    private MemberFigures WithGroups(Instant now, MemberFigures figures)
+    {
+        if (now.Micros < _nextGroups && figures.TakesClients == _last.TakesClients)
+            return figures with
+            {
+                Partitions = _last.Partitions, TroubledGroups = _last.TroubledGroups, MovingPartitions = _last.MovingPartitions,
+                ClusterMayFail = _last.ClusterMayFail, SafeToStop = _last.SafeToStop,
+            };
+        _nextGroups = now.Micros + WordsMicros;
+        var health = ClusterHealth.Of(member);
+        return figures with
+        {
+            Partitions = PartitionFigures.Of(member), TroubledGroups = health.Groups.Count(static g => g.Trouble.Length > 0),
+            MovingPartitions = health.Groups.Sum(static g => g.Row.Partitions.Count(static p => p.IsMoving)),
+            ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop,
+        };
+    }
+
+    // Once a second: it makes texts.
+    private IReadOnlyList<CoreWord> Told(Instant now)
+    {
+        if (now.Micros < _nextWords || member.Host is not { Begun: true } host) return _last.Words;
+        _nextWords = now.Micros + WordsMicros;
+        var words = new CoreWords();
+        host.Tell(words);
+        return words.Words;
+    }
+}

@@ -1,0 +1,154 @@
+using System.Globalization;
+using Quorate.Primitives;
+using Quorate.Runtime;
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Groups;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
+using Quorate.Storage;
+using Quorate.Typed;
+using Quorate.Typed.Gossip;
+using Quorate.Wire;
+using Quorate.ZooKeeper;
+
+namespace Quorate.Hosting;
+
+/// <summary>
+/// Puts the client port in front of a partition: ZooKeeper's face, which tells of the member behind in its four-letter words, and the one
+/// for typed clients beside it.
+/// </summary>
+internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INotes notes, TurnClock clock, ProcessFigures process,
+    IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, OwnFunction>? own = null)
+    : IFaceFactory
+{
+    private readonly TypedTally _typed = new();
+    private readonly AccessGate _gate = new(users, audit);
+
+    public ZooKeeperFace Face { get; private set; } = null!;
+
+    /// <summary>Of all clients of this member; `mntr` tells of ZooKeeper's alone.</summary>
+    public int ConnectionCount => Face.ConnectionCount + _typed.Connections;
+
+    public int WatchCount => Face.WatchCount + _typed.Watches;
+
+    public long Received => Face.Received + _typed.Received;
+
+    public long Sent => Face.Sent + _typed.Sent;
+
+    public IStateMachine CreateMachine() => machine;
+
+    public ulong Features =>
+        MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.AllRules;
+
+    public ICatalogue? CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
+
+    public IGossipGroups? GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
+
+    public IStateMachine CreatePartitionMachine() => new TreeAndSpace(notes: notes, own: own);
+
+    public IFace CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition) =>
+        new TypedFace(((TreeAndSpace)machine).Space, sessions, Face.Shares,
+            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration))
+        {
+            Gate = _gate, Tally = _typed,
+        };
+
+    public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
+    {
+        var both = (TreeAndSpace)machine;
+        var words = new Words(member, sessions, options, clock, process);
+        Face = new ZooKeeperFace(both.Tree, sessions, options, notes, words, new EnsembleView(member)) { Audit = audit };
+        var typed = new TypedFace(both.Space, sessions, Face.Shares, new ClusterView(member, notes))
+        {
+            Gate = _gate, Tally = _typed,
+        };
+        return new ClientPort(Face, sessions, (TypedFrames.Word.ToArray(), typed),
+            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
+            (GossipWire.Word.ToArray(), new GossipPort(member, _gate, Face.Shares)));
+    }
+
+    /// <summary>
+    /// What monitors read of a member. ZooKeeper's tools look for one leader and its followers, so the member that the others take for
+    /// their leader says that it leads, whatever the protocol.
+    /// </summary>
+    internal sealed class Words(Member member, ISessions sessions, FaceOptions face, TurnClock clock, ProcessFigures process)
+        : IMemberFigures
+    {
+        private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
+        private readonly long _began = clock.Now.Micros;
+
+        public string Mode => sessions.Alone ? "standalone" : member.Standing.Role switch
+        {
+            Kernel.Role.Leader => "leader",
+            Kernel.Role.Learner => "observer",
+            Kernel.Role.Peer when member.Standing.Leader == member.Options.Self => "leader",
+            _ => "follower",
+        };
+
+        public ulong Term => member.Standing.Term;
+
+        public long UptimeMillis => (clock.Now.Micros - _began) / Instant.MicrosPerMilli;
+
+        public string ClientAddress => member.ClientAddress;
+
+        public long SnapshotBytes => OnDisk ? member.Store.Snapshots.ReserveBytes + member.Store.Snapshots.Newest(0).Bytes : 0;
+
+        public long JournalBytes
+        {
+            get
+            {
+                var (ring, spare) = member.Store.Journal.Segments;
+                return OnDisk ? (long)(ring + spare) * member.Options.Storage.SegmentBytes : 0;
+            }
+        }
+
+        private bool OnDisk => member.Options.Storage.Level != StorageLevel.Memory;
+
+        public void AddTo(List<KeyValuePair<string, string>> lines)
+        {
+            void Add(string key, long value) => lines.Add(new(key, value.ToString(s_plain)));
+            Add("commit_index", member.Standing.Commit);
+            Add("applied_index", member.Sessions.AppliedIndex);
+            // Of the whole replicated state: members that have applied the same index have the same.
+            lines.Add(new("state_digest", StateSnapshots.DigestOf(member.Sessions).ToString("x16", s_plain)));
+            Add("stale_sessions_expired", member.Sessions.Expired);
+            if (process.Open is >= 0 and var open) Add("open_file_descriptor_count", open);
+            if (process.Limit is >= 0 and var limit) Add("max_file_descriptor_count", limit);
+            if (sessions.Alone) return;
+            Add("quorum_size", member.Sessions.Configuration.VoterCount);
+            if (Mode == "leader") AddLeaders(Add);
+        }
+
+        public void AddConfiguration(List<KeyValuePair<string, string>> lines)
+        {
+            string port = member.PeerAddress[(member.PeerAddress.LastIndexOf(':') + 1)..];
+            long tick = face.TickTimeMillis * Instant.MicrosPerMilli;
+            lines.Add(new("syncLimit", ((Limits.MaxApplyLagMicros + tick - 1) / tick).ToString(s_plain)));
+            lines.Add(new("electionPort", port));
+            lines.Add(new("quorumPort", port));
+            lines.Add(new("peerType", Mode == "observer" ? "1" : "0"));
+        }
+
+        /// <summary>Followers are the other voters, observers those without a vote; only those that are linked count.</summary>
+        private void AddLeaders(Action<string, long> add)
+        {
+            int followers = 0, observers = 0;
+            foreach (var m in member.Sessions.Configuration.Members)
+            {
+                if (m.Id == member.Options.Self || !member.Mesh.IsUp(m.Id)) continue;
+                if (m.Voter) followers++;
+                else observers++;
+            }
+            var (last, least, most) = sessions.ProposalBytes;
+            add("learners", followers + observers);
+            add("synced_followers", followers);
+            add("synced_non_voting_followers", 0);
+            add("synced_observers", observers);
+            add("pending_syncs", sessions.PendingSyncs);
+            add("leader_uptime", (clock.Now.Micros - member.Sessions.LeadsSince) / Instant.MicrosPerMilli);
+            add("last_proposal_size", last);
+            add("min_proposal_size", least);
+            add("max_proposal_size", most);
+        }
+    }
+}

@@ -1,0 +1,142 @@
+using Quorate.Runtime;
+using Quorate.Runtime.Recorder;
+using Quorate.Runtime.Recorder.Capture;
+using Quorate.Transport.Sockets;
+
+namespace Quorate.Hosting;
+
+/// <summary>
+/// What the main loop turns in production: a member of any kind, its figures, and its end.
+/// Stopping is (1) Retire, until another member leads or <see cref="HandOverMicros"/> have passed; (2) the member hangs up and writes what
+/// it gathered and the empty batch behind it, for <see cref="CloseMicros"/> at most; (3) the loop makes its last turn.
+/// </summary>
+internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figures, Func<Member, MemberStatus> describe) : IPumped
+{
+    private const long FigureMicros = 100_000, LevelMicros = 1_000_000, HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
+    private LoopFigures _figures = LoopFigures.None;
+    private long _retiringUntil, _closingUntil, _nextFigures, _nextLevel;
+
+    public Member Member => member;
+
+    public Strand? Strand
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value is not null) value.IsStarting = true; // until the member serves
+        }
+    }
+
+    /// <summary>Null: always on the journal's thread.</summary>
+    public SyncPlace? Syncs { get; init; }
+
+#if MUTANTS
+    /// <summary>It lies to everybody.</summary>
+    public bool Lies { get; init; }
+#endif
+
+    /// <summary>The flight recorder; null for none.</summary>
+    public Recording? Recording { get; init; }
+
+    /// <summary>Raised on the main loop, once, when the member serves for the first time.</summary>
+    public Action? Served { get; set; }
+
+    /// <summary>Raised on the main loop, once, when the member serves and has caught up.</summary>
+    public Action? BecameReady { get; set; }
+
+    /// <summary>The disk said no to a journal write: the member stopped itself.</summary>
+    public DiskException? Failed { get; private set; }
+
+    public bool Ended { get; private set; }
+
+    public LoopFigures Figures => Volatile.Read(ref _figures);
+
+    /// <summary>On the main loop.</summary>
+    public void Retire()
+    {
+        if (_retiringUntil != 0 || Ended) return;
+        _retiringUntil = clock.Now.Micros + HandOverMicros;
+        Recording?.Ask(RecordAsk.Retire);
+        member.Retire();
+    }
+
+    public void BeginTurn(Instant now)
+    {
+        clock.Now = now;
+        if (Ended) return;
+#if MUTANTS
+        Mutants.Lies = Lies;
+#endif
+        Recording?.Turn(now);
+        member.BeginTurn(now);
+    }
+
+    public long Pump(Instant now)
+    {
+        if (Ended) return Instant.Never;
+        clock.Now = now;
+        Syncs?.Choose();
+        Recording?.Pump();
+        long wake = member.Pump(now);
+        Publish(now);
+        if (member.Failed is { } failed) End(failed);
+        else if (_closingUntil != 0)
+        {
+            if (member.Closed || now.Micros >= _closingUntil) End(null);
+        }
+        else if (_retiringUntil != 0 && (member.Retired || now.Micros >= _retiringUntil))
+        {
+            _closingUntil = now.Micros + CloseMicros;
+            Recording?.Ask(RecordAsk.BeginClose);
+            member.BeginClose();
+            return now.Micros;
+        }
+        if (Ended) return Instant.Never;
+        long until = _closingUntil != 0 ? _closingUntil : _retiringUntil;
+        return until == 0 ? wake : Math.Min(wake, until);
+    }
+
+    private void End(DiskException? failed)
+    {
+        Failed = failed;
+        Ended = true;
+        Recording?.End(failed?.Message ?? "asked to"); // what follows is the process's end, and no part of the member's life
+        member.Dispose();
+        Volatile.Write(ref _figures, _figures with { Serving = false });
+        Strand!.Stop();
+    }
+
+    private void Publish(Instant now)
+    {
+        figures.Watch();
+        var (serving, caughtUp) = (member.Serving, member.HasCaughtUp);
+        bool hasChanged = serving != _figures.Serving || caughtUp != _figures.CaughtUp;
+        if (now.Micros < _nextFigures && !hasChanged) return;
+        _nextFigures = now.Micros + FigureMicros;
+        var watch = Strand!.Watch;
+        Volatile.Write(ref _figures, figures.Look(now) with
+        {
+            AtMicros = now.Micros, Serving = serving, SlowTurns = watch.SlowTurns, LongestTurnMicros = watch.LongestMicros,
+            AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(), CaughtUp = caughtUp, Level = LevelAt(now, hasChanged),
+        });
+        if (!serving) return;
+        if (Served is { } served)
+        {
+            Served = null;
+            Strand.IsStarting = false;
+            served();
+        }
+        if (!caughtUp || BecameReady is not { } becameReady) return;
+        BecameReady = null;
+        becameReady();
+    }
+
+    /// <summary>Describing the member allocates, so the level is refreshed only once per second, or when serving changes.</summary>
+    private string LevelAt(Instant now, bool hasChanged)
+    {
+        if (now.Micros < _nextLevel && !hasChanged) return _figures.Level;
+        _nextLevel = now.Micros + LevelMicros;
+        return describe(member).Level;
+    }
+}

@@ -1,0 +1,118 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using Quorate.Hosting;
+using Quorate.Runtime;
+using Quorate.Storage;
+
+namespace Quorate.Shell;
+
+/// <summary>A member without ZooKeeper's face in this process: of a group of registers, or of a ring alone. Safe from any thread.</summary>
+/// <typeparam name="TMember">Its kind.</typeparam>
+public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where TMember : class
+{
+    private readonly MemberRunner _runner;
+
+    private protected PumpedGroup(QuorateOptions options, ILogger logger, TMember kind)
+    {
+        Kind = kind;
+        _runner = new MemberRunner(this, options, logger);
+    }
+
+    public Task Serving => _runner.Serving;
+    public Task<Exception?> Ended => _runner.Ended;
+    public QuorateOptions Options => _runner.Options;
+
+    public string Http
+    {
+        get => _runner.Http;
+        set => _runner.Http = value;
+    }
+
+    /// <summary>It has no port for ZooKeeper's clients.</summary>
+    public string ZooKeeper => "none";
+
+    public bool IsLive => _runner.IsLive;
+    public bool IsServing => _runner.IsServing;
+
+    MemberRunner IRunnable.Runner => _runner;
+
+    /// <summary>What differs from other members. To be asked on the main loop.</summary>
+    private protected TMember Kind { get; }
+
+    private protected LoopFigures? Published => _runner.Figures;
+
+    private protected abstract GroupProtocol Protocol { get; }
+
+    public void Start()
+    {
+        if (Options.Check() is { } wrong) throw new QuorateConfigurationException(wrong);
+        var members = Options.ParseMembers();
+        _runner.Start(members.Count, _runner.PeerOf(members), hasClientPort: false);
+    }
+
+    /// <summary>The member's own view.</summary>
+    public Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default) =>
+        _runner.AskAsync<MemberStatus>((member, answer) => answer(Describe(member)), cancellationToken);
+
+    public Task StopAsync() => _runner.StopAsync();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _runner.DisposeAsync().ConfigureAwait(false);
+        GC.SuppressFinalize(this);
+    }
+
+    MemberTurn IRunnable.Open()
+    {
+        var members = Options.ParseMembers();
+        var self = new ReplicaId((byte)Options.Id);
+        var common = new StorageOptions
+        {
+            DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,
+            Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true),
+        };
+        var options = new MemberOptions
+        {
+            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerOf(members),
+            Peers = _runner.Tls?.ForMembers(_runner.Network), HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
+            Protocol = Protocol, Storage = StorageOf(common),
+#if DEBUG
+            CheckInvariants = true,
+#endif
+        };
+        var member = new Member(options, _runner.Disk, _runner.Network, new SystemSeed(), _runner.Notes, (IMemberKind)Kind);
+        return new MemberTurn(member, new TurnClock(), this, Describe);
+    }
+
+    LoopFigures IFigures.Look(Instant now) => Look(_runner.Member!);
+
+    private protected abstract StorageOptions StorageOf(StorageOptions common);
+
+    private protected abstract MemberStatus Describe(Member member);
+
+    private protected abstract LoopFigures Look(Member member);
+
+    /// <summary>What every kind says of itself in the same way: nobody leads, and no client has a session.</summary>
+    private protected MemberStatus StatusOf(Member member)
+    {
+        var identity = member.Store.Identity;
+        return new MemberStatus
+        {
+            Id = Options.Id, Protocol = Options.Protocol, Role = "peer", Serving = member.Serving, Term = 0, Leader = 0,
+            Commit = member.Standing.Commit, Applied = 0, Zxid = "0x0", Sessions = 0, Connections = 0, Watches = 0, Nodes = 0,
+            DataBytes = 0, Storage = Options.Storage, LowSpace = false, Cluster = Hex(identity.ClusterId),
+            Directory = Hex(identity.Directory), Run = identity.Starts, ZooKeeper = ZooKeeper, Peer = member.PeerAddress,
+            UptimeSeconds = _runner.UptimeSeconds, Version = QuorateVersion.Text, Members = [],
+        };
+    }
+
+    private static string Hex(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <summary>As <see cref="MemberRunner.AskAsync{T}(Action{Member, Action{T}}, TimeSpan, CancellationToken)"/>.</summary>
+    private protected Task<(bool Answered, T? Answer)> AskAsync<T>(Action<TMember, Action<T>> question, TimeSpan patience,
+        CancellationToken cancellationToken) =>
+        _runner.AskAsync<T>((_, answer) => question(Kind, answer), patience, cancellationToken);
+
+    /// <summary>Tells the main loop something, and nobody waits for it. A member that has ended needs not hear it.</summary>
+    private protected void Post(Action<TMember> word) => _runner.Post(_ => word(Kind), static _ => { });
+}

@@ -1,0 +1,216 @@
+using Quorate.Custom;
+using Quorate.Hosting;
+using Quorate.Http;
+using Quorate.Primitives;
+using Quorate.Primitives.Tree;
+using Quorate.Protocols.PrimaryBackup;
+using Quorate.Runtime;
+using Quorate.Runtime.Bootstrap;
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Recorder;
+using Quorate.Runtime.Recorder.Capture;
+using Quorate.Runtime.Sessions;
+using Quorate.Runtime.Signatures.Cryptography;
+using Quorate.Storage;
+using Quorate.ZooKeeper;
+
+namespace Quorate.Shell;
+
+/// <summary>What stands beside the member: its clients' faces, users, audit log, keys, flight recorder.</summary>
+public sealed partial class QuorateMember : IRunnable
+{
+    private readonly TurnClock _clock = new();
+    private KeyedPlace? _place;
+    private SignatureThreads? _signatures;
+    private LinkThread? _links;
+    private MemberFaces? _faces;
+    private DataTree? _tree;
+    private Recording? _recording;
+    private UsersFile? _users;
+    private AuditLog? _audit;
+    private LoadMeter? _meter;
+
+    MemberRunner IRunnable.Runner => _runner;
+
+    /// <summary>The memory budgets, with defaults from the heap limit of this process, which follows a container's limit.</summary>
+    internal Runtime.Memory.MemoryLimits Memory => Options.MemoryLimitsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
+    /// <summary>The audit log; null if there is none, or the member has not started.</summary>
+    internal AuditLog? Audit => _audit;
+
+    /// <summary>What stands between the member and its sockets: links that tests cut.</summary>
+    internal Func<INetwork, Action<Action>, INetwork>? Through { get; init; }
+
+#if MUTANTS
+    /// <summary>A member that the others must bear (<see cref="Mutants.Lies"/>).</summary>
+    public bool Lies { get; init; }
+#endif
+
+    private IReadOnlyList<(byte Id, string Address)> Members =>
+        _place is null ? Options.ParseMembers() : [.. _place.Group.Latest.Members.Select(static m => (m.Id.Value, m.Address))];
+
+    /// <summary>Null in groups without keys.</summary>
+    private KeyedPlace? OpenPlace()
+    {
+        try
+        {
+            return GroupProtocol.Find(Options.Protocol, Options.Agreement())!.Keyed ? KeyedPlace.Open(Options) : null;
+        }
+        catch (StorageRefusal error)
+        {
+            throw new QuorateConfigurationException(error.Message.ReplaceLineEndings(" "), error);
+        }
+    }
+
+    MemberTurn IRunnable.Open()
+    {
+        _recording = OpenRecording();
+        var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.Notes);
+        _signatures = _place is null ? null : new SignatureThreads(_place.Key, _place.Self, network.Bell.Ring);
+        _links = _place is null ? null : new LinkThread(_signatures!, _place.Key, _place.Self, _place.Group, network.Bell.Ring);
+        _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
+        _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
+        if (_audit is not null) _recording?.Name<IAudit>("audit", _audit);
+        _meter = new LoadMeter(Options.Data);
+        var face = FaceSettings();
+        OpenFaces(face);
+        var member = new Member(Settings(face), _recording?.Record(disk) ?? disk, Through?.Invoke(network, _runner.Post) ?? network,
+            _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _faces!);
+        if (_users is not null) _users.Http.Member = member;
+        if (_recording is { } recording)
+        {
+            recording.Record(network);
+            recording.Name("notes", notes);
+            recording.Name("clock", _clock);
+            recording.Of(member, static owner => owner is ZooKeeperConnection or Newcomer, typeof(MemberFaces));
+        }
+        return new MemberTurn(member, _clock, new TreeFigures(member, _faces!, _tree!, _recording), Describe)
+        {
+            Syncs = new SyncPlace(member, _faces!, disk, _signatures), Recording = _recording,
+#if MUTANTS
+            Lies = Lies,
+#endif
+        };
+    }
+
+    void IRunnable.Started() => _recording?.Prepare();
+
+    /// <summary>The member tells the others what it has to do.</summary>
+    void IRunnable.Look()
+    {
+        _users?.Look();
+        if (!Monitor.TryEnter(_meter!)) // a disk that does not answer keeps the one before
+        {
+            _runner.Post(static () => { });
+            return;
+        }
+        try
+        {
+            var load = _meter!.Measure(Figures.Received, Http);
+            _runner.Post(member =>
+            {
+                _recording?.Ask(RecordAsk.Load, [load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent], load.Http);
+                member.Measured(load);
+            }, static _ => { });
+        }
+        finally
+        {
+            Monitor.Exit(_meter!);
+        }
+    }
+
+    void IRunnable.Ending(string why) => _recording?.End(why);
+
+    void IRunnable.Close()
+    {
+        _signatures?.Dispose();
+        _links?.Dispose();
+    }
+
+    private FaceOptions FaceSettings() => new()
+    {
+        TickTimeMillis = Options.TickTime, MinSessionTimeoutMillis = Options.MinSessionTimeout,
+        MaxSessionTimeoutMillis = Options.MaxSessionTimeout, MaxClientCnxns = Options.MaxClientCnxns, SuperDigest = Options.SuperDigest,
+        ExtendedTypesEnabled = Options.ExtendedTypesEnabled, FourLetterWords = Options.FourLetterWords,
+        MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
+        DataDirectory = Path.GetFullPath(Options.Data), Digest = DigestThrough(_recording), Memory = Memory,
+        SecureAddress = Options.SecureAddress()?.ToString() ?? "",
+    };
+
+    private void OpenFaces(FaceOptions face)
+    {
+        var machine = new TreeAndSpace(new TreeOptions
+        {
+            ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
+            EnforceQuota = Options.EnforceQuota, MembersMayLie = _place is not null,
+        }, _runner.Notes, OwnKind.Functions(Own), CataloguedViews.Instance);
+        _tree = machine.Tree;
+        var process = _recording is { } record ? record.Name("process", new ProcessFigures(record.Figure)) : new ProcessFigures();
+        _faces = new MemberFaces(face, machine, _runner.Notes, _clock, process, _users, _audit, OwnKind.Functions(Own));
+    }
+
+    private MemberOptions Settings(FaceOptions face)
+    {
+        var (self, members) = (new ReplicaId((byte)Options.Id), Members);
+        var secure = _runner.Tls?.ForClients(_runner.Network);
+        var peers = _runner.Tls?.ForMembers(_runner.Network);
+        if (secure is not null) _recording?.Name("secure clients", secure);
+        if (peers is not null) _recording?.Name("secure members", peers);
+        // sessions.md §6.2: through an election, and always under half the smallest session time-out.
+        long through = Limits.ServeWithoutLeaderMicros / Limits.ElectionTimeoutMicros * Options.ElectionTimeoutMs * Instant.MicrosPerMilli;
+        long serve = Math.Min(through, (face.Negotiate(0) * Instant.MicrosPerMilli / 2) - 1000);
+        var agreement = Options.Agreement() with { ServeWithoutLeaderMicros = serve };
+        return new MemberOptions
+        {
+            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerOf(members),
+            Peers = peers, ClientAddress = Options.ZooKeeper, HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
+            SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
+            Group = _place?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = face.Memory,
+            Groups = Options.WantedGroups(), Labels = Options.OwnLabels(), Release = QuorateVersion.Text,
+            HttpLogin = _users?.Http.Hash ?? "",
+            Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _place?.Group.Rules ?? new() })!,
+            Quorums = QuorumChoice.Parse(Options.Quorums, [.. members.Select(static m => m.Id)], out _)!,
+            Storage = new StorageOptions
+            {
+                DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,
+                Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true), SnapshotDueBytes = Options.SnapshotDueBytes,
+                MayBeginAnew = Runtime.Membership.Membership.OthersAreAQuorum, IsAlone = Runtime.Membership.Membership.IsAlone,
+                Prepared = _place is not null,
+            },
+            Sessions = new SessionOptions
+            {
+                ServeWithoutLeaderMicros = serve, LongestTimeoutMillis = face.Negotiate(int.MaxValue),
+                SweepMicros = Options.ContainerCheckIntervalMs * Instant.MicrosPerMilli,
+                // What a minute may take, for one look; never none, or a short interval would remove nothing at all.
+                SweepCount = (int)Math.Clamp(
+                    (long)Options.ContainerMaxPerMinute * Options.ContainerCheckIntervalMs / 60_000, 1, int.MaxValue),
+            },
+        };
+    }
+
+    /// <summary>The flight recorder; null when none is asked for. Throws <see cref="RecordException"/> with one clear line.</summary>
+    private Recording? OpenRecording()
+    {
+        if (Options.Record.Length == 0) return null;
+        if (Own.Count > 0) throw new RecordException(
+            "record: a member with primitives of your own cannot be recorded yet: leave one of the two out");
+        try
+        {
+            return new Recording(new RecordingOptions
+            {
+                Directory = Path.GetFullPath(Options.Record), Bytes = Options.RecordSize, Version = QuorateVersion.Text,
+                Note = (level, text) => _runner.Notes.Note(NoteKind.Recorder, level, text),
+                KeyFile = Options.RecordKey.Length > 0 ? Options.RecordKey : Path.Join(Path.GetFullPath(Options.Data), "record.key"),
+            });
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            string why = File.Exists(Options.Record) ? Options.Record + " is a file, not a directory" : no.Message;
+            throw new RecordException("record: " + why, no);
+        }
+    }
+
+    /// <summary>How a password becomes an identity; with a recorder, the identity is what came in.</summary>
+    private static Func<string, string> DigestThrough(Recording? recording) => recording is null ? ZooKeeperConnection.DigestOf
+        : recording.Name<Func<string, string>>("digest", shown => recording.Digest(ZooKeeperConnection.DigestOf(shown)));
+}

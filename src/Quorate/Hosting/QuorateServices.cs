@@ -1,0 +1,74 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Quorate.Custom;
+using Quorate.Hosting;
+
+namespace Quorate.Shell;
+
+/// <summary>services.AddQuorate(o => ...): a member in the application's own process.</summary>
+public static class QuorateServices
+{
+    /// <summary>Adds a member that starts and stops with the host. Calling it again only configures further.</summary>
+    public static IServiceCollection AddQuorate(this IServiceCollection services, Action<QuorateOptions> configure)
+    {
+        services.AddOptions<QuorateOptions>().Configure(configure).ValidateOnStart();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<QuorateOptions>, QuorateOptionsCheck>());
+        services.TryAddSingleton(provider => new QuorateMember(provider.GetRequiredService<IOptions<QuorateOptions>>().Value, provider.GetRequiredService<ILogger<QuorateMember>>())
+        {
+            Own = [.. provider.GetServices<OwnKind>()], IsHosted = true,
+        });
+        return AddHosting(services);
+    }
+
+    /// <summary>Lets the host start, stop and measure the member among its services.</summary>
+    internal static IServiceCollection AddHosting(IServiceCollection services)
+    {
+        services.AddMetrics();
+        services.TryAddSingleton(provider => new QuorateMetrics(provider.GetRequiredService<QuorateMember>(), provider.GetService<IMeterFactory>()));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, HostedMember>());
+        return services;
+    }
+
+    /// <summary>
+    /// The same from the section Quorate of the application's configuration, given as that section or as the whole. Its keys are the names
+    /// of <see cref="Settings"/> or of the properties of <see cref="QuorateOptions"/>; an unknown key is an error that names the nearest
+    /// one.
+    /// </summary>
+    public static IServiceCollection AddQuorate(this IServiceCollection services, IConfiguration section) => services.AddQuorate(options =>
+    {
+        var own = section.GetSection("Quorate") is { } inner && inner.Exists() ? inner : section;
+        string place = own is IConfigurationSection named ? "configuration, " + named.Path : "configuration, which has no section Quorate";
+        GivenSetting[] given =
+        [
+            .. own.AsEnumerable(makePathsRelative: true).Where(pair => pair.Value is not null || IsPlainGroup(own, pair.Key))
+                .Select(pair => new GivenSetting(pair.Key.Replace(':', '.'), pair.Value ?? "", place)),
+        ];
+        var reader = new SettingsReader(options, embedded: true);
+        // The whole of an application's configuration has its environment, too; nothing in it may be meant for us.
+        if (own is IConfigurationSection || given.Any(g => Settings.Find(g.Name) is not null)) reader.Take(given);
+        else reader.Add("the application's configuration has no section Quorate: this member has the default settings");
+        // Only security settings are reported: the whole configuration also has the environment, with names such as ID and DATA.
+        if (own != section)
+        {
+            reader.Ignore(section.GetChildren()
+                .Where(static c => c.Value is not null && Settings.Find(c.Key) is { } setting && SecuritySettings.Has(setting))
+                .Select(static c => new GivenSetting(c.Key, c.Value!, "configuration")));
+        }
+        reader.Finish();
+    });
+
+    /// <summary>"Groups": { "orders": {} }: nothing is said of it, and it is one all the same.</summary>
+    private static bool IsPlainGroup(IConfiguration own, string key) =>
+        key.StartsWith("Groups:", StringComparison.OrdinalIgnoreCase) && !own.GetSection(key).GetChildren().Any();
+
+    /// <summary>Checks with the tags live and ready.</summary>
+    public static IHealthChecksBuilder AddQuorate(this IHealthChecksBuilder builder) => builder
+        .Add(new HealthCheckRegistration("quorate-live", p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: false), null, ["live"]))
+        .Add(new HealthCheckRegistration("quorate-ready", p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: true), null, ["ready"]));
+}

@@ -1,0 +1,108 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Hosting;
+using Quorate.Http;
+using Quorate.Protocols.CasPaxos;
+using Quorate.Runtime;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Registers;
+using Quorate.Storage;
+
+namespace Quorate.Shell;
+
+/// <summary>A member of a leaderless group of registers in this process (`protocol` caspaxos).</summary>
+public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
+    : PumpedGroup<RegisterMember>(options, logger, new RegisterMember())
+{
+    private static readonly TimeSpan s_changePatience = TimeSpan.FromSeconds(12); // below that of whoever asks over HTTP
+
+    internal RegisterFigures Figures => Published as RegisterFigures ?? RegisterFigures.Nothing;
+
+    /// <summary>Changes or reads one register. Unknown: it may or may not have happened; Busy: nothing happened.</summary>
+    /// <exception cref="QuorateException">The member does not run, or is not in its group.</exception>
+    public async Task<(AnswerKind Kind, RegisterResult? Result)> ChangeAsync(RegisterChange change,
+        CancellationToken cancellationToken = default)
+    {
+        var bytes = change.Encode();
+        var (answered, answer) = await AskAsync<(AnswerKind Kind, RegisterResult? Result)>((member, answer) =>
+        {
+            if (member.Group is not { } group) answer((AnswerKind.Busy, null));
+            else if (group.Aside is { } aside) throw new QuorateException($"ask another member, this one stands aside: {aside}");
+            else member.Registers.Change(bytes, (kind, result) =>
+                answer((kind, kind == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null)));
+        }, MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
+        // A change that was handed over and not answered in time has an open outcome; it is never said to have failed.
+        return answered ? answer : (AnswerKind.Unknown, null);
+    }
+
+    /// <summary>
+    /// Adds a member to the group: it is started with the same list of members and its own address, catches up and takes its vote by
+    /// itself. Throws <see cref="QuorateException"/> with the reason when it is refused.
+    /// </summary>
+    public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>
+        ChangeGroupAsync(MembershipChange.Add, id, address, cancellationToken);
+
+    /// <summary>Removes a member from the group.</summary>
+    public Task RemoveAsync(byte id, CancellationToken cancellationToken = default) =>
+        ChangeGroupAsync(MembershipChange.Remove, id, "", cancellationToken);
+
+    private async Task ChangeGroupAsync(MembershipChange change, byte id, string address, CancellationToken cancellationToken)
+    {
+        var (answered, wrong) = await AskAsync<string?>((member, answer) => member.Change(change, new ReplicaId(id), address, answer),
+            s_changePatience, cancellationToken).ConfigureAwait(false);
+        if (!answered) throw new QuorateException("still under way: the group looks through its registers first, see status");
+        if (wrong is not null) throw new QuorateException(wrong);
+    }
+
+    private protected override GroupProtocol Protocol => GroupProtocol.CasPaxos(new CasPaxosOptions());
+
+    private protected override StorageOptions StorageOf(StorageOptions common) => common with
+    {
+        SnapshotDueBytes = Options.SnapshotDueBytes, OwnRecords = true, MayBeginAnew = Membership.OthersAreAQuorum,
+    };
+
+    private protected override LoopFigures Look(Member member)
+    {
+        var state = Kind.Registers;
+        return new RegisterFigures
+        {
+            Links = MemberLinks.Of(Kind.Configuration, member.Options.Self, member.Mesh, Figures.Links), LowSpace = state.LowSpace,
+            Registers = Kind.Count, Bytes = state.Table.Bytes, Applied = state.AppliedIndex, Waiting = state.Waiting,
+            Answered = state.Answered,
+        };
+    }
+
+    private protected override MemberStatus Describe(Member member)
+    {
+        var state = Kind.Registers;
+        return StatusOf(member) with
+        {
+            Role = !member.Formed ? "forming" : Kind.Group switch
+            {
+                { Aside: not null } => "aside",
+                { Votes: false } => "learner",
+                _ => "peer",
+            },
+            Epoch = Kind.Group?.Epoch.Number ?? 0, Change = Kind.Doing, Applied = state.AppliedIndex, Nodes = Kind.Count,
+            DataBytes = state.Table.Bytes, LowSpace = state.LowSpace,
+            Members =
+            [
+                .. Kind.Configuration.Members.Select(m => m.Id == member.Options.Self
+                    ? new MemberView(m.Id.Value, m.Address, m.Voter, true, state.AppliedIndex, Http)
+                    : MemberViews.OfLink(member.Mesh, m.Id, m.Address, m.Voter)),
+            ],
+        };
+    }
+}
+
+/// <summary>What a register group's member lets everybody see without asking.</summary>
+internal sealed record RegisterFigures : LoopFigures
+{
+    public static RegisterFigures Nothing { get; } = new();
+
+    public bool LowSpace { get; init; }
+    public int Registers { get; init; }
+    public long Bytes { get; init; }
+    public long Applied { get; init; }
+    public int Waiting { get; init; }
+    public long Answered { get; init; }
+}

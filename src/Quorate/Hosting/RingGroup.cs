@@ -1,0 +1,130 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+using Quorate.Hosting;
+using Quorate.Http;
+using Quorate.Protocols.Totem;
+using Quorate.Runtime;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Rings;
+using Quorate.Storage;
+
+namespace Quorate.Shell;
+
+/// <summary>
+/// A member of a Totem ring alone in this process (`protocol` totem, `totem` agreed or safe): group communication, without a tree and
+/// without a quorum.
+/// </summary>
+public sealed class RingGroup(QuorateOptions options, ILogger logger)
+    : PumpedGroup<RingMember>(options, logger, new RingMember())
+{
+    /// <summary>Bytes of messages that wait for one listener at most, and what a delivery costs beside them.</summary>
+    private const long MostWaitingBytes = 64 * 1024 * 1024, DeliveryBytes = 200;
+
+    internal RingFigures Figures => Published as RingFigures ?? RingFigures.Nothing;
+
+    /// <summary>
+    /// Has a message ordered, and returns when it was delivered here; then everybody who goes on with this member gets it at the same
+    /// place.
+    /// </summary>
+    /// <exception cref="QuorateException">
+    /// Too many messages wait (nothing happened), or the member ended (it may have been sent).
+    /// </exception>
+    public async Task SendAsync(ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default)
+    {
+        if (message.Length > Limits.MaxRequestBytes)
+            throw new ArgumentException($"a message has at most {Limits.MaxRequestBytes} bytes", nameof(message));
+        var (answered, delivered) = await AskAsync<bool>((member, answer) => member.Deliveries.Send(message.Span, answer),
+            MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
+        if (!answered) throw new QuorateException("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
+        if (!delivered) throw new QuorateException("too many messages wait for the ring: this one was not sent");
+    }
+
+    /// <summary>
+    /// Everything that is delivered from now on, behind the configuration that holds now. Nothing is left out: who reads too slowly is
+    /// ended with a <see cref="QuorateException"/>.
+    /// </summary>
+    public async IAsyncEnumerable<RingDelivery> ListenAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var heard = Channel.CreateUnbounded<RingDelivery>(new UnboundedChannelOptions { SingleReader = true });
+        long waiting = 0;
+        void Hear(RingDelivery delivery)
+        {
+            if (Interlocked.Add(ref waiting, delivery.Message.Length + DeliveryBytes) > MostWaitingBytes)
+                heard.Writer.TryComplete(new QuorateException("this listener fell behind, and does not hear everything any more"));
+            else heard.Writer.TryWrite(delivery);
+        }
+        var (begun, _) = await AskAsync<bool>((member, answer) =>
+        {
+            member.Deliveries.Listen(Hear);
+            answer(true);
+        }, MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
+        if (!begun) throw new QuorateException("the member does not answer");
+        _ = Ended.ContinueWith(_ => heard.Writer.TryComplete(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+        try
+        {
+            await foreach (var delivery in heard.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            {
+                Interlocked.Add(ref waiting, -delivery.Message.Length - DeliveryBytes);
+                yield return delivery;
+            }
+        }
+        finally
+        {
+            if (!Ended.IsCompleted) Post(member => member.Deliveries.Leave(Hear));
+        }
+    }
+
+    private protected override GroupProtocol Protocol => GroupProtocol.Ring(new TotemOptions { Safe = Options.Totem == "safe" });
+
+    /// <summary>Nothing is kept.</summary>
+    private protected override StorageOptions StorageOf(StorageOptions common) => common with { Level = StorageLevel.Memory };
+
+    private protected override LoopFigures Look(Member member)
+    {
+        var heard = Kind.Deliveries;
+        return new RingFigures
+        {
+            Links = MemberLinks.Of(member.Listed, member.Options.Self, member.Mesh, Figures.Links),
+            Members = heard.Ring?.Members.Count ?? 0, Messages = heard.Messages, Configurations = heard.Configurations,
+            Waiting = heard.Waiting,
+        };
+    }
+
+    private protected override MemberStatus Describe(Member member)
+    {
+        var (heard, ring) = (Kind.Deliveries, Kind.Deliveries.Ring);
+        bool IsOnRing(ReplicaId id) => ring?.Members.Contains(id) == true;
+        return StatusOf(member) with
+        {
+            Protocol = "totem " + Options.Totem, Term = ring?.Ring.Number ?? 0, Applied = heard.AppliedIndex, Cluster = "none",
+            Words =
+            [
+                new("name", ring?.Ring.ToString() ?? "none yet"),
+                new("members", ring is null ? "none" : string.Join(' ', ring.Members.Select(m => m.Value))),
+                new("messages", heard.Messages.ToString(CultureInfo.InvariantCulture)),
+                new("configurations", heard.Configurations.ToString(CultureInfo.InvariantCulture)),
+                new("waiting", heard.Waiting.ToString(CultureInfo.InvariantCulture)),
+            ],
+            Members =
+            [
+                .. member.Options.Members.Select(m => m.Id == member.Options.Self
+                    ? new MemberView(m.Id.Value, m.Address, IsOnRing(m.Id), true, null, Http)
+                    : MemberViews.OfLink(member.Mesh, m.Id, m.Address, IsOnRing(m.Id))),
+            ],
+        };
+    }
+}
+
+/// <summary>What a ring's member lets everybody see without asking.</summary>
+internal sealed record RingFigures : LoopFigures
+{
+    public static RingFigures Nothing { get; } = new();
+
+    public int Members { get; init; }
+    public long Messages { get; init; }
+    public long Configurations { get; init; }
+    public int Waiting { get; init; }
+}

@@ -1,0 +1,64 @@
+using System.Globalization;
+using Microsoft.AspNetCore.Http;
+using Quorate.Client;
+using Quorate.Runtime.Memory;
+
+namespace Quorate.Http.Data;
+
+/// <summary>
+/// What the client for .NET has, for everybody else (docs/http.md). Data are no business of whoever may look at the cluster: to read them
+/// takes the same right as to change them.
+/// </summary>
+internal sealed class DataApi
+{
+    /// <summary>With the largest bodies some hundred MB; usual ones have a few hundred bytes.</summary>
+    private const int MostAtOnce = 64;
+
+    private const int MostLockWaits = 128;
+
+    public DataApi(MemberClient member, MemoryLimits memory)
+    {
+        var answers = new DataAnswers(MostAtOnce);
+        var maps = new MapApi(member, answers, new MapWatch(member, new DataAnswers(memory.HttpStreams)));
+        var mapAnswer = new Uploads(memory.HttpBodies).Before(maps.AnswerAsync, MapApi.MostBodyBytes);
+        var locks = new LockApi(member, answers, new DataAnswers(MostLockWaits));
+        Routes =
+        [
+            new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { Named = "/api/maps/NAME/KEY" },
+            new("/api/counters/" + HttpRoute.CatchAll, answers.Of(context => CountAsync(context, member))) { Named = "/api/counters/NAME" },
+            new("/api/locks/" + HttpRoute.CatchAll, locks.AnswerAsync) { Named = "/api/locks/NAME" },
+            new("/api/groups", answers.Of(context => ListGroupsAsync(context, member))),
+            new(OpenApi.Path, OpenApi.AnswerAsync),
+        ];
+    }
+
+    public IReadOnlyList<HttpRoute> Routes { get; }
+
+    private static async Task CountAsync(HttpContext context, MemberClient member)
+    {
+        var path = DataPath.Of(context);
+        if (path.Key is not null) throw new FormatException("a counter has no entries; a slash in its name is written %2F");
+        var counter = member.GroupOf(context).GetCounter(path.Name);
+        long value = await (HttpMethods.IsPost(context.Request.Method) ? counter.AddAsync(AmountIn(context.Request.Query["add"].ToString()))
+            : counter.GetAsync()).ConfigureAwait(false);
+        await MapApi.SendAsync(context, json =>
+        {
+            json.WriteNumber("value", value);
+            // JavaScript rounds numbers from 2^53 on.
+            if (value is >= 1L << 53 or <= -(1L << 53)) json.WriteString("exact", value.ToString(CultureInfo.InvariantCulture));
+        }).ConfigureAwait(false);
+    }
+
+    private static async Task ListGroupsAsync(HttpContext context, MemberClient member)
+    {
+        var groups = await ((ConnectedGroups)member.Open().Groups).ListWithHealthAsync(default).ConfigureAwait(false);
+        await MapApi.SendAsync(context, json => GroupJson.Write(json, groups)).ConfigureAwait(false);
+    }
+
+    private static long AmountIn(string text)
+    {
+        if (text.Length == 0) return 1;
+        return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long amount) ? amount
+            : throw new FormatException($"add: '{text}' is not allowed; it must be a whole number");
+    }
+}

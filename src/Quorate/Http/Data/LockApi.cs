@@ -1,0 +1,84 @@
+using System.Globalization;
+using Microsoft.AspNetCore.Http;
+using Quorate.Client;
+
+namespace Quorate.Http.Data;
+
+/// <summary>
+/// A lock: POST takes it for a lease, PUT renews that and DELETE gives it back, both under the fence that POST has answered (docs/http.md).
+/// The members keep the lease, so any of them can be asked.
+/// </summary>
+internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnswers waits)
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(30), s_longestWait = TimeSpan.FromMinutes(1);
+
+    /// <summary>Whoever waits must not take a place among those that are answered at once.</summary>
+    public Task AnswerAsync(HttpContext context) =>
+        HttpMethods.IsPost(context.Request.Method) ? waits.RunAsync(context, TakeAsync) : answers.RunAsync(context, AnswerNowAsync);
+
+    private async Task TakeAsync(HttpContext context)
+    {
+        var query = context.Request.Query;
+        var wait = query["wait"].ToString() is { Length: > 0 } text && Durations.ParseSeconds(text) != 0
+            ? Spans.Parse("wait", text) : TimeSpan.Zero;
+        if (wait > s_longestWait) throw new FormatException($"wait: {s_longestWait.TotalSeconds} s are the most; then ask again");
+        var lease = LeaseOf(context);
+        string? who = query["holder"].ToString() is { Length: > 0 } named ? named : null;
+        var wanted = new LeasedLock(member.GroupOf(context).Of(NameOf(context)), NameOf(context));
+        if (await wanted.TryAcquireAsync(who, wait, lease, context.RequestAborted).ConfigureAwait(false) is { } fence)
+            await TellAsync(context, fence, lease).ConfigureAwait(false);
+        else await Reply.RefuseAsync(context, 409, "somebody else holds the lock").ConfigureAwait(false);
+    }
+
+    private async Task AnswerNowAsync(HttpContext context)
+    {
+        string name = NameOf(context), method = context.Request.Method;
+        var group = member.GroupOf(context);
+        if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
+        {
+            await ShowAsync(context, await group.GetLock(name).GetHolderAsync().ConfigureAwait(false)).ConfigureAwait(false);
+            return;
+        }
+        long fence = FenceOf(context);
+        var held = new LeasedLock(group.Of(name), name);
+        bool renews = HttpMethods.IsPut(method);
+        var lease = renews ? LeaseOf(context) : default;
+        bool done = await (renews ? held.RenewAsync(fence, lease) : held.ReleaseAsync(fence)).ConfigureAwait(false);
+        if (!done) await Reply.RefuseAsync(context, 404, "the lock is not held by this fence: its lease is over").ConfigureAwait(false);
+        else if (renews) await TellAsync(context, fence, lease).ConfigureAwait(false);
+        else context.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private static Task ShowAsync(HttpContext context, Holder? holder)
+    {
+        if (holder is null) return Reply.RefuseAsync(context, 404, "nobody holds the lock");
+        return MapApi.SendAsync(context, json =>
+        {
+            json.WriteString("holder", holder.Name);
+            json.WriteString("fence", EntryJson.VersionOf(holder.Token));
+            json.WriteString("since", holder.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture));
+        });
+    }
+
+    private static Task TellAsync(HttpContext context, long fence, TimeSpan lease) => MapApi.SendAsync(context, json =>
+    {
+        json.WriteString("fence", EntryJson.VersionOf(fence));
+        json.WriteNumber("seconds", lease.TotalSeconds);
+    });
+
+    private static string NameOf(HttpContext context)
+    {
+        var path = DataPath.Of(context);
+        return path.Key is null ? path.Name : throw new FormatException("a lock has no entries; a slash in its name is written %2F");
+    }
+
+    private static TimeSpan LeaseOf(HttpContext context) =>
+        context.Request.Query["lease"].ToString() is { Length: > 0 } text ? Spans.Parse("lease", text) : s_lease;
+
+    private static long FenceOf(HttpContext context)
+    {
+        string text = context.Request.Query["fence"].ToString();
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long fence) ? fence
+            : throw new FormatException($"fence: '{text}' is not allowed; it must be what POST has answered");
+    }
+}

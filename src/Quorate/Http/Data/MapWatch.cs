@@ -1,0 +1,116 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Quorate.Client;
+using Quorate.Wire;
+
+namespace Quorate.Http.Data;
+
+/// <summary>
+/// What happens to a map, as server-sent events: "put" and "remove" for entries, and "whole" whenever what was told is the map as it was at
+/// one moment. What is there comes first, so whoever connects again knows at the first "whole" what went away meanwhile.
+/// </summary>
+internal sealed class MapWatch(MemberClient member, DataAnswers answers)
+{
+    public const string ContentType = "text/event-stream";
+
+    /// <summary>The header that stops nginx from buffering a stream.</summary>
+    public const string ProxyBuffering = "X-Accel-Buffering";
+
+    /// <summary>So often something is sent, or a connection that broke without a word would stay for ever.</summary>
+    private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(15);
+
+    public Task AnswerAsync(HttpContext context) => answers.RunAsync(context, TellAsync, AskToRetryAsync);
+
+    /// <summary>An EventSource gives up for good after any status but 200. After a stream that ends it connects again.</summary>
+    private static Task AskToRetryAsync(HttpContext context, string reason)
+    {
+        context.Response.Headers.CacheControl = "no-store";
+        string error = Encoding.UTF8.GetString(EntryJson.Line(json => json.WriteString("error", reason)));
+        return Reply.TextAsync(context, 200, $"retry: 1000\nevent: unavailable\ndata: {error}\n\n", ContentType);
+    }
+
+    private async Task TellAsync(HttpContext context)
+    {
+        var path = DataPath.Of(context);
+        string prefix = context.Request.Query["prefix"].ToString();
+        if (path.Key is not null) throw new FormatException("a map is watched, not an entry: /api/maps/NAME?prefix=KEY");
+
+        // That no member serves is reported now. Once the watch has begun, it goes on through outages of any length.
+        var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
+        var range = map.RangeOf(prefix);
+        context.Response.ContentType = ContentType;
+        context.Response.Headers.CacheControl = "no-store";
+        context.Response.Headers[ProxyBuffering] = "no";
+        await context.Response.Body.FlushAsync(context.RequestAborted).ConfigureAwait(false);
+
+        // An application that stops would wait for its last answer.
+        var stopping = context.RequestServices?.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
+        using var rows = FollowedRows.Begin(map.Rows.Client, PrimitiveKind.Map, map.Rows.NameBytes, range, either.Token);
+        try
+        {
+            await TellAsync(context, map, rows, either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            await context.Response.CompleteAsync().ConfigureAwait(false);
+        }
+    }
+
+    private static async Task TellAsync(HttpContext context, TextMap map, FollowedRows rows, CancellationToken stop)
+    {
+        var heard = rows.TakeAsync(stop).AsTask();
+        while (true)
+        {
+            byte[] events = ":\n\n"u8.ToArray(); // a comment
+            try
+            {
+                events = EventsOf(map, await heard.WaitAsync(s_quiet, stop).ConfigureAwait(false));
+                heard = rows.TakeAsync(stop).AsTask();
+            }
+            catch (TimeoutException)
+            {
+                stop.ThrowIfCancellationRequested(); // nothing has happened meanwhile: the comment is sent
+            }
+            await context.Response.Body.WriteAsync(events, stop).ConfigureAwait(false);
+            await context.Response.Body.FlushAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    private static byte[] EventsOf(TextMap map, ByteWriter news)
+    {
+        using var events = new MemoryStream();
+        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        {
+            var one = RowNews.Read(ref r);
+            string version = EntryJson.VersionOf(one.Version);
+            events.Write(Encoding.UTF8.GetBytes($"id: {version}\nevent: {NameOf(one.Kind)}\ndata: "));
+            events.Write(DataOf(map, one, version));
+            events.Write("\n\n"u8);
+        }
+        return events.ToArray();
+    }
+
+    private static string NameOf(RowNewsKind kind) => kind switch
+    {
+        RowNewsKind.There => "put",
+        RowNewsKind.Gone => "remove",
+        _ => "whole",
+    };
+
+    private static byte[] DataOf(TextMap map, in RowNews news, string version)
+    {
+        string? key = null, field = "key";
+        if (news.Kind is RowNewsKind.There or RowNewsKind.Gone && !map.Rows.ReadKey(map.Keys, news.Key).TryGet(out key))
+            (field, key) = ("keyBytes", Convert.ToHexString(news.Key));
+        byte[]? value = news.Kind == RowNewsKind.There ? news.Value.ToArray() : null;
+        return EntryJson.Line(json =>
+        {
+            if (key is not null) json.WriteString(field, key);
+            json.WriteString("version", version);
+            if (value is not null) JsonText.WriteValue(json, value);
+        });
+    }
+}

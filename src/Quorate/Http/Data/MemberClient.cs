@@ -1,0 +1,52 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Client;
+using Quorate.Hosting;
+using Quorate.Shell;
+using Quorate.Wire;
+
+namespace Quorate.Http.Data;
+
+/// <summary>
+/// The client through which a member answers for maps and counters over HTTP: so requests stand in no way of the member's main loop, and
+/// another member does what this one cannot. It is made when somebody asks first, and ends with the member.
+/// </summary>
+internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private ConnectedClient? _client;
+
+    public QuorateMember Member => member;
+
+    public ConnectedClient Open()
+    {
+        lock (_gate)
+        {
+            if (_client is not null) return _client;
+            if (member.ZooKeeper.Length == 0 || member.Ended.IsCompleted) throw new QuorateUnavailableException("this member does not run");
+            string name = "HTTP of " + member.ZooKeeper;
+            var options = new QuorateClientOptions { ConnectionString = Near(member.ZooKeeper), ClientName = name, IsHidden = true };
+            if (member.OwnPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
+            _client = new ConnectedClient(ConnectionString.Apply(options));
+            member.Ended.ContinueWith(_ => DisposeAsync().AsTask(), CancellationToken.None, TaskContinuationOptions.None,
+                TaskScheduler.Default);
+            return _client;
+        }
+    }
+
+    /// <summary>Where a request wants its primitive: in the group that it names, or else in the one that every cluster has.</summary>
+    public ConnectedGroup GroupOf(HttpContext context)
+    {
+        string name = context.Request.Query["group"].ToString().Trim();
+        return Open().GetGroup(name.Length == 0 ? GroupRow.DefaultName : name) as ConnectedGroup ?? Open().Own;
+    }
+
+    public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? default;
+
+    /// <summary>One that listens on every address of this machine is near at hand.</summary>
+    private static string Near(string bound) => Address.Parse(bound, out _) switch
+    {
+        { Host: "0.0.0.0" } all => (all with { Host = "127.0.0.1" }).ToString(),
+        { Host: "::" } all => (all with { Host = "::1" }).ToString(),
+        _ => bound,
+    };
+}

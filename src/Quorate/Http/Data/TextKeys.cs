@@ -1,0 +1,120 @@
+using System.Globalization;
+using System.Text.Json;
+using Quorate.Client;
+using Quorate.Wire;
+
+namespace Quorate.Http.Data;
+
+/// <summary>
+/// Converts between the keys of a family and their text on the command line and in HTTP. A tuple is a JSON array of its elements.
+/// </summary>
+internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
+{
+    public const string Types = "string, integer, guid, date or time; several of them with commas for a tuple; or bytes, in hexadecimal";
+
+    private readonly KeyPart[] _parts = [.. family.Parts];
+    private readonly KeyFormat[] _formats = [.. family.Parts.Select(KeyFormats.Of)];
+
+    public static KeyFormat<string> Of(KeyFamily family) => family == KeyFamily.String ? KeyFormats.Of<string>() : new TextKeys(family);
+
+    /// <summary>Gets the format that a key type names. The names of .NET's types are accepted too.</summary>
+    /// <exception cref="FormatException">There is no such type.</exception>
+    public static KeyFormat<string> Of(string type)
+    {
+        string[] names = type.Trim().Trim('(', ')').ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries);
+        if (names is ["bytes"]) return new HexKeys();
+        KeyPart[] parts = [.. names.Select(static name => name switch
+        {
+            "string" => KeyPart.String,
+            "integer" or "int" or "long" or "uint" or "ulong" or "short" or "ushort" or "byte" or "sbyte" or "enum" => KeyPart.Integer,
+            "guid" => KeyPart.Guid,
+            "date" or "dateonly" => KeyPart.Date,
+            "time" or "datetime" or "datetimeoffset" => KeyPart.Time,
+            _ => default,
+        })];
+        return parts.Length <= KeyFamily.MostParts && !parts.Contains(default) ? Of(KeyFamily.Of(parts))
+            : throw new FormatException($"'{type}' is not a key type; it must be {Types}");
+    }
+
+    public override void Write(string key, ByteWriter into)
+    {
+        string[] texts = _parts.Length == 1 ? [key] : ElementsOf(key);
+        for (int i = 0; i < _parts.Length; i++) _formats[i].WriteBoxed(Parse(_parts[i], texts[i]), into, isLast: i == _parts.Length - 1);
+    }
+
+    public override string Read(ReadOnlySpan<byte> key)
+    {
+        string[] texts = new string[_parts.Length];
+        for (int i = 0; i < texts.Length; i++) texts[i] = Format(_formats[i].ReadBoxed(ref key, isLast: i == texts.Length - 1));
+        if (texts is [var only]) return only;
+        var elements = texts.Select((text, i) =>
+            _parts[i] == KeyPart.Integer ? text : $"\"{JsonEncodedText.Encode(text, JsonText.Writing.Encoder)}\"");
+        return $"[{string.Join(',', elements)}]";
+    }
+
+    public override string ReadFirst(ReadOnlySpan<byte> keys, out int length) =>
+        throw new NotSupportedException("only maps have such keys");
+
+    private static string Format(object element) => element switch
+    {
+        DateOnly date => date.ToString("O", CultureInfo.InvariantCulture),
+        DateTimeOffset time => time.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture),
+        _ => Convert.ToString(element, CultureInfo.InvariantCulture)!,
+    };
+
+    private object Parse(KeyPart part, string text)
+    {
+        var plain = CultureInfo.InvariantCulture;
+        return part switch
+        {
+            KeyPart.String => text,
+            KeyPart.Integer when Int128.TryParse(text, plain, out var number) && number >= long.MinValue && number <= ulong.MaxValue =>
+                number,
+            KeyPart.Guid when Guid.TryParse(text, out var guid) => guid,
+            KeyPart.Date when DateOnly.TryParseExact(text.Trim(), "O", plain, default, out var date) => date,
+            KeyPart.Time when text.Trim() is [_, _, _, _, '-', ..]
+                && DateTimeOffset.TryParse(text, plain, DateTimeStyles.AssumeUniversal, out var time) => time,
+            _ => throw Wrong(text),
+        };
+    }
+
+    private string[] ElementsOf(string key)
+    {
+        try
+        {
+            using var read = JsonDocument.Parse(key);
+            string[] elements = [.. read.RootElement.EnumerateArray()
+                .Select(element => element.ValueKind is JsonValueKind.String or JsonValueKind.Number ? $"{element}" : throw Wrong(key))];
+            return elements.Length == _parts.Length ? elements : throw Wrong(key);
+        }
+        catch (Exception wrong) when (wrong is JsonException or InvalidOperationException)
+        {
+            throw Wrong(key);
+        }
+    }
+
+    private FormatException Wrong(string text)
+    {
+        string[] examples = [.. _parts.Select(static part => part switch
+        {
+            KeyPart.String => "\"a\"",
+            KeyPart.Integer => "42",
+            KeyPart.Guid => "\"0f8fad5b-d9cb-469f-a165-70867728950e\"",
+            KeyPart.Date => "\"2026-12-31\"",
+            _ => "\"2026-12-31T23:59:59Z\"",
+        })];
+        string example = examples is [var only] ? only.Trim('"') : $"[{string.Join(',', examples)}]";
+        return new($"'{text}' is not a key of this map, whose keys are of type {Family}, such as {example}");
+    }
+
+    /// <summary>Reaches any key, whatever wrote it. It reports no family, so its writes are never refused.</summary>
+    private sealed class HexKeys() : KeyFormat<string>(default(KeyFamily))
+    {
+        public override void Write(string key, ByteWriter into) =>
+            into.Bytes(Convert.FromHexString(key.StartsWith("0x", StringComparison.Ordinal) ? key[2..] : key));
+
+        public override string Read(ReadOnlySpan<byte> key) => Convert.ToHexString(key);
+
+        public override string ReadFirst(ReadOnlySpan<byte> keys, out int length) => Read(keys[..(length = keys.Length)]);
+    }
+}

@@ -1,0 +1,58 @@
+using Quorate.Client;
+using Quorate.Wire;
+
+namespace Quorate.Http.Data;
+
+/// <summary>A map as the command line and HTTP use it: values are bytes, and keys of any type are written as text.</summary>
+internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
+{
+    public ConnectedMap<string, byte[]> All => new(Rows.Client, Rows, Keys, KeyRange.All);
+
+    /// <summary>Opens a map with the key type that the caller has named, or else with the one that the map has recorded.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="name">The map.</param>
+    /// <param name="keyType">The caller's key type, or an empty string.</param>
+    /// <param name="option">How the caller names a key type, for messages.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    /// <exception cref="FormatException">The key type is not known, or differs from the recorded one.</exception>
+    public static async Task<TextMap> OpenAsync(
+        QuorateGroup group, string name, string keyType, string option, CancellationToken cancellationToken)
+    {
+        var rows = (group as ConnectedGroup ?? ((ConnectedClient)group).Own).RowsOf(PrimitiveKind.Map, name);
+        var named = keyType.Length > 0 ? TextKeys.Of(keyType) : null;
+        var (recorded, isText) = await AskAsync(rows, cancellationToken).ConfigureAwait(false);
+        if (named is { Family.IsKnown: true } && recorded.IsKnown && named.Family != recorded)
+            throw new FormatException($"the keys of {rows} are of type {recorded}, and not {named.Family}: leave {option} out");
+        if (named is null && !recorded.IsKnown && !isText)
+            throw new FormatException(
+                $"the keys of {rows} are not strings, and it has no record of their type: set {option} to {TextKeys.Types}");
+        return new(rows, named ?? TextKeys.Of(recorded.IsKnown ? recorded : KeyFamily.String));
+    }
+
+    /// <summary>Gets the keys that begin with a prefix, which only strings and bytes have.</summary>
+    public KeyRange RangeOf(string prefix) => prefix.Length == 0 ? KeyRange.All
+        : Keys is not TextKeys ? KeyRange.Under(Keys.BytesOf(prefix))
+        : throw new FormatException($"a prefix needs keys that are strings, and those of {Rows} are of type {Keys.Family}");
+
+    /// <summary>Gets the view of the keys that begin with a prefix, from a first key on. Either may be empty.</summary>
+    public ConnectedMap<string, byte[]> Part(string prefix, string first = "") =>
+        new(Rows.Client, Rows, Keys, first.Length > 0 ? RangeOf(prefix).From(Keys.BytesOf(first)) : RangeOf(prefix));
+
+    private static async Task<(KeyFamily Recorded, bool IsText)> AskAsync(DataRows rows, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        try
+        {
+            await rows.RunAsync(call, DataOperation.Family, "family", cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception refused) when (refused is QuorateNotAllowedException || refused.GetType() == typeof(InvalidOperationException))
+        {
+            // An older member does not know this read. A missing permission is reported by the call that follows, in its own terms.
+            return (default, true);
+        }
+        var r = new ByteReader(call.Bytes.Written);
+        var answer = (KeyFamily.From(r.Int64()), r.Bool());
+        call.Recycle();
+        return answer;
+    }
+}

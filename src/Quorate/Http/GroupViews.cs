@@ -1,0 +1,33 @@
+using Quorate.Hosting;
+using Quorate.Http.Data;
+using Quorate.Runtime;
+using Quorate.Runtime.Health;
+using Quorate.Wire;
+
+namespace Quorate.Http;
+
+/// <summary>
+/// The partition groups as a member sees them: the catalogue, the health of all replicas, and its own. Made on its main loop.
+/// </summary>
+internal static class GroupViews
+{
+    public static IReadOnlyList<GroupStatus> Of(Member member, ClusterHealth health)
+    {
+        if (health.Groups.Count == 0) return [];
+        var held = PartitionFigures.Of(member).ToLookup(p => p.Group, StringComparer.OrdinalIgnoreCase);
+        return [.. health.Groups.Select(g => Of(g.Row, g.Trouble, [.. held[g.Row.Name]], member.Options.Self))];
+    }
+
+    private static GroupStatus Of(GroupRow row, string trouble, PartitionFigures[] held, ReplicaId self) => new()
+    {
+        Name = row.Name, Protocol = row.Protocol, Partitions = row.PartitionCount, Trouble = trouble,
+        State = GroupJson.NameOf(row.State switch
+        {
+            GroupState.Listed => QuorateGroupState.Serving,
+            GroupState.Leaving => QuorateGroupState.Deleting,
+            _ => QuorateGroupState.Making,
+        }),
+        Held = held.Length, Led = held.Count(p => p.Leader == self.Value), Silent = held.Count(p => !p.Serving),
+        Moving = row.Partitions.Count(p => p.IsMoving),
+    };
+}

@@ -1,0 +1,57 @@
+using System.Globalization;
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Quorate.Hosting;
+using Quorate.Runtime.Frontends;
+
+namespace Quorate.Http;
+
+/// <summary>Writes the audit line of one HTTP request.</summary>
+/// <param name="audit">The audit log.</param>
+/// <param name="context">The request.</param>
+/// <param name="what">The name of its operation.</param>
+/// <param name="who">The caller's name; the caller's address is used if it is empty.</param>
+internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, string who)
+{
+    private readonly string _from =
+        context.Connection.RemoteIpAddress is { } address ? new IPEndPoint(address, context.Connection.RemotePort).ToString() : "";
+
+    private string? _tracked;
+
+    /// <summary>
+    /// Awaits the change that a request makes, and takes the outcome from it. The status of an administrative response does not tell a
+    /// refusal from an unknown outcome, and it can report a failure that came after the change.
+    /// </summary>
+    public static Task TrackAsync(HttpContext context, Task change) =>
+        context.Features.Get<HttpAudit>() is { } line ? AuditLog.ObserveAsync(change, outcome => line._tracked = outcome) : change;
+
+    /// <summary>Answers an authorized request, and records its outcome.</summary>
+    public async Task RunAsync(RequestDelegate answer)
+    {
+        string outcome = "unknown: the request ended without a response";
+        AuditLog.Caller.Value = _from;
+        context.Features.Set(this);
+        try
+        {
+            await answer(context).ConfigureAwait(false);
+            if (context.Response.HasStarted || !context.RequestAborted.IsCancellationRequested)
+                outcome = OutcomeOf(context.Response.StatusCode);
+        }
+        finally
+        {
+            Write(_tracked ?? outcome);
+        }
+    }
+
+    public void Write(string outcome)
+    {
+        var request = context.Request;
+        string version = context.Response.Headers.ETag.ToString().Trim('"');
+        long zxid = long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out long parsed) ? parsed : 0;
+        audit.Changed(new AuditedChange(who.Length > 0 ? who : _from, _from, what,
+            $"{request.PathBase}{request.Path}{request.QueryString}", outcome, zxid));
+    }
+
+    private static string OutcomeOf(int status) => status < StatusCodes.Status300MultipleChoices ? IAudit.Done
+        : string.Create(CultureInfo.InvariantCulture, $"{(status is 500 or 502 or 504 ? "unknown" : "refused")}: HTTP {status}");
+}

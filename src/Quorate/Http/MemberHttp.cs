@@ -1,0 +1,77 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Hosting;
+using Quorate.Http.Data;
+using Quorate.Shell;
+
+namespace Quorate.Http;
+
+/// <summary>
+/// Everything that a member answers over HTTP, as routes: `quorate serve` and `app.MapQuorate()` map the same ones.
+/// Each answer is a question to the member, which its main loop answers.
+/// </summary>
+internal static class MemberHttp
+{
+    /// <summary>The largest body that is read: a register's value.</summary>
+    public const int MaxBodyBytes = Limits.MaxRegisterBytes;
+
+    private const string PrometheusText = "text/plain; version=0.0.4; charset=utf-8";
+
+    /// <summary>Gets all routes of a member, each behind the access gate.</summary>
+    public static IReadOnlyList<HttpRoute> RoutesOf(IServed member)
+    {
+        IReadOnlyList<HttpRoute> routes = member switch
+        {
+            RegisterGroup g => new RegisterApi(g).Routes,
+            RingGroup r => new RingApi(r).Routes,
+            _ => OfTree((QuorateMember)member),
+        };
+        HttpRoute[] below = [.. routes, .. Common(member, MetricsOf(member))];
+        var access = HttpAccess.Of(member, OptionsOf(member));
+        return [.. below.Prepend(new HttpRoute("/", new StatusPage(below).AnswerAsync)).Select(access.Guard)];
+    }
+
+    private static HttpRoute[] OfTree(QuorateMember member) =>
+    [
+        .. new TreeApi(member).Routes, .. new DataApi(new MemberClient(member), member.Memory).Routes,
+        new("/health/safe-to-stop", context => SafeToStopAsync(context, member)),
+    ];
+
+    public static QuorateOptions OptionsOf(IServed member) => MemberRunner.Of(member).Options;
+
+    private static Func<string> MetricsOf(IServed member) => member switch
+    {
+        RegisterGroup g => () => GroupMetrics.Prometheus(g),
+        RingGroup r => () => GroupMetrics.Prometheus(r),
+        _ => () => QuorateMetrics.Prometheus((QuorateMember)member),
+    };
+
+    private static HttpRoute[] Common(IServed member, Func<string> metrics)
+    {
+        RequestDelegate ready = context =>
+            Probe(context, member.IsLive && member.IsReady, "serving", member.IsLive && member.IsServing ? "catching up" : "not serving");
+        return
+        [
+            new("/health", ready),
+            new("/health/live", context => Probe(context, member.IsLive, "live", "the main loop does not turn")),
+            new("/health/ready", ready),
+            new("/metrics", context => Reply.TextAsync(context, 200, metrics(), PrometheusText)),
+            new("/api/status", context => StatusAsync(context, member)),
+        ];
+    }
+
+    private static Task Probe(HttpContext context, bool holds, string yes, string no) =>
+        Reply.TextAsync(context, holds ? 200 : 503, (holds ? yes : no) + "\n");
+
+    private static Task SafeToStopAsync(HttpContext context, IServed member) => Reply.AnswerAsync(context, 503, async () =>
+    {
+        var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
+        await Probe(context, status.SafeToStop == true, "safe to stop", "not safe to stop: " + status.WhyNotSafeToStop)
+            .ConfigureAwait(false);
+    });
+
+    public static Task StatusAsync(HttpContext context, IServed member) => Reply.AnswerAsync(context, 503, async () =>
+    {
+        var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
+        await Reply.StatusAsync(context, status).ConfigureAwait(false);
+    });
+}

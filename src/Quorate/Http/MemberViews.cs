@@ -1,0 +1,84 @@
+using System.Globalization;
+using Quorate.Protocols.Quorums;
+using Quorate.Runtime;
+using Quorate.Runtime.Health;
+using Quorate.Transport;
+using Quorate.Wire;
+
+namespace Quorate.Http;
+
+/// <summary>All members as one of them sees them. Made on its main loop.</summary>
+internal static class MemberViews
+{
+    public static IReadOnlyList<MemberView> Of(Member member, string ownHttp)
+    {
+        var configured = member.Formed
+            ? member.Sessions.Configuration.Members
+            : [.. member.Options.Members.Select(m => new ConfiguredMember(m.Id, 0, true, m.Address))];
+        return [.. configured.Select(m => m.Id == member.Options.Self ? Own(member, m, ownHttp) : Other(member, m))];
+    }
+
+    /// <summary>Adds who must be there, and who may fail. It is counted outside the main loop, which has better to do.</summary>
+    public static MemberStatus WithQuorum(MemberStatus status, ClusterConfiguration configuration) => status with
+    {
+        VotersNeeded = VotersNeeded(configuration),
+        MayFail = FailureTolerance.Of(configuration, id => status.Members.Any(m => m.Id == id.Value && m.Linked)),
+    };
+
+    /// <summary>Voters that must be there to decide; null where votes are not counted by heads.</summary>
+    private static int? VotersNeeded(ClusterConfiguration configuration) => configuration.Rule.Kind switch
+    {
+        QuorumKind.Majority => Majorities.Of(configuration.VoterCount),
+        QuorumKind.Byzantine => Byzantine.Quorum(configuration.VoterCount),
+        QuorumKind.Flexible => Math.Max(configuration.Rule.Election, configuration.Rule.Write),
+        _ => null,
+    };
+
+    /// <summary>Wall milliseconds as JSON has times.</summary>
+    public static string TimeOf(long wallMillis) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(wallMillis).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    /// <summary>What this member is, in one word.</summary>
+    public static string RoleOf(Member member) =>
+        !member.Formed ? "forming"
+        : member.Removed ? "removed"
+        : member.Sessions.Alone ? "standalone"
+        : member.Standing.Role is Role.PreCandidate ? "candidate"
+        : member.Standing.Role.ToString().ToLowerInvariant();
+
+    /// <summary>What a link alone tells of another member.</summary>
+    public static MemberView OfLink(Mesh mesh, ReplicaId id, string address, bool votes) =>
+        new(id.Value, address, votes, mesh.IsUp(id), null, HttpPlace.Reachable(mesh.HttpOf(id), address)) { Why = mesh.WhyMissing(id) };
+
+    private static MemberView Own(Member member, ConfiguredMember m, string http)
+    {
+        var load = member.Loads.Of(m.Id);
+        return new MemberView(m.Id.Value, m.Address, m.Voter, true, member.Sessions.AppliedIndex, HttpPlace.Reachable(http, m.Address))
+        {
+            Behind = Math.Max(0, member.Standing.Commit - member.Sessions.AppliedIndex), Lags = false,
+            LowSpace = member.Formed && member.Sessions.LowSpace,
+            FreeBytes = Known(load?.Measured.FreeBytes), DiskBytes = Known(load?.Measured.DiskBytes),
+            RequestsPerSecond = load?.Measured.RequestsPerSecond, Connections = member.Sessions.ConnectionCount,
+            Labels = Labels.Text(member.Options.Labels),
+        };
+    }
+
+    private static MemberView Other(Member member, ConfiguredMember m)
+    {
+        bool linked = member.Mesh.IsUp(m.Id);
+        var load = member.Loads.Of(m.Id);
+        bool leads = member.Standing.Role == Role.Leader;
+        long? reported = leads && member.Sessions.ReportOf(m.Id) is { HeardAt: > 0 } report ? report.Applied : null;
+        string http = load?.Measured.Http is { Length: > 0 } told ? told : member.Mesh.HttpOf(m.Id);
+        return new MemberView(m.Id.Value, m.Address, m.Voter, linked, reported ?? load?.Applied, HttpPlace.Reachable(http, m.Address))
+        {
+            Why = member.Mesh.WhyMissing(m.Id), Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
+            Behind = load?.Behind, Lags = load?.Lags, LowSpace = member.Formed && member.Room.IsFull(m.Id),
+            FreeBytes = Known(load?.Measured.FreeBytes), DiskBytes = Known(load?.Measured.DiskBytes),
+            RequestsPerSecond = load?.Measured.RequestsPerSecond, Connections = load?.Connections,
+            Labels = Labels.Text(member.Facts.Of(m.Id)?.Labels ?? []),
+        };
+    }
+
+    private static long? Known(long? bytes) => bytes < 0 ? null : bytes;
+}

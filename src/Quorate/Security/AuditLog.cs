@@ -1,0 +1,144 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Threading.Channels;
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Groups;
+using Quorate.Runtime.Membership;
+using Quorate.Storage.FileSystem;
+
+namespace Quorate.Hosting;
+
+/// <summary>
+/// The file with a line of JSON for each change. Written by a task: a member never waits for it. What cannot be written is counted, and the
+/// log says when that begins and when it is over. The file is opened for each batch, so whoever moves it away gets a new one.
+/// </summary>
+internal sealed class AuditLog : IAudit
+{
+    private const int Waiting = 65_536, BatchBytes = 256 * 1024;
+    private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+
+    private readonly string _path;
+    private readonly int _member;
+    private readonly INotes _notes;
+    private readonly Channel<(DateTimeOffset At, AuditedChange Change)> _changes;
+    private readonly ArrayBufferWriter<byte> _batch = new(4096);
+    private readonly Task _writing;
+    private long _missing;
+    private bool _fails;
+
+    /// <summary>Throws <see cref="QuorateConfigurationException"/> when the file cannot be opened.</summary>
+    public AuditLog(string path, int member, INotes notes)
+    {
+        (_path, _member, _notes) = (Path.GetFullPath(path), member, notes);
+        if (Append([]) is { } wrong) throw new QuorateConfigurationException("auditLog: " + wrong);
+        _changes = Channel.CreateBounded<(DateTimeOffset, AuditedChange)>(
+            new BoundedChannelOptions(Waiting) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
+            _ => Interlocked.Increment(ref _missing));
+        _writing = Task.Run(WriteAsync);
+    }
+
+    /// <summary>The address of the HTTP client on whose behalf the current task runs; null for a call from the application.</summary>
+    public static AsyncLocal<string?> Caller { get; } = new();
+
+    public void Changed(in AuditedChange change) => _changes.Writer.TryWrite((DateTimeOffset.UtcNow, change));
+
+    /// <summary>A change that an operator, or the application around a member, asked of it.</summary>
+    public static Task AroundAsync(AuditLog? audit, string what, string name, Task change) =>
+        ObserveAsync(change, outcome => audit?.Changed(new AuditedChange(IAudit.Operator, Caller.Value ?? "", what, name, outcome)));
+
+    /// <summary>Awaits an operator's change, and reports its outcome in the words of the audit log. Failures are thrown as well.</summary>
+    public static async Task ObserveAsync(Task change, Action<string> report)
+    {
+        string outcome = "unknown: nobody waited for it";
+        try
+        {
+            await change.ConfigureAwait(false);
+            outcome = IAudit.Done;
+        }
+        catch (QuorateException no)
+        {
+            outcome = (no.Message.Contains(ChangeOutcome.MayHappen, StringComparison.Ordinal) ? "unknown: "
+                : no.Message.Contains(MemberDrains.InProgress, StringComparison.Ordinal) ? "started: " : IAudit.Refused)
+                + no.Message;
+            throw;
+        }
+        finally
+        {
+            report(outcome);
+        }
+    }
+
+    /// <summary>Writes what waits, and ends.</summary>
+    public Task EndAsync()
+    {
+        _changes.Writer.TryComplete();
+        return _writing;
+    }
+
+    private async Task WriteAsync()
+    {
+        while (await _changes.Reader.WaitToReadAsync().ConfigureAwait(false))
+        {
+            int lines = 0;
+            _batch.ResetWrittenCount();
+            for (; _batch.WrittenCount < BatchBytes && _changes.Reader.TryRead(out var next); lines++) Line(next.At, next.Change);
+            if (Append(_batch.WrittenSpan) is { } wrong)
+            {
+                Interlocked.Add(ref _missing, lines);
+                if (!_fails) _notes.Note(NoteKind.Audit, 3, $"the audit log cannot be written, and changes go on without it: {wrong}");
+                _fails = true;
+                if (!_changes.Reader.Completion.IsCompleted) await Task.Delay(s_pause).ConfigureAwait(false);
+            }
+            else if (Interlocked.Exchange(ref _missing, 0) is > 0 and var missing)
+            {
+                _fails = false;
+                _notes.Note(NoteKind.Audit, 2,
+                    string.Create(CultureInfo.InvariantCulture,
+                    $"the audit log is written again; changes that are missing in it: {missing}"));
+            }
+        }
+    }
+
+    private void Line(DateTimeOffset at, in AuditedChange change)
+    {
+        using (var json = new Utf8JsonWriter(_batch, s_readable))
+        {
+            json.WriteStartObject();
+            json.WriteString("time", at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture));
+            json.WriteNumber("member", _member);
+            json.WriteString("who", change.Who);
+            if (change.From.Length > 0) json.WriteString("from", change.From);
+            json.WriteString("what", change.What);
+            json.WriteString("name", change.Name);
+            json.WriteString("outcome", change.Outcome);
+            if (change.Zxid != 0) json.WriteString("zxid", "0x" + change.Zxid.ToString("x", CultureInfo.InvariantCulture));
+            if (change.Group is not null) json.WriteString("group", change.Group);
+            if (change.Transaction is not null) json.WriteString("transaction", change.Transaction);
+            json.WriteEndObject();
+        }
+        _batch.Write("\n"u8);
+    }
+
+    /// <summary>Null, or why it failed.</summary>
+    private string? Append(ReadOnlySpan<byte> lines)
+    {
+        try
+        {
+            var options = new FileStreamOptions
+            {
+                Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0,
+            };
+            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = PrivateFiles.FileMode;
+            using var file = new FileStream(_path, options);
+            file.Write(lines);
+            return null;
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            return no.Message;
+        }
+    }
+}

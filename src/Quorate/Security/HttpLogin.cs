@@ -1,0 +1,39 @@
+using System.Security.Cryptography;
+using System.Text;
+using Quorate.Runtime;
+using Quorate.Typed;
+
+namespace Quorate.Hosting;
+
+/// <summary>
+/// The login of the built-in user <see cref="UsersFile.Member"/>. Each process draws its own password and announces the hash to the other
+/// members, because its HTTP side needs them for the partitions that it does not hold (access.md §4).
+/// </summary>
+internal sealed class HttpLogin
+{
+    public string Password { get; } = Convert.ToHexString(RandomNumberGenerator.GetBytes(32));
+
+    public string Hash => HashOf(Password);
+
+    /// <summary>The member whose peers may log in as well.</summary>
+    public Member? Member { get; set; }
+
+    /// <summary>Verifies a password on the event loop. While some member is not linked, its password may merely be unknown here.</summary>
+    public LoginResult Verify(string password)
+    {
+        string hash = HashOf(password);
+        if (hash == Hash) return LoginResult.Accepted;
+        if (Member is not { Formed: true } member) return LoginResult.Busy;
+        var result = LoginResult.Rejected;
+        foreach (var peer in member.Sessions.Configuration.Members)
+        {
+            if (peer.Id == member.Options.Self) continue;
+            if (member.Facts.Of(peer.Id)?.HttpLogin == hash) return LoginResult.Accepted;
+            if (!member.Facts.IsLinked(peer.Id) || !member.Facts.HasSpoken(peer.Id)) result = LoginResult.Busy;
+        }
+        return result;
+    }
+
+    /// <summary>A fast hash is enough, because the password has 256 random bits.</summary>
+    private static string HashOf(string password) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(password)));
+}

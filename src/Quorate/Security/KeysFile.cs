@@ -1,0 +1,106 @@
+using System.Globalization;
+using System.Text;
+using Quorate.Protocols.Pbft;
+using Quorate.Runtime.Signatures;
+using Quorate.Runtime.Signatures.Cryptography;
+
+namespace Quorate;
+
+/// <summary>
+/// The common keys file of a pbft cluster: a line for each member, as `quorate keys new` prints it, the same file at everybody. ID
+/// HOST:PORT DIRECTORY KEY: its number, where the others reach it, the id of its data directory (16 hexadecimal digits),
+/// its public key. A line NAME=VALUE is a rule that the group is formed with (<see cref="GroupRules"/>). Empty lines and what stands behind # say nothing.
+/// </summary>
+public static class KeysFile
+{
+    private const string Heading = "configuration";
+
+    public static string LineOf(ConfiguredMember member) =>
+        string.Create(CultureInfo.InvariantCulture, $"{member.Id.Value} {member.Address} {member.Directory:x16} {member.Key}");
+
+    /// <summary>A line that says what the group is formed with; a member's never has this sign in its first word.</summary>
+    private static bool IsRule(string line) => Words(line)[0].Contains('=', StringComparison.Ordinal);
+
+    private static string[] Words(string line) => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>The whole file. For whoever joins later the configurations that came into force since stand behind the first one, each under a line `configuration N behind POSITION`.</summary>
+    public static string Write(KeyedGroup group)
+    {
+        var text = new StringBuilder();
+        foreach (string rule in group.Rules.Lines()) text.Append(rule).Append('\n');
+        foreach (var m in group.Formed.Members) text.Append(LineOf(m)).Append('\n');
+        foreach (var e in group.Later)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"{Heading} {e.Number} behind {e.Above}\n");
+            foreach (var m in e.Configuration.Members) text.Append(LineOf(m)).Append('\n');
+        }
+        return text.ToString();
+    }
+
+    /// <summary>
+    /// Null and a reason, with the line where there is one, when it describes no cluster that could bear a faulty member.
+    /// </summary>
+    public static KeyedGroup? Parse(string text, string protocol, out string reason)
+    {
+        var sections = new List<(uint Number, long Above, List<ConfiguredMember> Members)> { (0, 0, []) };
+        var rules = new GroupRules();
+        int number = 0;
+        foreach (string raw in text.TrimStart('\uFEFF').Split('\n'))
+        {
+            number++;
+            string line = raw.Split('#')[0].Trim();
+            if (line.Length == 0) continue;
+            if (IsRule(line)) rules = rules.With(line, out reason) ?? rules;
+            else reason = line.StartsWith(Heading, StringComparison.Ordinal) ? ReadHeading(line, sections) : ReadMember(line, sections[^1].Members);
+            if (reason.Length == 0) continue;
+            reason = string.Create(CultureInfo.InvariantCulture, $"line {number}: {reason}");
+            return null;
+        }
+        reason = sections.Select(s => KeyedGroup.RefusalOf(s.Members.Count)).FirstOrDefault(r => r is not null) ?? "";
+        return reason.Length > 0 ? null
+            : new KeyedGroup(protocol, sections[0].Members, [.. sections.Skip(1).Select(s => new Electorate(s.Number, s.Above, new ClusterConfiguration(s.Members, rule: new QuorumRule(QuorumKind.Byzantine))))], rules);
+    }
+
+    private static string ReadHeading(string line, List<(uint Number, long Above, List<ConfiguredMember> Members)> sections)
+    {
+        string[] words = Words(line);
+        if (words is not [Heading, var n, "behind", var p] || !uint.TryParse(n, NumberStyles.None, CultureInfo.InvariantCulture, out uint number) || !long.TryParse(p, NumberStyles.None, CultureInfo.InvariantCulture, out long above)) return $"must be `{Heading} N behind POSITION`";
+        var last = sections[^1];
+        if (sections.Count > 1 && (number != last.Number + 1 || above <= last.Above)) return "does not follow the configuration before it";
+        sections.Add((number, above, []));
+        return "";
+    }
+
+    private static string ReadMember(string line, List<ConfiguredMember> members)
+    {
+        if ((ReadLine(line, out var member) ?? Clash(members, member!)) is { } wrong) return wrong;
+        members.Add(member!);
+        return "";
+    }
+
+    /// <summary>One line, without what is said about it; null when it is whole, else why not.</summary>
+    public static string? ReadLine(string line, out ConfiguredMember? member)
+    {
+        member = null;
+        string[] fields = Words(line);
+        if (fields.Length != 4) return "must be ID HOST:PORT DIRECTORY KEY, as `quorate keys new` prints it";
+        if (!byte.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id) || id is 0 or 255) return $"'{fields[0]}' is no id; it must be a number from 1 to 254";
+        if (Address.Parse(fields[1], out string no) is not { } address) return $"'{fields[1]}' is not HOST:PORT: {no}";
+        if (address.Port == 0) return $"'{fields[1]}': a member needs a port of its own";
+        if (fields[2].Length != 16 || !ulong.TryParse(fields[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong directory) || directory == 0) return $"'{fields[2]}' is no directory's id; it must be 16 hexadecimal digits";
+        if (PublicKey.Parse(fields[3]) is not { } key || !MemberKey.IsOnCurve(key)) return $"'{fields[3]}' is no public key of the curve P-256";
+        member = new ConfiguredMember(new ReplicaId(id), directory, true, address.ToString(), Key: key);
+        return null;
+    }
+
+    /// <summary>Whoever holds two places holds two votes.</summary>
+    private static string? Clash(List<ConfiguredMember> members, ConfiguredMember member)
+    {
+        foreach (var other in members)
+        {
+            string? shared = other.Id == member.Id ? "the id" : other.Key == member.Key ? "the key" : other.Directory == member.Directory ? "the directory" : other.Address == member.Address ? "the address" : null;
+            if (shared is not null) return string.Create(CultureInfo.InvariantCulture, $"{shared} is that of member {other.Id.Value} already: each has its own");
+        }
+        return null;
+    }
+}

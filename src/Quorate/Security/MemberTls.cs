@@ -1,0 +1,67 @@
+using Quorate.Transport.Sockets;
+using Quorate.Wire.Tls;
+
+namespace Quorate.Hosting;
+
+/// <summary>The certificates of a member, and its doors that encrypt.</summary>
+internal sealed class MemberTls
+{
+    private readonly QuorateOptions _options;
+    private readonly INotes _notes;
+    private readonly Certificates _certificates;
+    private readonly Certificates? _ofMembers;
+
+    private MemberTls(QuorateOptions options, INotes notes)
+    {
+        (_options, _notes) = (options, notes);
+        _certificates = new Certificates(options.TlsFiles!, Note);
+        if (options.TlsFilesOfMembers is not { } files) return;
+        // The own certificate is the same, so only what concerns the members' own authority is reported a second time.
+        _ofMembers = files == options.TlsFiles ? _certificates : new Certificates(files, (level, text) =>
+        {
+            if (text.Contains(files.Authority, StringComparison.Ordinal)) Note(level, text);
+        });
+        var identity = _ofMembers.Present;
+        if (!identity.IsForServersAndClients)
+        {
+            Note(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so its extended "
+                + "key usage needs both serverAuth and clientAuth");
+        }
+        if (_ofMembers != _certificates && identity.TrustsRootOfIntermediate)
+        {
+            Note(2, $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
+                + "is accepted as a member: remove the root from the file");
+        }
+    }
+
+    /// <summary>Null when no certificate is named. Throws <see cref="QuorateConfigurationException"/> with one clear line.</summary>
+    public static MemberTls? Open(QuorateOptions options, INotes notes)
+    {
+        foreach (string warning in SecuritySettings.TlsWarnings(options)) notes.Note(NoteKind.Setting, 2, warning);
+        if (options.TlsFiles is null) return null;
+        try
+        {
+            return new MemberTls(options, notes);
+        }
+        catch (TlsException no)
+        {
+            throw new QuorateConfigurationException("TLS: " + no.Message, no);
+        }
+    }
+
+    /// <summary>Now and then, off the strand: changed files are read.</summary>
+    public void Look()
+    {
+        _certificates.Look();
+        if (_ofMembers != _certificates) _ofMembers?.Look();
+    }
+
+    public SecureDoors ForClients(SocketNetwork network) =>
+        new(network, _certificates, _options.AskedOfClients, new HandshakeNotes(_notes, areMembers: false));
+
+    /// <summary>Null: members speak plainly.</summary>
+    public SecureDoors? ForMembers(SocketNetwork network) => _ofMembers is null ? null
+        : new SecureDoors(network, _ofMembers, AskedCertificate.Need, new HandshakeNotes(_notes, areMembers: true));
+
+    private void Note(int level, string text) => _notes.Note(NoteKind.Certificate, level, text);
+}

@@ -1,0 +1,107 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Quorate.Typed;
+
+namespace Quorate.Hosting;
+
+/// <summary>
+/// A line of a users file: NAME SECRET read=PREFIX,... write=PREFIX,... hold=PREFIX,... manage=PREFIX,... # comment. The secret is a salted
+/// hash of a password, `certificate` for a client whose certificate has that common name, or `-` for `anyone`. The prefix * matches all.
+/// </summary>
+internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(string Prefix, Right Right)> Given)
+{
+    public const string ByCertificate = "certificate", Nobody = "-";
+    private const string Scheme = "pbkdf2-sha256";
+    private const int Rounds = 210_000, SaltBytes = 16, HashBytes = 32, MostRounds = 10_000_000;
+
+    private static readonly Right[] s_rights = [Right.Read, Right.Write, Right.Hold, Right.Manage];
+
+    /// <summary>A secret that costs as much to verify as a real one, and belongs to no user.</summary>
+    public static string Decoy { get; } = Format(new byte[SaltBytes], new byte[HashBytes]);
+
+    public User ToUser() => new(Name,
+        Secret switch { ByCertificate => Proof.Certificate, Nobody => Proof.None, _ => Proof.Password }, Secret,
+        new UserRights(Given.Select(static g => (g.Prefix == "*" ? [] : Encoding.UTF8.GetBytes(g.Prefix), g.Right))));
+
+    /// <summary>Describes what is valid in this line but probably does not do what its author meant.</summary>
+    public IEnumerable<string> Warnings()
+    {
+        if (Name == UsersFile.Member) yield return $"the line of {Name} is ignored, because that name is reserved for the member itself";
+        else if (Secret == Nobody && Name != IUsers.Anyone)
+            yield return $"user {Name} cannot log in, because only the user {IUsers.Anyone} (in lower case) can have the secret {Nobody}";
+        else if (Secret != Nobody && Name == IUsers.Anyone)
+            yield return $"user {Name} does not apply to clients without a login, because its secret is not {Nobody}";
+        foreach (var (prefix, right) in Given)
+        {
+            if (prefix != "*" && prefix.AsSpan().ContainsAny("*\"';"))
+                yield return $"user {Name}: {NameOf(right)}={prefix} matches only names that begin with exactly these characters. "
+                    + "Write prefixes without wildcards or quotes, and separate them with commas";
+        }
+    }
+
+    /// <summary>pbkdf2-sha256:ROUNDS:SALT:HASH, with a salt of its own.</summary>
+    public static string SecretOf(string password)
+    {
+        byte[] salt = RandomNumberGenerator.GetBytes(SaltBytes);
+        return Format(salt, Hash(password, salt, Rounds, HashBytes));
+    }
+
+    /// <summary>Checks a password against a secret. It is slow on purpose.</summary>
+    public static bool Matches(string secret, string password) =>
+        Parse(secret) is var (rounds, salt, hash)
+        && CryptographicOperations.FixedTimeEquals(Hash(password, salt, rounds, hash.Length), hash);
+
+    /// <returns>The user that a line is about, or <see langword="null"/> if the line is empty or a comment.</returns>
+    public static string? NameIn(string line) => WordsOf(line).FirstOrDefault();
+
+    /// <returns>The user, or <see langword="null"/> with the reason in <paramref name="wrong"/>.</returns>
+    public static UserLine? Read(string line, out string wrong)
+    {
+        string[] words = WordsOf(line);
+        wrong = words.Length < 2 ? "a line is NAME SECRET and rights"
+            : words[1] is not (ByCertificate or Nobody) && Parse(words[1]) is null ? "its secret is none that `quorate user add` makes"
+                : "";
+        var given = new List<(string, Right)>();
+        foreach (string word in words.Skip(2))
+        {
+            string[] halves = word.Split('=', 2);
+            var right = Array.Find(s_rights, r => NameOf(r).Equals(halves[0], StringComparison.OrdinalIgnoreCase));
+            if (halves.Length < 2 || right == Right.None) wrong = $"'{word}' is not read=, write=, hold= or manage= with prefixes of names";
+            else given.AddRange(halves[1].Split(',', StringSplitOptions.RemoveEmptyEntries).Select(prefix => (prefix, right)));
+        }
+        return wrong.Length == 0 ? new UserLine(words[0], words[1], given) : null;
+    }
+
+    public override string ToString()
+    {
+        var text = new StringBuilder($"{Name} {Secret}");
+        foreach (var right in Given.GroupBy(g => g.Right).OrderBy(g => g.Key))
+            text.Append(CultureInfo.InvariantCulture,
+                $" {NameOf(right.Key)}={string.Join(',', right.Select(g => g.Prefix))}");
+        return text.ToString();
+    }
+
+    private static string NameOf(Right right) => right.ToString().ToLowerInvariant();
+
+    private static string[] WordsOf(string line) =>
+        [.. line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).TakeWhile(static word => word[0] != '#')];
+
+    private static string Format(byte[] salt, byte[] hash) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Scheme}:{Rounds}:{Convert.ToBase64String(salt)}:{Convert.ToBase64String(hash)}");
+
+    private static (int Rounds, byte[] Salt, byte[] Hash)? Parse(string secret)
+    {
+        string[] parts = secret.Split(':');
+        if (parts.Length != 4 || parts[0] != Scheme
+            || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int rounds)) return null;
+        byte[] salt = new byte[SaltBytes], hash = new byte[HashBytes];
+        bool isRight = Convert.TryFromBase64String(parts[2], salt, out int salted)
+            && Convert.TryFromBase64String(parts[3], hash, out int hashed)
+            && salted == SaltBytes && hashed == HashBytes && rounds is > 0 and <= MostRounds;
+        return isRight ? (rounds, salt, hash) : null;
+    }
+
+    private static byte[] Hash(string password, byte[] salt, int rounds, int bytes) =>
+        Rfc2898DeriveBytes.Pbkdf2(password, salt, rounds, HashAlgorithmName.SHA256, bytes);
+}

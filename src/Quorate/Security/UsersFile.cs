@@ -1,0 +1,135 @@
+using System.Globalization;
+using Quorate.Typed;
+
+namespace Quorate.Hosting;
+
+/// <summary>The users of a member, read again when their file changes. If the new file cannot be used, the previous users stay.</summary>
+internal sealed class UsersFile : IUsers
+{
+    /// <summary>The built-in user through which a member carries out the HTTP requests that it has authorized.</summary>
+    public const string Member = "(http)";
+
+    private static readonly User s_member = new(Member, Proof.Password, "", UserRights.All);
+    private readonly string _path;
+    private readonly INotes _notes;
+    private readonly Action<Action> _post;
+    private readonly PasswordVerifier _verifier;
+    private readonly Lock _looking = new();
+    private Dictionary<string, User> _users;
+
+    /// <summary>The file's content at the previous look, and the content that was last applied or reported as unusable.</summary>
+    private Content _seen, _handled;
+
+    /// <param name="path">The file.</param>
+    /// <param name="notes">Receives warnings, and a line for each reload.</param>
+    /// <param name="post">Runs an action on the member's event loop.</param>
+    /// <exception cref="QuorateConfigurationException">The file cannot be read, or one of its lines is invalid.</exception>
+    public UsersFile(string path, INotes notes, Action<Action> post)
+    {
+        (_path, _notes, _post) = (path, notes, post);
+        _verifier = new PasswordVerifier(post, UserLine.Matches);
+        _seen = _handled = Peek();
+        _users = Adopt(Read(path));
+    }
+
+    public event Action? Changed;
+
+    public HttpLogin Http { get; } = new();
+
+    /// <summary>The password of <see cref="Member"/> for this run of the process.</summary>
+    public string Password => Http.Password;
+
+    public User? Find(string name) => name == Member ? s_member : _users.GetValueOrDefault(name);
+
+    public void Verify(PasswordCheck check)
+    {
+        if (check.Name == Member) _post(() => check.Completed(Http.Verify(check.Password)));
+        else _verifier.Verify(check);
+    }
+
+    public void Cancel(PasswordCheck check) => _verifier.Cancel(check);
+
+    /// <summary>
+    /// Checks the file for a change; called once per second, off the event loop. A change counts when two looks in a row agree on it, so
+    /// that a file which an editor has only half written does not disconnect the users that are missing from it.
+    /// </summary>
+    public void Look()
+    {
+        lock (_looking)
+        {
+            (var before, _seen) = (_seen, Peek());
+            if (_seen != before || _seen == _handled) return;
+            _handled = _seen;
+            try
+            {
+                Apply(Adopt(Parse(_path, _seen.Text ?? throw new QuorateConfigurationException("users: " + _seen.Error))));
+            }
+            catch (QuorateConfigurationException no)
+            {
+                _notes.Note(NoteKind.Users, 2, $"the new users cannot be used, and those before stay: {no.Message}");
+            }
+        }
+    }
+
+    /// <exception cref="QuorateConfigurationException">The file cannot be read, or one of its lines is invalid.</exception>
+    public static Dictionary<string, UserLine> Read(string path)
+    {
+        try
+        {
+            return Parse(path, File.ReadAllText(path));
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            throw new QuorateConfigurationException($"users: {no.Message}", no);
+        }
+    }
+
+    private static Dictionary<string, UserLine> Parse(string path, string text)
+    {
+        var users = new Dictionary<string, UserLine>();
+        using var lines = new StringReader(text);
+        for (int number = 1; lines.ReadLine() is { } line; number++)
+        {
+            if (UserLine.NameIn(line) is null) continue;
+            var user = UserLine.Read(line, out string wrong);
+            if (user is not null && users.TryAdd(user.Name, user)) continue;
+            throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
+                $"users: {path} line {number}: {(user is null ? wrong : user.Name + " is there twice")}"));
+        }
+        return users;
+    }
+
+    private Dictionary<string, User> Adopt(Dictionary<string, UserLine> lines)
+    {
+        foreach (string warning in lines.Values.SelectMany(static line => line.Warnings()))
+            _notes.Note(NoteKind.Users, 2, $"users: {_path}: {warning}");
+        return lines.ToDictionary(static line => line.Key, static line => line.Value.ToUser());
+    }
+
+    private void Apply(Dictionary<string, User> users) => _post(() =>
+    {
+        _users = users;
+        Changed?.Invoke();
+        _notes.Note(NoteKind.Users, 1, string.Create(CultureInfo.InvariantCulture, $"the users were read again: {users.Count} in {_path}"));
+    });
+
+    /// <summary>Reads the content itself, because times and sizes do not show a swapped symbolic link.</summary>
+    private Content Peek()
+    {
+        try
+        {
+            var file = new FileInfo(_path);
+            if (file.LinkTarget is not null) file = (FileInfo)file.ResolveLinkTarget(returnFinalTarget: true)!;
+            return new(file is { Exists: true, Length: 0 } || IsPipe(file) ? "" : File.ReadAllText(_path), null);
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            return new(null, no.Message);
+        }
+    }
+
+    /// <summary>A pipe, as in <c>--users &lt;(command)</c>, can be read only once. A named pipe has the length 0.</summary>
+    private static bool IsPipe(FileInfo target) => target.Name.StartsWith("pipe:[", StringComparison.Ordinal);
+
+    private readonly record struct Content(string? Text, string? Error);
+}

@@ -1,0 +1,105 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Quorate.Client.Tests.Connected;
+
+/// <summary>A wire between clients and a member that can be cut, in the middle of a frame too.</summary>
+internal sealed class CutWire : IAsyncDisposable
+{
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly IPEndPoint _member;
+    private readonly List<Socket> _open = [];
+    private readonly Task _accepting;
+
+    public CutWire(string member)
+    {
+        _member = IPEndPoint.Parse(member);
+        _listener.Start();
+        _accepting = AcceptAsync();
+    }
+
+    /// <summary>
+    /// 127.0.0.1 in another spelling. Clients do not take up the loopback address that a member tells of when they came by another one, and
+    /// so they have only this way.
+    /// </summary>
+    public string Address => $"0x7f.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
+
+    public int Cuts { get; private set; }
+
+    /// <summary>False: whoever connects is turned away.</summary>
+    public bool IsOpen { get; set; } = true;
+
+    /// <summary>Gets or sets whether the member's bytes are dropped, as by a member that hangs.</summary>
+    public bool DropsAnswers { get; set; }
+
+    public void Cut()
+    {
+        lock (_open)
+        {
+            if (_open.Count > 0) Cuts++;
+            foreach (var socket in _open) socket.Close(0);
+            _open.Clear();
+        }
+    }
+
+    /// <summary>Cuts when somebody is connected again: no cut meets an empty wire.</summary>
+    public async Task CutAgainAsync()
+    {
+        for (int before = Cuts; ;)
+        {
+            Cut();
+            if (Cuts > before) return;
+            await Task.Delay(1);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _listener.Stop();
+        Cut();
+        await _accepting;
+    }
+
+    private async Task AcceptAsync()
+    {
+        while (true)
+        {
+            Socket client;
+            try
+            {
+                client = await _listener.AcceptSocketAsync();
+            }
+            catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
+            {
+                return; // in this call or before it
+            }
+            if (!IsOpen)
+            {
+                client.Close(0);
+                continue;
+            }
+            var member = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            client.NoDelay = true;
+            await member.ConnectAsync(_member);
+            lock (_open) _open.AddRange([client, member]);
+            _ = Task.WhenAll(PassAsync(client, member, isAnswer: false), PassAsync(member, client, isAnswer: true));
+        }
+    }
+
+    private async Task PassAsync(Socket from, Socket to, bool isAnswer)
+    {
+        byte[] buffer = new byte[32 * 1024];
+        try
+        {
+            while (await from.ReceiveAsync(buffer) is > 0 and var count)
+                for (int sent = 0; sent < count && !(isAnswer && DropsAnswers);)
+                    sent += await to.SendAsync(buffer.AsMemory(sent, count - sent));
+        }
+        catch (Exception cut) when (cut is SocketException or ObjectDisposedException)
+        {
+            // what the test asked for
+        }
+        from.Close(0);
+        to.Close(0);
+    }
+}

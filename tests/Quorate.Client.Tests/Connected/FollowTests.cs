@@ -1,0 +1,153 @@
+namespace Quorate.Client.Tests.Connected;
+
+/// <summary>Following what changes, at a real member.</summary>
+[Trait("Tier", "Slow")]
+public class FollowTests(OneMember member) : IClassFixture<OneMember>
+{
+    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+
+    private static async Task<T> Next<T>(IAsyncEnumerator<T> from)
+    {
+        Assert.True(await from.MoveNextAsync().AsTask().WaitAsync(s_long));
+        return from.Current;
+    }
+
+    [Fact]
+    public async Task A_map_is_followed_in_whole_states()
+    {
+        await using var client = member.Connect();
+        var map = client.GetMap<string, int>("states");
+        await map.SetAsync("b", 2);
+        await using var states = map.FollowAsync().GetAsyncEnumerator();
+        Assert.Equal([new("b", 2)], await Next(states));
+        await map.SetAsync("a", 1);
+        var second = await Next(states);
+        Assert.Equal([new("a", 1), new("b", 2)], second);
+        await map.RemoveAsync("b");
+        Assert.Equal([new("a", 1)], await Next(states));
+        Assert.Equal(2, second["b"]); // a state stays as it was
+        await using var part = map.From("b").FollowAsync().GetAsyncEnumerator();
+        Assert.Empty(await Next(part));
+    }
+
+    [Fact]
+    public async Task A_watch_tells_what_is_there_and_every_change()
+    {
+        await using var client = member.Connect();
+        var map = client.GetMap<int, string>("changes");
+        long first = await map.SetAsync(1, "one");
+        await using var changes = map.WatchAsync().GetAsyncEnumerator();
+        Assert.Equal(new(1, new(1, "one", first), Existing: true), await Next(changes));
+        long second = await map.SetAsync(2, "two");
+        await map.RemoveAsync(1);
+        Assert.Equal(new(2, new(2, "two", second), Existing: false), await Next(changes));
+        Assert.Equal(new(1, null, Existing: false), await Next(changes));
+    }
+
+    [Fact]
+    public async Task One_entry_and_a_variable_are_followed()
+    {
+        await using var client = member.Connect();
+        var map = client.GetMap<string, int>("entries");
+        await using var entry = map.FollowAsync("a").GetAsyncEnumerator();
+        Assert.Null(await Next(entry));
+        await map.SetAsync("b", 1);
+        await map.SetAsync("a", 2);
+        Assert.Equal(2, (await Next(entry))!.Value);
+        await map.RemoveAsync("a");
+        Assert.Null(await Next(entry));
+
+        var variable = client.GetVariable<string>("followed");
+        await variable.SetAsync("x");
+        await using var values = variable.FollowAsync().GetAsyncEnumerator();
+        Assert.Equal("x", (await Next(values))!.Value);
+        long version = await variable.SetAsync("y");
+        Assert.Equal(new Versioned<string>("y", version), new Versioned<string>((await Next(values))!.Value, values.Current!.Version));
+    }
+
+    /// <summary>Several times more changes than a reader's credit: it misses none, and nothing is told twice.</summary>
+    [Fact]
+    public async Task A_slow_reader_gets_every_change_in_order()
+    {
+        const int Writes = 300;
+        await using var client = member.Connect();
+        var map = client.GetMap<int, byte[]>("slow");
+        await using var changes = map.WatchAsync().GetAsyncEnumerator();
+        var first = Next(changes);
+        for (int i = 0; i < Writes; i++)
+        {
+            byte[] value = new byte[20_000];
+            value[0] = (byte)i;
+            await map.SetAsync(i % 7, value);
+        }
+        var told = new List<byte> { (await first).Entry!.Value[0] };
+        while (told.Count < Writes) told.Add((await Next(changes)).Entry!.Value[0]);
+        Assert.Equal(Enumerable.Range(0, Writes).Select(i => (byte)i), told);
+    }
+
+    [Fact]
+    public async Task Each_new_leader_is_told_and_that_there_is_none()
+    {
+        await using var client = member.Connect();
+        await using var other = member.Connect();
+        await using var leaders = client.GetElection("followed").FollowLeaderAsync().GetAsyncEnumerator();
+        Assert.Null(await Next(leaders));
+        var one = await other.GetElection("followed", "one").CampaignAsync();
+        var holder = await Next(leaders);
+        Assert.Equal(("one", one.Term), (holder!.Name, holder.Token));
+        await using var late = client.GetElection("followed").FollowLeaderAsync().GetAsyncEnumerator();
+        Assert.Equal(holder, await Next(late));
+        var two = other.GetElection("followed", "two").CampaignAsync(); // it waits before the first one leaves
+        await one.DisposeAsync();
+        Assert.Equal("two", (await Next(leaders))!.Name);
+        Assert.Equal("two", (await Next(late))!.Name);
+        await (await two).DisposeAsync();
+        Assert.Null(await Next(leaders));
+    }
+
+    /// <summary>
+    /// 1 A map changes all the time, and its follower's connections are cut all the time. 2 Every change comes, once and in order.
+    /// </summary>
+    [Fact]
+    public async Task Cut_connections_leave_no_gap()
+    {
+        const int Writes = 400;
+        await using var wire = new CutWire(member.Address);
+        await using var client = member.Connect();
+        await using var cut = QuorateClient.Create(new QuorateClientOptions { ConnectionString = wire.Address });
+        var map = client.GetMap<int, int>("cut");
+        await using var changes = cut.GetMap<int, int>("cut").WatchAsync().GetAsyncEnumerator();
+        await map.SetAsync(0, 0);
+        var told = new List<int> { (await Next(changes)).Entry!.Value };
+        var writing = Task.Run(async () =>
+        {
+            for (int i = 1; i < Writes; i++)
+            {
+                await map.SetAsync(i % 5, i);
+                if (i % 20 == 0) await wire.CutAgainAsync();
+            }
+        });
+        while (told.Count < Writes) told.Add((await Next(changes)).Entry!.Value);
+        await writing;
+        Assert.Equal(Enumerable.Range(0, Writes), told);
+        Assert.Equal((Writes / 20) - 1, wire.Cuts);
+    }
+
+    [Fact]
+    public async Task A_follow_ends_with_its_token_and_with_its_client()
+    {
+        await using var client = member.Connect();
+        var map = client.GetMap<string, int>("ends");
+        using var cancelling = new CancellationTokenSource();
+        await using var states = map.FollowAsync(cancelling.Token).GetAsyncEnumerator();
+        await Next(states);
+        var next = Next(states);
+        await cancelling.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
+
+        await using var changes = map.WatchAsync().GetAsyncEnumerator();
+        var change = Next(changes);
+        await client.DisposeAsync();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => change);
+    }
+}

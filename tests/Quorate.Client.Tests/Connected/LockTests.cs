@@ -1,0 +1,193 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Client.Tests.Connected;
+
+/// <summary>The lock as its users have it, at a real member.</summary>
+public class LockTests(OneMember member) : IClassFixture<OneMember>
+{
+    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task It_is_handed_over_in_the_order_of_asking_and_its_token_rises()
+    {
+        await using var one = member.Connect();
+        await using var two = member.Connect();
+        var first = await one.GetLock("order").AcquireAsync();
+        Assert.True(first.IsHeld);
+        Assert.Equal("order", first.Name);
+        var second = two.GetLock("order").AcquireAsync();
+        Assert.Null(await one.GetLock("order").TryAcquireAsync(TimeSpan.Zero)); // not re-entrant, and nobody waits
+        var third = one.GetLock("order").AcquireAsync();
+        Assert.False(second.IsCompleted);
+        await first.DisposeAsync();
+        Assert.False(first.IsHeld);
+        Assert.False(first.Lost.IsCancellationRequested);
+
+        await using var next = await second.WaitAsync(s_long);
+        Assert.True(next.Fence.Token > first.Fence.Token);
+        Assert.Equal(next.Fence, (Fence)next);
+        Assert.False(third.IsCompleted);
+        await next.DisposeAsync();
+        await using var last = await third.WaitAsync(s_long);
+        Assert.True(last.Fence.Token > next.Fence.Token);
+    }
+
+    [Fact]
+    public async Task Waiting_ends_when_its_time_is_over()
+    {
+        await using var one = member.Connect();
+        await using var two = member.Connect();
+        await using var held = await one.GetLock("busy").AcquireAsync();
+        Assert.Null(await two.GetLock("busy").TryAcquireAsync(TimeSpan.FromMilliseconds(30)));
+        await held.DisposeAsync();
+        await using var free = await two.GetLock("busy").TryAcquireAsync(TimeSpan.Zero);
+        Assert.NotNull(free); // the one who gave up left nothing in the line
+    }
+
+    [Fact]
+    public async Task Whoever_cancels_has_taken_nothing()
+    {
+        await using var one = member.Connect();
+        await using var two = member.Connect();
+        var random = new Random(1);
+        int granted = 0, cancelled = 0;
+        async Task Try(QuorateClient client, int micros)
+        {
+            using var mine = new CancellationTokenSource();
+            var acquiring = client.GetLock("race").AcquireAsync(mine.Token);
+            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began).TotalMicroseconds < micros;) await Task.Yield();
+            await mine.CancelAsync();
+            try
+            {
+                await using var grant = await acquiring;
+                granted++;
+            }
+            catch (OperationCanceledException)
+            {
+                cancelled++;
+            }
+        }
+        for (int i = 0; i < 400; i++) await Try(i % 2 == 0 ? one : two, random.Next(1500));
+        Assert.True(granted > 0 && cancelled > 0, $"{granted} were granted and {cancelled} cancelled: nothing crossed");
+        // Whatever crossed was given back: the line is empty.
+        await using var free = await one.GetLock("race").TryAcquireAsync(s_long);
+        Assert.NotNull(free);
+    }
+
+    [Fact]
+    public async Task Who_holds_it_is_told()
+    {
+        await using var client = QuorateClient.Create(member.Address + ";clientName=billing");
+        Assert.Null(await client.GetLock("who").GetHolderAsync());
+        await using var grant = await client.GetLock("who").AcquireAsync();
+        var holder = await client.GetLock("who").GetHolderAsync();
+        Assert.Equal(("billing", grant.Fence.Token), (holder!.Name, holder.Token));
+        Assert.InRange(holder.Since, DateTimeOffset.UtcNow.AddMinutes(-1), DateTimeOffset.UtcNow.AddMinutes(1));
+    }
+
+    [Fact]
+    public async Task Disposing_the_client_gives_back_at_once()
+    {
+        var one = member.Connect();
+        await using var two = member.Connect();
+        var held = await one.GetLock("left").AcquireAsync();
+        var waits = two.GetLock("left").AcquireAsync();
+        var lost = new TaskCompletionSource();
+        held.Lost.Register(lost.SetResult);
+        await one.DisposeAsync();
+        await lost.Task.WaitAsync(s_long);
+        Assert.False(held.IsHeld);
+        await using var next = await waits.WaitAsync(TimeSpan.FromSeconds(8)); // sooner than the session's time-out
+        await held.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_forgotten_grant_is_given_back_by_the_garbage_collector()
+    {
+        await using var client = member.Connect();
+        await Forget(client);
+        var free = client.GetLock("forgotten").AcquireAsync();
+        while (!free.IsCompleted)
+        {
+            GC.Collect();
+            GC.WaitForPendingFinalizers();
+            await Task.Delay(10);
+        }
+        await (await free).DisposeAsync();
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static async Task Forget(QuorateClient client) => await client.GetLock("forgotten").AcquireAsync();
+
+    [Fact]
+    public async Task Pings_need_no_thread_pool()
+    {
+        await using var client = member.Connect(seconds: 2);
+        await using var grant = await client.GetLock("starved").AcquireAsync();
+        var over = new ManualResetEventSlim(); // not disposed: some of the waiters are late
+        Starve(over);
+        var core = ((ConnectedClient)client).Thread.Core;
+        long until = core.LostAt;
+        bool pinged = SpinWait.SpinUntil(() => core.LostAt > until, s_long);
+        over.Set();
+        Assert.True(pinged);
+    }
+
+    /// <summary>Every thread of the pool waits, and those that it would add.</summary>
+    internal static void Starve(ManualResetEventSlim over)
+    {
+        ThreadPool.GetMinThreads(out int workers, out _);
+        for (int i = 0; i < workers * 40; i++) ThreadPool.UnsafeQueueUserWorkItem(_ => over.Wait(), null);
+    }
+
+    [Fact]
+    public async Task The_member_counts_its_typed_clients()
+    {
+        await using var client = member.Connect();
+        await using var held = await client.GetLock("counted").AcquireAsync();
+        var waits = client.GetLock("counted").AcquireAsync();
+        Assert.True(SpinWait.SpinUntil(
+            () => member.Figures is { Connections: > 0, Watches: > 0, Received: > 2, Sent: > 2 }, s_long));
+        await held.DisposeAsync();
+        await (await waits).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Traces_and_metrics_have_the_names_of_OpenTelemetry()
+    {
+        var spans = new List<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
+            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
+            ActivityStopped = span => { lock (spans) spans.Add(span); },
+        };
+        ActivitySource.AddActivityListener(listener);
+        var measured = new List<string>();
+        IReadOnlyList<double>? buckets = null;
+        using var meters = new MeterListener
+        {
+            InstrumentPublished = (instrument, self) =>
+            {
+                if (instrument.Meter.Name != QuorateClient.TelemetryName) return;
+                self.EnableMeasurementEvents(instrument);
+                buckets ??= (instrument as Histogram<double>)?.Advice?.HistogramBucketBoundaries;
+            },
+        };
+        meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) =>
+        {
+            foreach (var tag in tags) lock (measured) measured.Add($"{instrument.Name} {tag.Key}={tag.Value}");
+        });
+        meters.Start();
+        await using var client = member.Connect();
+        await (await client.GetLock("traced").AcquireAsync()).DisposeAsync();
+        Activity? span;
+        lock (spans) span = spans.Find(s => s.DisplayName == "lock.acquire" && s.GetTagItem("db.collection.name") is "traced");
+        Assert.Equal("quorate", span?.GetTagItem("db.system.name"));
+        foreach (string tag in new[] { "db.operation.name=lock.acquire", "db.namespace=default", "server.address=127.0.0.1" })
+            lock (measured) Assert.Contains($"db.client.operation.duration {tag}", measured);
+        Assert.Equal((0.001, 10), (buckets![0], buckets[^1]));
+    }
+}

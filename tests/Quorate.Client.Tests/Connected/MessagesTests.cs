@@ -1,0 +1,69 @@
+namespace Quorate.Client.Tests.Connected;
+
+/// <summary>Messages between clients, as users see them, at a real member.</summary>
+public class MessagesTests(OneMember member) : IClassFixture<OneMember>
+{
+    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task Subscribers_hear_what_is_published_from_then_on_and_a_quick_topic_is_the_same()
+    {
+        await using QuorateClient one = member.Connect(), two = member.Connect();
+        using var stop = new CancellationTokenSource(s_long);
+        await one.Messages.PublishAsync("news", "too early", stop.Token);
+        await using var heard = (await one.Messages.SubscribeAsync<string>("news", stop.Token)).GetAsyncEnumerator(stop.Token);
+        var topic = two.GetTopic<string>("news", TopicKind.Quick);
+        await using var quick = (await topic.SubscribeAsync(stop.Token)).GetAsyncEnumerator(stop.Token);
+        for (int i = 1; i <= 3; i++) await topic.PublishAsync($"{i}", stop.Token);
+        foreach (var listener in new[] { heard, quick })
+            for (int i = 1; i <= 3; i++)
+            {
+                Assert.True(await listener.MoveNextAsync());
+                Assert.Equal(($"{i}", i, 0), (listener.Current.Value, listener.Current.Position, listener.Current.Missed));
+            }
+    }
+
+    [Fact]
+    public async Task A_question_is_answered_or_the_asker_hears_why_not()
+    {
+        await using QuorateClient asker = member.Connect(), one = member.Connect();
+        using CancellationTokenSource stop = new(s_long), answering = new();
+        var nobody = await Assert.ThrowsAsync<QuorateUnavailableException>(() => asker.Messages.AskAsync<int, int>("half", 4));
+        Assert.Contains("nobody answers to \"half\"", nobody.Message, StringComparison.Ordinal);
+        var work = one.Messages.AnswerAsync<int, int>("half", async (number, cancelled) =>
+        {
+            if (number < 0) await Task.Delay(Timeout.Infinite, cancelled);
+            return number % 2 == 0 ? number / 2 : throw new InvalidOperationException($"{number} is odd");
+        }, answering.Token);
+        while (await AskAsync(asker, 4) != 2) await Task.Delay(10, stop.Token); // it has begun
+        var odd = await Assert.ThrowsAsync<QuorateException>(() => asker.Messages.AskAsync<int, int>("half", 5));
+        Assert.EndsWith("failed: 5 is odd", odd.Message, StringComparison.Ordinal);
+        var late = asker.Messages.AskAsync<int, int>("half", -1, patience: TimeSpan.FromMilliseconds(20));
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => late);
+        await answering.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => work);
+    }
+
+    [Fact]
+    public async Task What_does_not_fit_is_refused_with_one_clear_line()
+    {
+        await using var one = member.Connect();
+        var large = await Assert.ThrowsAsync<ArgumentException>(() => one.Messages.PublishAsync("news", new byte[256 * 1024 + 1]));
+        Assert.Contains("the message has 262145 bytes, and 262144 are the most", large.Message, StringComparison.Ordinal);
+        await one.Messages.PublishAsync("news", new byte[256 * 1024]);
+        await Assert.ThrowsAsync<ArgumentException>(() => one.Messages.SendAsync("news", 1, to: "nobody's id"));
+        Assert.Throws<NotSupportedException>(() => one.GetTopic<int>("news", TopicKind.Quick).FencedBy(new Fence("lock", 1)));
+    }
+
+    private static async Task<int> AskAsync(QuorateClient client, int number)
+    {
+        try
+        {
+            return await client.Messages.AskAsync<int, int>("half", number);
+        }
+        catch (QuorateUnavailableException)
+        {
+            return 0;
+        }
+    }
+}

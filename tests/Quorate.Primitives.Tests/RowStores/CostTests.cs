@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using Quorate.Wire;
+using Xunit.Abstractions;
+
+namespace Quorate.Primitives.Tests.RowStores;
+
+/// <summary>What a command costs: nothing that outlives it, and no more in a long line than in a short one.</summary>
+public sealed class CostTests(ITestOutputHelper output) : IApplySink
+{
+    private readonly TreeAndSpace _machine = new();
+    private readonly ByteWriter _request = new(256), _transaction = new(4096), _result = new(4096);
+    private long _zxid, _number;
+
+    private void Begin(PrimitiveKind kind, byte operation)
+    {
+        _request.Clear();
+        _request.Int32(SpaceRequest.Marker);
+        _request.Int64(++_number);
+        _request.Int64(_number - 1);
+        _request.Byte((byte)kind);
+        _request.Sized("orders"u8);
+        _request.Byte(operation);
+    }
+
+    private AnswerCode Do(long session, LineOperation operation, long left = 0)
+    {
+        Begin(PrimitiveKind.Lock, (byte)operation);
+        if (operation == LineOperation.Leave) _request.Int64(left);
+        else
+        {
+            _request.Int32(1);
+            _request.Int32(1);
+            _request.Bool(false);
+            _request.Bool(true);
+            _request.Sized("machine-7"u8);
+        }
+        return Do(session);
+    }
+
+    private AnswerCode Do(long session)
+    {
+        _transaction.Clear();
+        _result.Clear();
+        _zxid++;
+        var context = new PrepareContext(_zxid, session, _zxid, 1 << 20, Zxid: _zxid, ClockMillis: _zxid);
+        _machine.Prepare(context, _request.Written, _transaction);
+        _machine.Apply(new ApplyContext(_zxid, _zxid, _zxid, session, true), _transaction.Written, this, _result);
+        _machine.ReleasePending(_zxid);
+        return (AnswerCode)_result.Written[8];
+    }
+
+    private void AcquireAndRelease(int times)
+    {
+        for (int i = 0; i < times; i++)
+        {
+            if (Do(1 + (i & 63), LineOperation.Join) != AnswerCode.Done) throw new InvalidOperationException();
+            if (Do(1 + (i & 63), LineOperation.Leave, _number) != AnswerCode.Done) throw new InvalidOperationException();
+        }
+    }
+
+    [Fact]
+    public void Locks_allocate_nothing_once_warm()
+    {
+        AcquireAndRelease(2_000);
+        long least = long.MaxValue;
+        for (int i = 0; i < 5; i++)
+        {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            AcquireAndRelease(5_000);
+            least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
+        }
+        Assert.Equal(0, least);
+        var watch = Stopwatch.StartNew();
+        AcquireAndRelease(50_000);
+        output.WriteLine(
+            $"{watch.Elapsed.TotalMicroseconds / 100_000:0.00} us a command, prepared and applied; " +
+            $"{_transaction.Length} bytes the last transaction");
+    }
+
+    private void SetAndGet(int times)
+    {
+        Span<byte> key = stackalloc byte[8];
+        for (int i = 0; i < times; i++)
+        {
+            System.Buffers.Binary.BinaryPrimitives.WriteInt64BigEndian(key, i & 1023);
+            Begin(PrimitiveKind.Map, (byte)DataOperation.Change);
+            new FenceMark().Write(_request);
+            _request.Int32(1);
+            var set = new DataChange { Action = DataAction.Set, Key = key, Value = "twelve pieces"u8, LifeMillis = i % 4 * 1_000_000 };
+            set.Write(_request);
+            if (Do(1) != AnswerCode.Done) throw new InvalidOperationException();
+            _request.Clear();
+            _request.Byte((byte)PrimitiveKind.Map);
+            _request.Sized("orders"u8);
+            _request.Byte((byte)DataOperation.Get);
+            new FenceMark().Write(_request);
+            _request.Sized(key);
+            _result.Clear();
+            _machine.Space.Ask(_request.Written, _result);
+            if ((AnswerCode)_result.Written[0] != AnswerCode.Done) throw new InvalidOperationException();
+        }
+    }
+
+    [Fact]
+    public void A_set_and_a_get_allocate_nothing_once_warm()
+    {
+        SetAndGet(5_000);
+        long least = long.MaxValue;
+        for (int i = 0; i < 5; i++)
+        {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            SetAndGet(5_000);
+            least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
+        }
+        Assert.Equal(0, least);
+        var watch = Stopwatch.StartNew();
+        SetAndGet(50_000);
+        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 50_000:0.00} us a set, prepared and applied, and a get");
+    }
+
+    /// <summary>A function may look at so many rows as wait here: one that walked along the line would be refused.</summary>
+    [Fact]
+    public void A_hundred_thousand_wait_and_each_command_looks_at_a_few()
+    {
+        const int Waiters = 100_000;
+        var watch = Stopwatch.StartNew();
+        for (int i = 0; i < Waiters; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), LineOperation.Join));
+        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / Waiters:0.00} us a join");
+        watch.Restart();
+        for (int i = 0; i < 10_000; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), LineOperation.Leave, i + 1));
+        for (int i = Waiters; i > Waiters - 10_000; i--) Assert.Equal(AnswerCode.Done, Do(1 + ((i - 1) % 1000), LineOperation.Leave, i));
+        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 20_000:0.00} us a leave");
+    }
+
+    void IApplySink.Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
+    {
+    }
+}

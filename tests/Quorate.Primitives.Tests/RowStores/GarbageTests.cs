@@ -1,0 +1,135 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Tests.RowStores;
+
+/// <summary>
+/// Bytes that nobody meant: requests are refused, and what stands in the log stops a member with one line and nothing else.
+/// </summary>
+public sealed class GarbageTests
+{
+    private static ByteWriter Request(ref Prng prng, long number = 1, bool isData = false)
+    {
+        var w = new ByteWriter();
+        w.Int32(SpaceRequest.Marker);
+        w.Int64(number);
+        w.Int64(prng.Below(100));
+        if (isData) return Data(ref prng, w);
+        w.Byte((byte)(1 + prng.Below(4)));
+        w.Text("orders");
+        byte operation = (byte)(1 + prng.Below(4));
+        w.Byte(operation);
+        if (operation != (byte)LineOperation.Join) w.Int64(number - 1 - prng.Below(20));
+        else Ask.Join(w, waits: prng.Below(2) == 0);
+        return w;
+    }
+
+    private static ByteWriter Data(ref Prng prng, ByteWriter w)
+    {
+        w.Byte((byte)(5 + prng.Below(8)));
+        w.Text("orders");
+        var operation = (DataOperation)(1 + prng.Below(5));
+        w.Byte((byte)operation);
+        PlainMark.Write(operation == DataOperation.Mark || prng.Below(5) == 0 ? new PlainMark("L", 1 + prng.Below(50)) : null, w);
+        if (operation == DataOperation.Mark) return w;
+        if (operation == DataOperation.Change) w.Int32(2);
+        for (int i = 0; i < 2; i++)
+        {
+            byte[] key = [(byte)prng.Below(5)];
+            if (operation == DataOperation.Change)
+                new PlainChange((DataAction)(1 + prng.Below(5)), key, new byte[8], IsOwned: true, LifeMillis: prng.Below(3) - 1).Write(w);
+            else if (i == 0 || operation != DataOperation.Get) w.Sized(key);
+        }
+        if (operation != DataOperation.Read) return w;
+        w.Bool(prng.Below(2) == 0);
+        w.Bool(true);
+        w.Int32(10);
+        return w;
+    }
+
+    private static byte[] Spoil(ReadOnlySpan<byte> whole, ref Prng prng, int from)
+    {
+        byte[] bytes = whole.ToArray();
+        if (prng.Below(4) == 0) bytes = bytes[..(int)prng.Between(from, bytes.Length + 1)];
+        if (prng.Below(8) == 0) bytes = [.. bytes, .. new byte[prng.Below(9)]];
+        for (long n = prng.Below(5); n > 0 && bytes.Length > from; n--)
+                    bytes[prng.Between(from, bytes.Length)] = (byte)(prng.Below(3) == 0 ? 0xff : prng.Next());
+        return bytes;
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void No_request_throws_or_leaves_half_of_it(bool isData)
+    {
+        var prng = new Prng(17);
+        var partition = new Partition();
+        long[] sessions = [1, 2, 3, 4, 5];
+        int done = 0, refused = 0;
+        for (int i = 0; i < 30_000; i++)
+        {
+            byte[] request = Request(ref prng, i + 1, isData).Written.ToArray();
+            if (prng.Below(2) == 0) request = Spoil(request, ref prng, sizeof(int) + sizeof(long)); // numbers have to grow
+            ref long session = ref sessions[prng.Below(sessions.Length)];
+            partition.Prepare(prng.Below(20) == 0 ? 0 : session, request, a =>
+            {
+                if (a.Entry.Session == 0) return;
+                if (a.Code == AnswerCode.Done) done++;
+                if (a.Code == AnswerCode.Invalid) refused++;
+            }, maxBytes: prng.Below(20) == 0 ? 100 : 1 << 20);
+            if (prng.Below(3) == 0) partition.Apply(5);
+            if (prng.Below(200) == 0)
+            {
+                partition.End(session);
+                session = 100 + i;
+            }
+            if (prng.Below(50) == 0) partition.RunDue();
+        }
+        partition.Settle();
+        partition.Restore(10_000);
+        foreach (long session in sessions) partition.End(session);
+        partition.Settle();
+        if (!isData) Assert.Equal(1, partition.Leader.Space.Count); // that it was used
+        Assert.True(done > 500 && refused > 5000, $"{done} done, {refused} refused");
+    }
+
+    [Fact]
+    public void No_question_throws()
+    {
+        var prng = new Prng(18);
+        var partition = new Partition();
+        partition.Send(1, PrimitiveKind.Lock, "orders", (byte)LineOperation.Join, w => Ask.Join(w));
+        partition.Send(1, PrimitiveKind.Map, "orders", (byte)DataOperation.Change,
+            w => PlainChange.Write([new(DataAction.Set, [1], [2]), new(DataAction.Set, [3], [4])], w));
+        partition.Settle();
+        var answer = new ByteWriter();
+        for (int i = 0; i < 20_000; i++)
+        {
+            answer.Clear();
+            partition.Leader.Space.Ask(Spoil(Request(ref prng, isData: i % 2 == 0).Written[20..], ref prng, 0), answer);
+            Assert.True((AnswerCode)answer.Written[0] is <= AnswerCode.Invalid or AnswerCode.Unconfirmed, $"{answer.Written[0]}");
+        }
+    }
+
+    [Fact]
+    public void A_spoilt_transaction_stops_the_member_by_name()
+    {
+        var prng = new Prng(19);
+        int stopped = 0;
+        for (int i = 0; i < 2_000; i++)
+        {
+            var machine = new RowSpace();
+            ByteWriter transaction = new(), result = new();
+            machine.Prepare(new PrepareContext(1, 1, 0, 1 << 20, Zxid: 1), Request(ref prng, isData: i % 2 == 0).Written, transaction);
+            try
+            {
+                machine.Apply(new ApplyContext(1, 1, 0, 1, true), Spoil(transaction.Written, ref prng, 1), result);
+            }
+            catch (InvariantException e)
+            {
+                Assert.Equal("Space.Transaction", e.Name);
+                stopped++;
+            }
+        }
+        Assert.True(stopped > 200, $"{stopped}");
+    }
+}

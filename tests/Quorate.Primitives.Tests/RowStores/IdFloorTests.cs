@@ -1,0 +1,71 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Tests.RowStores;
+
+/// <summary>Checks that id generators continue above the ids of a lost history, and that nothing else does.</summary>
+public sealed class IdFloorTests
+{
+    private const uint Recovered = 600_000;
+    private const long Floor = (long)Recovered << 32;
+
+    [Theory]
+    [InlineData(0u, 0L)]
+    [InlineData(2u, 0L)]
+    [InlineData(GroupRow.FewestEpochsAhead, 0L)]
+    [InlineData(GroupRow.FewestEpochsAhead + 1, 4_097L << 32)]
+    public void Ids_begin_at_1_unless_the_partition_replaces_a_lost_one(uint firstEpoch, long floor)
+    {
+        var partition = new Partition();
+        partition.Leader.SetFirstEpoch(firstEpoch);
+        Assert.Equal(floor + 16, Add(partition, PrimitiveKind.IdGenerator, "ids"));
+        Assert.Equal(floor + 32, Add(partition, PrimitiveKind.IdGenerator, "ids"));
+    }
+
+    [Fact]
+    public void After_a_recovery_known_and_unknown_generators_jump_and_counters_do_not()
+    {
+        var partition = new Partition();
+        Add(partition, PrimitiveKind.IdGenerator, "known");
+        Add(partition, PrimitiveKind.Counter, "known");
+        Recover(partition, Recovered);
+        partition.Restore(slice: 64);
+        partition.ChangeLeader(); // the new leader has only the snapshot
+        Assert.Equal(Floor + 16, Add(partition, PrimitiveKind.IdGenerator, "known"));
+        Assert.Equal(Floor + 16, Add(partition, PrimitiveKind.IdGenerator, "unknown"));
+        Assert.Equal(32, Add(partition, PrimitiveKind.Counter, "known"));
+        Assert.Equal(-5, Add(partition, PrimitiveKind.Counter, "negative", -5));
+        Recover(partition, 2 * Recovered);
+        Assert.Equal(2 * Floor + 16, Add(partition, PrimitiveKind.IdGenerator, "known"));
+    }
+
+    [Theory]
+    [InlineData(false, false, Floor)]
+    [InlineData(true, false, 0L)]
+    [InlineData(true, true, Floor)]
+    public void Without_a_leader_the_floor_waits_until_all_members_know_it(bool judgesAtApply, bool isV1, long floor)
+    {
+        var partition = new Partition { JudgesAtApply = judgesAtApply, Level = isV1 ? RulesLevel.V1 : RulesLevel.Initial };
+        Recover(partition, Recovered);
+        Assert.Equal(floor + 16, Add(partition, PrimitiveKind.IdGenerator, "ids"));
+    }
+
+    private static void Recover(Partition partition, uint epoch)
+    {
+        partition.Leader.RecordRecovery(epoch);
+        partition.Follower.RecordRecovery(epoch);
+    }
+
+    /// <summary>Takes a block as every client does, and returns its last number.</summary>
+    private static long Add(Partition partition, PrimitiveKind kind, string name, long amount = 16)
+    {
+        long sum = 0;
+        partition.Send(1, kind, name, (byte)DataOperation.Change, w =>
+        {
+            PlainMark.Write(null, w);
+            w.Int32(1);
+            new DataChange { Action = DataAction.Add, Value = BitConverter.GetBytes(amount) }.Write(w);
+        }, answer => sum = answer.Fields.Int64());
+        partition.Settle();
+        return sum;
+    }
+}

@@ -1,0 +1,181 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Tests.RowStores;
+
+/// <summary>
+/// Random commands against <see cref="PlainLine"/>: with sessions that end, leaders that go with what they had prepared, snapshots in
+/// between; prepared ahead, and judged at apply.
+/// </summary>
+public sealed class LineModelTests
+{
+    private const string Name = "orders";
+
+    public static TheoryData<object, bool> Kinds()
+    {
+        var data = new TheoryData<object, bool>();
+        foreach (var kind in new[] { PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, PrimitiveKind.Election })
+        {
+            data.Add(kind, false);
+            data.Add(kind, true);
+        }
+        return data;
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void A_line_does_what_a_list_does(object kind, bool atApply)
+    {
+        long granted = 0, waited = 0, refused = 0;
+        for (ulong seed = 1; seed <= 25; seed++)
+        {
+            var run = new Run((PrimitiveKind)kind, atApply, seed);
+            run.Go(400);
+            (granted, waited, refused) = (granted + run.Granted, waited + run.Waited, refused + run.Refused);
+        }
+        Assert.True(granted > 50 && waited > 200 && refused > 100,
+            $"saw too little: {granted} granted at once, {waited} waited, {refused} refused");
+    }
+
+    private sealed class Run
+    {
+        private readonly PrimitiveKind _kind;
+        private readonly Partition _partition;
+        private readonly PlainLine _line;
+        private readonly List<long> _sessions = [1, 2, 3];
+        private readonly List<(long Session, long Number)> _joined = [];
+        private readonly int _joins;
+        private Prng _prng;
+        private long _nextSession = 4, _lastToken;
+        private int _capacity = 3;
+
+        public long Granted, Waited, Refused;
+
+        public Run(PrimitiveKind kind, bool atApply, ulong seed)
+        {
+            (_kind, _prng, _line) = (kind, new Prng(seed), new PlainLine(kind));
+            _joins = seed % 2 == 0 ? 45 : 20; // in every second run lines are short, and who comes is let in at once
+            _partition = new Partition { JudgesAtApply = atApply, Applied = Check };
+        }
+
+        public void Go(int steps)
+        {
+            for (int i = 0; i < steps; i++) Step();
+            _partition.Settle();
+            Assert.False(_line.WaitsForNothing, "nobody waits while there is room");
+            foreach (long session in _sessions) _partition.End(session);
+            _partition.Settle();
+            Assert.Equal(1, _partition.Leader.Space.Count); // that it was used
+            Assert.Empty(_partition.Watched);
+        }
+
+        private void Step()
+        {
+            switch (_prng.Below(100))
+            {
+                case var n when n < _joins: Join(); break;
+                case < 65 when _joined.Count > 0: Leave(); break;
+                case < 70 when _joined.Count > 0 && _kind == PrimitiveKind.ReaderWriterLock: Share(); break;
+                case < 74: EndSession(); break;
+                case < 84: _partition.RunDue(1 + (int)_prng.Below(3)); break;
+                case < 86: ChangeLeader(); break;
+                case < 88: _partition.Restore(1 + (int)_prng.Below(2000), (int)_prng.Below(2)); break;
+                default: _partition.Apply(1 + (int)_prng.Below(8), 1 + (int)_prng.Below(4)); break;
+            }
+        }
+
+        private void Join()
+        {
+            long session = _sessions[(int)_prng.Below(_sessions.Count)];
+            bool isSemaphore = _kind == PrimitiveKind.Semaphore, waits = _prng.Below(3) > 0;
+            if (isSemaphore && _prng.Below(20) == 0) _capacity = 1 + (int)_prng.Below(5);
+            int capacity = isSemaphore ? _capacity : 1, permits = isSemaphore ? 1 + (int)_prng.Below(capacity) : 1;
+            bool shared = _kind == PrimitiveKind.ReaderWriterLock && _prng.Below(3) > 0;
+            var place = new PlainLine.Place { Session = session, Permits = permits, Shared = shared };
+            place.Number = _partition.Send(session, _kind, Name, (byte)LineOperation.Join,
+            w => Ask.Join(w, permits, capacity, shared, waits), answer =>
+            {
+                place.Number = answer.Number;
+                long? expected = _line.Join(place, capacity, waits, answer.Zxid);
+                Assert.Equal(expected is null ? AnswerCode.No : AnswerCode.Done, answer.Code);
+                if (expected is not null) Assert.Equal(expected, answer.Fields.Int64());
+                if (expected is null) Refused++;
+                else if (expected == 0) Waited++;
+                else Granted++;
+            });
+            _joined.Add((session, place.Number));
+        }
+
+        private void Leave()
+        {
+            var (session, number) = Joined();
+            if (!_sessions.Contains(session)) return;
+            _partition.Send(session, _kind, Name, (byte)LineOperation.Leave, w => w.Int64(number), answer =>
+                Assert.Equal(_line.Leave(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code));
+        }
+
+        private void Share()
+        {
+            var (session, number) = Joined();
+            if (!_sessions.Contains(session)) return;
+            _partition.Send(session, _kind, Name, (byte)LineOperation.Share, w => w.Int64(number), answer =>
+                Assert.Equal(_line.Share(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code));
+        }
+
+        private (long Session, long Number) Joined()
+        {
+            int i = _prng.Below(2) == 0 ? _joined.Count - 1 : (int)_prng.Below(_joined.Count);
+            var joined = _joined[i];
+            _joined.RemoveAt(i);
+            return joined;
+        }
+
+        private void EndSession()
+        {
+            int i = (int)_prng.Below(_sessions.Count);
+            long session = _sessions[i];
+            _sessions[i] = _nextSession++;
+            _partition.End(session, 1 + (int)_prng.Below(3));
+        }
+
+        private void ChangeLeader()
+        {
+            foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
+                if (lost.Transaction is null) _sessions.Add(lost.Session); // its end was not to be
+        }
+
+        /// <summary>After each entry: who holds is who should, and nobody's token is older than one before it.</summary>
+        private void Check(Answer answer)
+        {
+            if (answer.Entry.Transaction is null) _line.End(answer.Entry.Session);
+            else if (answer.Entry.Session == 0) _line.Tell(answer.Zxid);
+            var r = new ByteReader(_partition.Ask(_kind, Name, (byte)LineOperation.Holders));
+            Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
+            var holders = new List<(long, long, long)>();
+            long newest = 0;
+            for (int count = r.Int32(); count > 0; count--)
+            {
+                var entry = LineEntry.Read(ref r);
+                holders.Add((entry.Session, entry.Number, entry.Token));
+                newest = Math.Max(newest, entry.Token);
+            }
+            Assert.True(r.Ok && r.AtEnd);
+            Assert.Equal(_line.Holders.Select(h => (h.Session, h.Number, h.Token)), holders);
+            if (newest == 0) return;
+            Assert.True(newest >= _lastToken || _kind is PrimitiveKind.Semaphore or PrimitiveKind.ReaderWriterLock, "tokens only grow");
+            _lastToken = newest;
+        }
+    }
+}
+
+/// <summary>Arguments of lines' operations.</summary>
+internal static class Ask
+{
+    public static void Join(ByteWriter w, int permits = 1, int capacity = 1, bool shared = false, bool waits = true, string who = "a test")
+    {
+        w.Int32(permits);
+        w.Int32(capacity);
+        w.Bool(shared);
+        w.Bool(waits);
+        w.Text(who);
+    }
+}

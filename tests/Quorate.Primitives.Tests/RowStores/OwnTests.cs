@@ -1,0 +1,91 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Tests.RowStores;
+
+/// <summary>Users' own functions, which may differ from member to member (primitives.md §11).</summary>
+public sealed class OwnTests
+{
+    private static TreeAndSpace With(string kind, OwnFunction function) =>
+        new(own: new Dictionary<string, OwnFunction> { [kind] = function });
+
+    private static void Ask(Partition partition, string name, Action<Answer> then, byte[]? request = null) =>
+        partition.Send(1, PrimitiveKind.Own, name, (byte)OwnOperation.Ask, w =>
+        {
+            default(FenceMark).Write(w);
+            w.Sized(request ?? [7]);
+        }, then);
+
+    /// <summary>Writes what it is asked for beside what its build is.</summary>
+    private static OwnFunction Build(byte build) => (request, rows) =>
+    {
+        rows.SetValue(request, [build]);
+        return [build, .. request];
+    };
+
+    [Fact]
+    public void Members_with_other_builds_have_the_same_rows()
+    {
+        var partition = new Partition(With("shop", Build(1)), With("shop", Build(2)));
+        Ask(partition, "shop/a", a => Assert.Equal([1, 7], a.Fields.Sized().ToArray()));
+        partition.Settle(); // which compares both members after every entry
+        partition.ChangeLeader();
+        Ask(partition, "shop/a", a => Assert.Equal([2, 7], a.Fields.Sized().ToArray()));
+        partition.Settle();
+        Assert.True(partition.Leader.Space.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [7], out var row));
+        Assert.Equal([2], row.Value.ToArray());
+        Assert.False(partition.Leader.Space.TryGetRow(PrimitiveKind.Own, "shop/b"u8, [7], out _));
+    }
+
+    [Fact]
+    public void One_that_is_not_registered_or_fails_changes_nothing_and_says_why()
+    {
+        var partition = new Partition(With("shop", (_, rows) =>
+        {
+            rows.SetValue([1], [1]);
+            throw new TimeoutException("no rate");
+        }));
+        int answers = 0;
+        void Says(string name, string reason) =>
+            Ask(partition, name, a => answers += a.Reason.Contains(reason, StringComparison.Ordinal) ? 1 : 0);
+        Says("bank/a", "no primitive \"bank\" is registered");
+        Says("shop/a", "TimeoutException: no rate");
+        partition.Settle();
+        Assert.Equal(2, answers);
+        Assert.False(partition.Leader.Space.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [1], out _));
+    }
+
+    /// <summary>Every member would run it, and come to rows of its own.</summary>
+    [Fact]
+    public void Where_nobody_leads_none_runs()
+    {
+        var partition = new Partition(With("shop", Build(1)), With("shop", Build(2))) { JudgesAtApply = true };
+        string reason = "";
+        Ask(partition, "shop/a", a => reason = a.Reason);
+        partition.Settle();
+        Assert.Contains("need a protocol with a leader", reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void One_that_goes_on_after_it_was_stopped_changes_nothing()
+    {
+        var partition = new Partition(With("shop", (_, rows) =>
+        {
+            for (int i = 0; i < 20_000; i++)
+            {
+                try
+                {
+                    rows.SetValue(BitConverter.GetBytes(i), [1]);
+                }
+                catch (FunctionException)
+                {
+                    return [1]; // a user's code may catch everything
+                }
+            }
+            return [2];
+        }));
+        string reason = "";
+        Ask(partition, "shop/a", a => reason = a.Reason);
+        partition.Settle();
+        Assert.Contains("too many rows", reason, StringComparison.Ordinal);
+    }
+}

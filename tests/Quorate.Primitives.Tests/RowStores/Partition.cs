@@ -1,0 +1,232 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Tests.RowStores;
+
+/// <summary>
+/// A partition of two replicas: one leads, prepares ahead of what is applied and may lose its leadership; the other applies what the log
+/// holds. Both must be the same after every entry.
+/// </summary>
+internal sealed class Partition : IApplySink
+{
+    private readonly Queue<Entry> _log = new();
+    private readonly ByteWriter _transaction = new(), _result = new();
+    private readonly Dictionary<long, long> _numbers = [];
+    private long _sequence, _applied, _foreseen;
+
+    public readonly record struct Entry(long Session, byte[]? Transaction, Action<Answer>? Then);
+
+    public Partition(TreeAndSpace? leader = null, TreeAndSpace? follower = null)
+    {
+        (Leader, Follower) = (leader ?? new TreeAndSpace(), follower ?? new TreeAndSpace());
+        Watch();
+    }
+
+    /// <summary>Nobody leads: both replicas judge each request when they apply it, and must come to the same transaction.</summary>
+    public bool JudgesAtApply { get; init; }
+
+    /// <summary>So many members say a thing that one of them does not lie.</summary>
+    public int Witnesses { get; init; } = 1;
+
+    /// <summary>Gets or sets the level of rules that commands carry.</summary>
+    public RulesLevel Level { get; set; } = RulesLevel.Latest;
+
+    public TreeAndSpace Leader { get; private set; }
+    public TreeAndSpace Follower { get; private set; }
+
+    /// <summary>The last one applied.</summary>
+    public long Zxid { get; private set; }
+
+    /// <summary>Versions go on behind this one: below there is room for the tokens that a test makes up.</summary>
+    public long Before { init => Zxid = value; }
+
+    public long TimeMillis { get; set; } = 1_000_000;
+
+    /// <summary>What the leader's own clock shows.</summary>
+    public long ClockMillis { get; set; } = 1;
+
+    /// <summary>Rows as a watcher knows them.</summary>
+    public SortedDictionary<string, string> Watched { get; } = new(StringComparer.Ordinal);
+
+    public int Waiting => _log.Count;
+
+    public Action<Answer>? Applied { get; set; }
+
+    /// <summary>Prepares a command; it takes effect when <see cref="Apply"/> comes to it.</summary>
+    public long Send(
+        long session, PrimitiveKind kind, string name, byte operation, Action<ByteWriter>? arguments = null,
+        Action<Answer>? then = null, long confirmed = 0, long number = 0)
+    {
+        if (number == 0) number = _numbers[session] = _numbers.GetValueOrDefault(session) + 1;
+        var w = new ByteWriter();
+        w.Int32(SpaceRequest.MarkerOf(Level));
+        w.Int64(number);
+        w.Int64(confirmed);
+        w.Byte((byte)kind);
+        w.Text(name);
+        w.Byte(operation);
+        arguments?.Invoke(w);
+        Prepare(session, w.Written, then);
+        return number;
+    }
+
+    public void Prepare(long session, ReadOnlySpan<byte> request, Action<Answer>? then = null, int maxBytes = 1 << 20, byte member = 0)
+    {
+        _transaction.Clear();
+        long clock = JudgesAtApply ? 0 : ClockMillis;
+        var context = new PrepareContext(++_sequence, session, TimeMillis, maxBytes, Zxid: Foresee(), ClockMillis: clock, Member: member,
+            Witnesses: Witnesses);
+        Leader.Prepare(context, request, _transaction);
+        byte[] transaction = _transaction.Written.ToArray();
+        _log.Enqueue(new Entry(session, transaction, then));
+        if (!JudgesAtApply) return;
+        _transaction.Clear();
+        Follower.Prepare(context, request, _transaction);
+        Assert.Equal(transaction, _transaction.Written.ToArray());
+        Apply();
+    }
+
+    public void End(long session, int slice = int.MaxValue)
+    {
+        Foresee();
+        _sequence++;
+        while (!Leader.PrepareSessionEnd(_sequence, session, slice)) { }
+        _log.Enqueue(new Entry(session, null, null));
+        if (!JudgesAtApply) return;
+        Follower.PrepareSessionEnd(_sequence, session);
+        Apply();
+    }
+
+    /// <summary>Prepares what is due; how much that was.</summary>
+    public int RunDue(int most = 1000)
+    {
+        var requests = new List<byte[]>();
+        if (Leader.HasDue(ClockMillis)) Leader.CollectDue(most, requests);
+        foreach (byte[] request in requests) Prepare(0, request);
+        return requests.Count;
+    }
+
+    /// <summary>Applies the next entries of the log at both replicas.</summary>
+    public void Apply(int count = 1, int slice = int.MaxValue)
+    {
+        for (; count > 0 && _log.TryDequeue(out var entry); count--)
+        {
+            Zxid++;
+            var result = Apply(Leader, entry, slice);
+            Leader.ReleasePending(++_applied);
+            if (JudgesAtApply) Follower.ReleasePending(_applied);
+            byte[] other = Apply(Follower, entry, int.MaxValue);
+            Assert.Equal(other, result);
+            Assert.Equal(Follower.Digest, Leader.Digest);
+            Assert.Equal(0, Leader.Space.Misfits + Leader.Space.Skipped);
+            var answer = new Answer(entry, Zxid, result);
+            entry.Then?.Invoke(answer);
+            Applied?.Invoke(answer);
+        }
+    }
+
+    /// <summary>Applies everything, and runs whatever is due until nothing is.</summary>
+    public void Settle()
+    {
+        do Apply(int.MaxValue);
+        while (RunDue() > 0);
+        Assert.Equal(0, Leader.Space.PendingCount);
+    }
+
+    /// <summary>The leader goes: what it prepared and nobody has is lost. The other one leads from here on.</summary>
+    public List<Entry> ChangeLeader(int survive = 0)
+    {
+        Apply(survive);
+        var lost = _log.ToList();
+        _log.Clear();
+        Leader.ResetPending();
+        (Leader, Follower) = (Follower, Leader);
+        (_sequence, _applied) = (0, 0);
+        Watch();
+        return lost;
+    }
+
+    /// <summary>The follower begins anew from a snapshot of the leader, during which more is applied.</summary>
+    public void Restore(int slice, int applyBetween = 0)
+    {
+        var slices = new List<byte[]>();
+        var w = new ByteWriter();
+        Leader.BeginSnapshot(w);
+        var (digest, rows) = (Leader.Digest, Leader.RowCount);
+        slices.Add(w.Written.ToArray());
+        for (bool last = false; !last;)
+        {
+            Apply(applyBetween);
+            w.Clear();
+            last = Leader.WriteSnapshotSlice(slice, w);
+            slices.Add(w.Written.ToArray());
+        }
+        var restored = new TreeAndSpace();
+        restored.BeginRestore();
+        foreach (byte[] piece in slices) Assert.True(restored.RestoreSlice(piece));
+        Assert.True(restored.EndRestore());
+        Assert.Equal(digest, restored.Digest);
+        Assert.Equal(rows, restored.RowCount);
+        if (applyBetween == 0) Follower = restored;
+    }
+
+    public byte[] Ask(PrimitiveKind kind, string name, byte operation, Action<ByteWriter>? arguments = null)
+    {
+        var w = new ByteWriter();
+        w.Byte((byte)kind);
+        w.Text(name);
+        w.Byte(operation);
+        arguments?.Invoke(w);
+        _result.Clear();
+        Leader.Space.Ask(w.Written, _result);
+        return _result.Written.ToArray();
+    }
+
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
+    {
+    }
+
+    private long Foresee() => _foreseen = _log.Count == 0 ? Zxid + 1 : _foreseen + 1;
+
+    private byte[] Apply(TreeAndSpace machine, Entry entry, int slice)
+    {
+        _result.Clear();
+        var context = new ApplyContext(Zxid, Zxid, TimeMillis, entry.Session, entry.Session != 0);
+        if (entry.Transaction is { } transaction) machine.Apply(context, transaction, this, _result);
+        else while (!machine.ApplySessionEnd(context, entry.Session, this, slice)) { }
+        return _result.Written.ToArray();
+    }
+
+    private void Watch()
+    {
+        Follower.Space.Watcher = null;
+        Leader.Space.Watcher = new Mirror(Watched);
+    }
+
+    private sealed class Mirror(SortedDictionary<string, string> rows) : IRowWatcher
+    {
+        private long _last;
+
+        public void Changed(in RowChange change)
+        {
+            Assert.True(change.Version >= _last, "changes come in the order of the log");
+            _last = change.Version;
+
+            // A name may be any bytes, and two of them must not look alike here
+            string key = $"{change.Kind} {System.Text.Encoding.Latin1.GetString(change.Name)} {Convert.ToHexString(change.Key)}";
+            if (change.IsThere) rows[key] = Convert.ToHexString(change.Value);
+            else Assert.True(rows.Remove(key), "what was not there does not go");
+        }
+    }
+}
+
+/// <summary>What the member of the client gets when a command is applied.</summary>
+internal sealed class Answer(Partition.Entry entry, long zxid, byte[] result)
+{
+    public Partition.Entry Entry { get; } = entry;
+    public long Zxid { get; } = zxid;
+    public byte[] Bytes { get; } = result;
+    public long Number => new ByteReader(Bytes).Int64();
+    public AnswerCode Code => (AnswerCode)Bytes[8];
+    public ByteReader Fields => new(Bytes.AsSpan(9));
+    public string Reason => Code == AnswerCode.Invalid ? Fields.Text() : "";
+}

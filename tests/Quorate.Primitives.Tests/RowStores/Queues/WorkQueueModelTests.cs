@@ -1,0 +1,375 @@
+using Quorate.Primitives.Queues;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Tests.RowStores.Queues;
+
+/// <summary>
+/// Random commands against <see cref="PlainWorkQueue"/>: with sessions that end, times that run out, leaders that go with what they had
+/// prepared, snapshots in between; prepared ahead, and judged at apply.
+/// </summary>
+public sealed class WorkQueueModelTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_work_queue_does_what_two_lists_do(bool atApply)
+    {
+        var seen = new Dictionary<string, int>();
+        for (ulong seed = 1; seed <= 40; seed++) new Run(atApply, seed, seen).Go(400);
+        string[] expected =
+        [
+            "given", "waited", "gave up", "failed", "completed", "refused", "late", "retried", "extended", "expired", "delayed", "dead",
+            "let in",
+        ];
+        Assert.All(expected, what => Assert.True(seen.GetValueOrDefault(what) > 10, $"{what}: {seen.GetValueOrDefault(what)} times"));
+    }
+
+    private sealed class Run
+    {
+        private readonly Partition _partition;
+        private readonly PlainWorkQueue _queue = new();
+        private readonly Dictionary<string, int> _seen;
+        private readonly List<long> _sessions = [1, 2, 3];
+        private readonly List<(long Id, long Token)> _given = [];
+        private readonly List<(long Session, long Number)> _takes = [];
+        private readonly int _adds;
+        private Prng _prng;
+        private long _nextSession = 4;
+
+        public Run(bool atApply, ulong seed, Dictionary<string, int> seen)
+        {
+            (_prng, _seen) = (new Prng(seed), seen);
+            _adds = seed % 2 == 0 ? 25 : 12; // in every second run items wait, else takers do
+            _partition = new Partition { JudgesAtApply = atApply, Applied = Check };
+        }
+
+        public void Go(int steps)
+        {
+            for (int i = 0; i < steps; i++) Step();
+            Drain();
+            foreach (long session in _sessions) _partition.End(session);
+            _partition.Settle();
+            Assert.Empty(_partition.Watched);
+        }
+
+        private void Step()
+        {
+            switch (_prng.Below(100))
+            {
+                case var n when n < _adds: Add(); break;
+                case < 30: Put(); break;
+                case < 45: Take(); break;
+                case < 55 when _takes.Count > 0: Leave(); break;
+                case < 67 when _given.Count > 0: Complete(); break;
+                case < 70 when _given.Count > 0: Retry(); break;
+                case < 72 when _given.Count > 0: Extend(); break;
+                case < 73: Clear(); break;
+                case < 76: EndSession(); break;
+                case < 80: _partition.ClockMillis += _prng.Below(3) == 0 ? _prng.Below(5000) : _prng.Below(100); break;
+                case < 88: RunDue(1 + (int)_prng.Below(3)); break;
+                case < 90: ChangeLeader(); break;
+                case < 91: _partition.Restore(1 + (int)_prng.Below(2000), (int)_prng.Below(2)); break;
+                default: _partition.Apply(1 + (int)_prng.Below(8), 1 + (int)_prng.Below(4)); break;
+            }
+        }
+
+        private void Send(long session, QueueOperation operation, Action<ByteWriter> arguments, Action<Answer> then)
+        {
+            long clock = _partition.ClockMillis;
+            _partition.Send(session, PrimitiveKind.WorkQueue, "mails", (byte)operation, w =>
+            {
+                if (operation != QueueOperation.Leave) default(FenceMark).Write(w);
+                arguments(w);
+            }, answer =>
+            {
+                _queue.Clock = clock;
+                then(answer);
+            });
+        }
+
+        private long AnySession() => _sessions[(int)_prng.Below(_sessions.Count)];
+
+        private QueuePart AnyPart() => _prng.Below(4) == 0 ? QueuePart.DeadLetters : QueuePart.Items;
+
+        private void Saw(string what) => _seen[what] = _seen.GetValueOrDefault(what) + 1;
+
+        private void Expect(bool done, Answer answer, string what)
+        {
+            Assert.Equal(done ? AnswerCode.Done : AnswerCode.No, answer.Code);
+            Saw(done ? what : "refused");
+        }
+
+        private void Add()
+        {
+            var part = AnyPart();
+            long delay = _prng.Below(3) == 0 ? 1 + _prng.Below(5000) : 0;
+            byte[] value = new byte[_prng.Below(10) == 0 ? 5000 : _prng.Below(30)];
+            Array.Fill(value, (byte)_prng.Next());
+            Send(AnySession(), QueueOperation.Add, w =>
+            {
+                w.Byte((byte)part);
+                w.Int64(delay);
+                w.Sized(value);
+            }, answer =>
+            {
+                Assert.Equal((AnswerCode.Done, answer.Zxid), (answer.Code, answer.Fields.Int64()));
+                _queue.Add(answer.Zxid, part, delay, value);
+            });
+        }
+
+        private void Put()
+        {
+            int capacity = _prng.Below(10) == 0 ? 20 : 5;
+            byte[] value = new byte[_prng.Below(30)];
+            var adder = new PlainWorkQueue.Adder { Session = AnySession(), Value = value };
+            Send(adder.Session, QueueOperation.Put, w =>
+            {
+                w.Int32(capacity);
+                w.Sized(value);
+            }, answer =>
+            {
+                adder.Number = answer.Number;
+                bool fits = _queue.Put(adder, capacity, answer.Zxid);
+                Assert.Equal((AnswerCode.Done, fits ? answer.Zxid : 0), (answer.Code, answer.Fields.Int64()));
+                if (!fits) _takes.Add((adder.Session, adder.Number));
+            });
+        }
+
+        private void Take()
+        {
+            long life = _prng.Below(2) == 0 ? 0 : 1 + _prng.Below(1000);
+            var terms = new TakeTerms(AnyPart(), life, 1 + (int)_prng.Below(3), _prng.Below(3000));
+            var taker = new PlainWorkQueue.Taker { Session = AnySession(), Terms = terms };
+            Send(taker.Session, QueueOperation.Take, terms.Write, answer =>
+            {
+                taker.Number = answer.Number;
+                _queue.Take(taker, answer.Zxid);
+                Assert.Equal(AnswerCode.Done, answer.Code);
+                var r = answer.Fields;
+                Assert.Equal(taker.Token, r.Int64());
+                r.Sized();
+                if (taker.Token != 0) Compare(taker, TakenItem.ReadBehind(taker.Token, ref r));
+                Assert.True(r.Ok && r.AtEnd);
+                Saw(taker.Token != 0 ? "given" : "waited");
+                _takes.Add((taker.Session, taker.Number));
+            });
+        }
+
+        private void Leave()
+        {
+            int i = (int)_prng.Below(_takes.Count);
+            var (session, number) = _takes[i];
+            _takes.RemoveAt(i);
+            bool hasFailed = _prng.Below(3) > 0;
+            if (_sessions.Contains(session)) Leave(session, number, hasFailed);
+        }
+
+        private void Leave(long session, long number, bool hasFailed) => Send(session, QueueOperation.Leave, w =>
+        {
+            w.Int64(number);
+            w.Bool(hasFailed);
+        }, answer =>
+        {
+            Assert.Equal(_queue.Leave(session, number, hasFailed, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code);
+            Saw(hasFailed ? "failed" : "gave up");
+        });
+
+        /// <summary>By any session, and also by who had an item long ago.</summary>
+        private void Complete()
+        {
+            var (id, token) = _given[_prng.Below(2) == 0 ? _given.Count - 1 : (int)_prng.Below(_given.Count)];
+            Send(AnySession(), QueueOperation.Complete, w => Name(w, id, token), answer =>
+            {
+                bool isHeld = _queue.Takers.Exists(t => t.Token == token && !t.HasEnded);
+                Expect(_queue.Complete(id, token, answer.Zxid), answer, isHeld ? "completed" : "late");
+            });
+        }
+
+        private void Retry()
+        {
+            var (id, token) = _given[^(1 + (int)_prng.Below(Math.Min(_given.Count, 3)))];
+            long delay = _prng.Below(2) * _prng.Below(3000);
+            Send(AnySession(), QueueOperation.Retry, w =>
+            {
+                Name(w, id, token);
+                w.Int64(delay);
+            }, answer => Expect(_queue.Retry(id, token, delay, answer.Zxid), answer, "retried"));
+        }
+
+        private void Extend()
+        {
+            var (id, token) = _given[^(1 + (int)_prng.Below(Math.Min(_given.Count, 3)))];
+            Send(AnySession(), QueueOperation.Extend, w => Name(w, id, token), answer =>
+                Expect(_queue.Extend(id, token), answer, "extended"));
+        }
+
+        private void Clear()
+        {
+            if (_prng.Below(4) > 0) return;
+            var part = AnyPart();
+            Send(AnySession(), QueueOperation.Clear, w => w.Byte((byte)part), answer =>
+            {
+                Assert.Equal(_queue.CountOf(part), answer.Fields.Int64());
+                _queue.Clear(part, answer.Zxid);
+            });
+        }
+
+        private static void Name(ByteWriter w, long id, long token)
+        {
+            w.Int64(id);
+            w.Int64(token);
+        }
+
+        private void EndSession()
+        {
+            int i = (int)_prng.Below(_sessions.Count);
+            long session = _sessions[i];
+            _sessions[i] = _nextSession++;
+            _partition.End(session, 1 + (int)_prng.Below(3));
+        }
+
+        private void ChangeLeader()
+        {
+            foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
+                if (lost.Transaction is null) _sessions.Add(lost.Session); // its end was not to be
+        }
+
+        private int RunDue(int most)
+        {
+            var requests = new List<byte[]>();
+            if (_partition.Leader.HasDue(_partition.ClockMillis)) _partition.Leader.CollectDue(most, requests);
+            long clock = _partition.ClockMillis;
+            foreach (byte[] request in requests)
+            {
+                _partition.Prepare(0, request, answer =>
+                {
+                    _queue.Clock = clock;
+                    Tell(request, answer.Zxid);
+                });
+            }
+            return requests.Count;
+        }
+
+        /// <summary>The queue was told what is due: that a row ended.</summary>
+        private void Tell(byte[] request, long zxid)
+        {
+            var r = new ByteReader(request);
+            r.Int32();
+            var due = r.Sized();
+            if (due.SequenceEqual(SpaceKeys.RunningTime)) FindExpired();
+            else if (SpaceKeys.TrySplit(SpaceKeys.OfDue(due), out _, out _, out var key))
+            {
+                if (key[0] == (byte)QueueRow.Head && key[1] == (byte)QueuePart.Room) _queue.LetIn(zxid);
+                if (key[0] == (byte)QueueRow.Delayed) _queue.TellDelay(QueueKeys.NumberOf(key), zxid);
+                if (key[0] != (byte)QueueRow.Taker) return;
+                var numbers = new ByteReader(key[1..]);
+                long session = System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(numbers.Int64());
+                _queue.TellEnd(session, QueueKeys.TakeOf(key), zxid);
+                if (_queue.CountOf(QueuePart.DeadLetters) > 0) Saw("dead");
+            }
+        }
+
+        /// <summary>Time may have ended rows: none of them too early.</summary>
+        private void FindExpired()
+        {
+            foreach (var taker in _queue.Takers.Where(t => t is { HasEnded: false, Until: > 0 }))
+            {
+                if (IsThere(TakerKey(taker))) continue;
+                Assert.True(taker.Until <= _queue.Clock, $"taken away after {_queue.Clock - taker.Until + taker.Terms.LifeMillis} ms");
+                _queue.End(taker);
+                Saw("expired");
+            }
+            foreach (var item in _queue.Items.Where(i => i.Until > 0))
+            {
+                byte[] key = new byte[QueueKeys.NumberedBytes];
+                QueueKeys.Write(key, QueueRow.Delayed, item.Part, item.Id);
+                if (IsThere(key)) continue;
+                Assert.True(item.Until <= _queue.Clock, $"delayed for {item.Until - _queue.Clock} ms too few");
+                item.Until = -1;
+                Saw("delayed");
+            }
+        }
+
+        private static byte[] TakerKey(PlainWorkQueue.Taker taker) => TakerKey(taker.Session, taker.Number);
+
+        private static byte[] TakerKey(long session, long number)
+        {
+            byte[] key = new byte[QueueKeys.TakerBytes];
+            QueueKeys.WriteTaker(key, session, number);
+            return key;
+        }
+
+        private bool IsThere(byte[] key) => _partition.Leader.Space.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out _);
+
+        /// <summary>After each entry: every taker's row says what it should, and as many items are there as should.</summary>
+        private void Check(Answer answer)
+        {
+            if (answer.Entry.Transaction is null)
+            {
+                foreach (var taker in _queue.Takers.Where(t => t.Session == answer.Entry.Session)) _queue.End(taker);
+                foreach (var adder in _queue.Adders.Where(a => a.Session == answer.Entry.Session)) adder.HasEnded = true;
+            }
+            foreach (var adder in _queue.Adders.Where(a => !a.HasEnded))
+            {
+                byte[] key = TakerKey(adder.Session, adder.Number);
+                Assert.True(_partition.Leader.Space.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out var row));
+                Assert.Equal(adder.Token, new ByteReader(row.Value).Int64());
+                if (adder.Token != 0) Saw("let in");
+            }
+            foreach (var part in Enum.GetValues<QueuePart>())
+            {
+                var r = new ByteReader(_partition.Ask(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count, w =>
+                {
+                    default(FenceMark).Write(w);
+                    w.Byte((byte)part);
+                }));
+                Assert.Equal((AnswerCode.Done, _queue.CountOf(part)), ((AnswerCode)r.Byte(), r.Int64()));
+            }
+            foreach (var taker in _queue.Takers.Where(t => !t.HasEnded))
+            {
+                Assert.True(_partition.Leader.Space.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, TakerKey(taker), out var row));
+                var r = new ByteReader(row.Value);
+                Compare(taker, TakenItem.Read(ref r));
+            }
+        }
+
+        private void Compare(PlainWorkQueue.Taker taker, TakenItem taken)
+        {
+            Assert.Equal((taker.Token, taker.Item?.Id ?? 0, taker.Attempt), (taken.Token, taken.Id, taken.Attempt));
+            Assert.Equal(taker.Terms, taken.Terms);
+            if (taker.Item is null) return;
+            Assert.Equal(taker.Item.Value.Length <= 4096, taken.HasValue);
+            if (taken.HasValue) Assert.Equal(taker.Item.Value, taken.Value.ToArray());
+            if (!_given.Contains((taken.Id, taken.Token))) _given.Add((taken.Id, taken.Token));
+        }
+
+        /// <summary>Nothing is lost: whoever worked is gone, and all items can be taken and completed, however often they failed.</summary>
+        private void Drain()
+        {
+            foreach (long session in _sessions) _partition.End(session);
+            _sessions.Clear();
+            _sessions.Add(_nextSession++);
+            while (_queue.Items.Count > 0)
+            {
+                _partition.ClockMillis += 100_000;
+                do _partition.Apply(int.MaxValue);
+                while (RunDue(100) > 0);
+                foreach (var item in _queue.Items.Where(i => i.CanBeTaken).ToArray())
+                {
+                    var taker = new PlainWorkQueue.Taker { Session = _sessions[0], Terms = new TakeTerms(item.Part, 0, 1, 0) };
+                    Send(taker.Session, QueueOperation.Take, taker.Terms.Write, answer =>
+                    {
+                        taker.Number = answer.Number;
+                        _queue.Take(taker, answer.Zxid);
+                        Assert.NotNull(taker.Item);
+                    });
+                    _partition.Apply(int.MaxValue);
+                    var (id, token) = (taker.Item!.Id, taker.Token);
+                    Send(taker.Session, QueueOperation.Complete, w => Name(w, id, token), answer =>
+                        Expect(_queue.Complete(id, token, answer.Zxid), answer, "completed"));
+                    _partition.Apply(int.MaxValue);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Tests.RowStores.Queues;
+
+/// <summary>Work queues with many items, and with requests that nobody meant.</summary>
+public sealed class WorkQueueTests
+{
+    private readonly Partition _partition = new();
+    private readonly List<Answer> _answers = [];
+
+    private void Send(long session, QueueOperation operation, Action<ByteWriter> arguments) =>
+        _partition.Send(session, PrimitiveKind.WorkQueue, "mails", (byte)operation, w =>
+        {
+            default(FenceMark).Write(w);
+            arguments(w);
+        }, _answers.Add);
+
+    private void Add(byte[] value) => Send(1, QueueOperation.Add, w =>
+    {
+        w.Byte((byte)QueuePart.Items);
+        w.Int64(0);
+        w.Sized(value);
+    });
+
+    private void Take(long session) => Send(session, QueueOperation.Take, new TakeTerms(QueuePart.Items, 0, 5, 1000).Write);
+
+    private long Count()
+    {
+        var r = new ByteReader(_partition.Ask(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count, w => w.UInt16(0)));
+        r.Byte();
+        return r.Int64();
+    }
+
+    /// <summary>A function may look at so many rows as are taken here: one that passed over them each time would be refused.</summary>
+    [Fact]
+    public void Who_takes_passes_over_nothing_that_was_taken_before()
+    {
+        const int Many = 30_000;
+        for (int i = 0; i < Many; i++) Add([1]);
+        _partition.Apply(int.MaxValue);
+        _answers.Clear();
+        for (int i = 0; i < Many; i++) Take(2); // all are under way at once
+        _partition.Apply(int.MaxValue);
+        Assert.Equal(Many, _answers.Count(a => a.Code == AnswerCode.Done && a.Fields.Int64() > 0));
+    }
+
+    /// <summary>
+    /// 1 The first of many takers is gone, and the queue has not been told. 2 Items come, more than one transaction can give out. 3 All of
+    /// them are given when it is told.
+    /// </summary>
+    [Theory]
+    [InlineData(3000, 10)]
+    [InlineData(1200, 4000)]
+    public void What_gathered_behind_an_ended_session_is_given_out_in_several_transactions(int many, int bytes)
+    {
+        Take(1);
+        for (int i = 0; i < many; i++) Take(2);
+        _partition.End(1);
+        _partition.Apply(int.MaxValue);
+        for (int i = 0; i < many; i++) Add(new byte[bytes]);
+        _partition.Apply(int.MaxValue);
+        Assert.Equal(0, Given());
+        int turns = 0;
+        for (; _partition.RunDue() > 0; turns++) _partition.Apply(int.MaxValue);
+        Assert.Equal(many, Given());
+        Assert.True(turns > 2, $"{turns} turns");
+
+        int Given()
+        {
+            int given = 0;
+            foreach (var (key, value) in _partition.Watched)
+            {
+                if (!key.StartsWith("WorkQueue mails 02", StringComparison.Ordinal)) continue;
+                if (new ByteReader(Convert.FromHexString(value)).Int64() > 0) given++;
+            }
+            return given;
+        }
+    }
+
+    [Fact]
+    public void Many_items_are_removed_some_at_a_time()
+    {
+        for (int i = 0; i < 2500; i++) Add([1]);
+        for (int i = 0; i < 100; i++) Take(2);
+        _partition.Settle();
+        var removed = new List<long>();
+        do
+        {
+            Send(1, QueueOperation.Clear, w => w.Byte((byte)QueuePart.Items));
+            _partition.Settle();
+            removed.Add(_answers[^1].Fields.Int64());
+        }
+        while (removed[^1] > 0);
+        Assert.Equal(2500, removed.Sum());
+        Assert.True(removed.Count > 3, $"{removed.Count} times");
+        Assert.Equal(0, Count());
+    }
+
+    [Fact]
+    public void Requests_that_nobody_meant_are_refused_and_leave_nothing()
+    {
+        int[] lengths = [0, 22, 9, 0, 0, 1, 14, 17, 25, 17, 2, 0]; // of each operation's arguments
+        var prng = new Prng(3);
+        int refused = 0, done = 0;
+        for (int i = 0; i < 20_000; i++)
+        {
+            byte operation = (byte)prng.Below(12);
+            byte[] arguments = new byte[prng.Below(2) == 0 ? lengths[operation] : prng.Below(60)];
+            for (int at = 0; at < arguments.Length; at++) arguments[at] = (byte)prng.Below(prng.Below(4) > 0 ? 3 : 256);
+            if (arguments.Length > 0 && prng.Below(4) > 0) arguments[0] = 0; // no fence
+            _partition.Send(1 + prng.Below(3), PrimitiveKind.WorkQueue, "mails", operation, w => w.Bytes(arguments), a =>
+            {
+                if (a.Code == AnswerCode.Done) done++;
+                if (a.Code == AnswerCode.Invalid) refused++;
+            });
+            if (prng.Below(10) == 0) _partition.Settle();
+            byte read = (byte)(128 + prng.Below(4));
+            byte[] answer = _partition.Ask(PrimitiveKind.WorkQueue, "mails", read, w => w.Bytes(arguments));
+            Assert.True((AnswerCode)answer[0] is <= AnswerCode.Invalid or AnswerCode.Unconfirmed, $"{answer[0]}");
+        }
+        Assert.True(refused > 1000 && done > 100, $"{refused} refused, {done} done");
+    }
+}

@@ -1,0 +1,21 @@
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Primitives.Tests.RowStores;
+
+public class SpaceRowTests
+{
+    /// <summary>A million rows are 64 MB: eight bytes more of each would be 8 MB.</summary>
+    [Fact]
+    public void A_row_fills_64_bytes() => Assert.Equal(64, Unsafe.SizeOf<SpaceRow>());
+
+    [Fact]
+    public void Marks_and_the_length_of_the_key_leave_each_other_alone()
+    {
+        var row = new SpaceRow { Marks = RowMarks.Taken, KeyLength = Limits.MaxEntryBytes };
+        row.Marks |= RowMarks.TellsEnd;
+        Assert.Equal((Limits.MaxEntryBytes, RowMarks.Taken | RowMarks.TellsEnd), (row.KeyLength, row.Marks));
+        row.KeyLength = 3;
+        row.Marks = RowMarks.None;
+        Assert.Equal((3, RowMarks.None), (row.KeyLength, row.Marks));
+    }
+}

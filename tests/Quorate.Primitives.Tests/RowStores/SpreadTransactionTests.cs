@@ -1,0 +1,396 @@
+using System.Buffers.Binary;
+using Quorate.Primitives.Tests.RowStores.Groups;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Tests.RowStores;
+
+/// <summary>A partition's part in a transaction that spans several, and the root's (transactions.md §2, §3).</summary>
+public sealed class SpreadTransactionTests
+{
+    private const long Ada = 7, Bob = 8, Member = 9;
+    private static readonly TransactionId s_id = new(Ada, 1), s_other = new(Bob, 1);
+
+    [Fact]
+    public void What_is_prepared_happens_when_it_is_decided_and_not_before()
+    {
+        var partition = new Partition();
+        Put(partition, "a", 5);
+        Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true), Set("b", 1), Set("a", 6)]);
+        Assert.Equal(AnswerCode.Locked, Get(partition, "a"));
+        Assert.Equal(AnswerCode.Locked, Get(partition, "b")); // it is not there yet, and may be soon
+        Assert.Equal(AnswerCode.No, Get(partition, "c"));
+        Finish(partition, Ada, s_id, happens: true);
+        Assert.Equal((6, 1), (ValueOf(partition, "a"), ValueOf(partition, "b")));
+        Assert.Equal(0, partition.Leader.Space.LockOf([0]));
+    }
+
+    [Fact]
+    public void What_never_happens_leaves_nothing()
+    {
+        var partition = new Partition();
+        Put(partition, "a", 5);
+        ulong before = partition.Leader.Digest;
+        Prepare(partition, Ada, s_id, [Set("a", 6), Set("b", 1)]);
+        Finish(partition, Ada, s_id, happens: false);
+        Assert.Equal(5, ValueOf(partition, "a"));
+        Assert.Equal(AnswerCode.No, Get(partition, "b"));
+        Assert.False(partition.Leader.IsPrepared(s_id));
+        Assert.NotEqual(before, partition.Leader.Digest); // the sessions' last numbers
+        Prepare(partition, Bob, s_other, [Set("a", 7)]);
+        Finish(partition, Bob, s_other, happens: true);
+        Assert.Equal(7, ValueOf(partition, "a"));
+    }
+
+    [Fact]
+    public void Whoever_would_change_what_was_read_waits_and_keeps_his_number()
+    {
+        var partition = new Partition();
+        Put(partition, "a", 5);
+        Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true)]);
+        Assert.Equal(AnswerCode.Done, Get(partition, "a")); // it is only looked at
+        var code = AnswerCode.Done;
+        long number = partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([Set("a", 9)], w), a => code = a.Code);
+        partition.Settle();
+        Assert.Equal(AnswerCode.Locked, code);
+        Assert.Equal(5, ValueOf(partition, "a"));
+        Finish(partition, Ada, s_id, happens: true);
+        partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([Set("a", 9)], w), a => code = a.Code, number: number);
+        partition.Settle();
+        Assert.Equal((AnswerCode.Done, 9), (code, ValueOf(partition, "a")));
+    }
+
+    [Fact]
+    public void Two_may_look_at_a_row_and_one_may_change_it()
+    {
+        var partition = new Partition();
+        Put(partition, "a", 5);
+        Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true)]);
+        Prepare(partition, Bob, s_other, [Check("a", 0, isThere: true)]);
+        var third = new TransactionId(Bob, 2);
+        Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Bob, third, [Set("a", 1)]));
+        Finish(partition, Ada, s_id, happens: true);
+        Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Bob, third, [Set("a", 1)]));
+        Finish(partition, Bob, s_other, happens: false);
+        Assert.Equal(AnswerCode.Done, TryPrepare(partition, Bob, third, [Set("a", 1)]).Code);
+        Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Ada, new(Ada, 2), [Check("a", 0, isThere: true)]));
+    }
+
+    [Fact]
+    public void An_entry_whose_session_ends_waits_for_the_decision()
+    {
+        foreach (bool happens in new[] { true, false })
+        {
+            var partition = new Partition();
+            partition.Send(Bob, PrimitiveKind.Map, "m", 1,
+                w => PlainChange.Write([Set("a", 5, isOwned: true), Set("b", 5, isOwned: true)], w));
+            partition.Settle();
+            Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true), Set("c", 1)]);
+            partition.End(Bob);
+            Assert.Equal(AnswerCode.Locked, Change(partition, Ada, Set("a", 6))); // foreseen by the leader
+            partition.Settle();
+            Assert.Equal((AnswerCode.Done, AnswerCode.No), (Get(partition, "a"), Get(partition, "b")));
+            partition.Restore(100);
+            partition.ChangeLeader();
+            Finish(partition, Member, s_id, happens, TransactionOperation.Resolve);
+            Assert.Equal((AnswerCode.No, AnswerCode.No), (Get(partition, "a"), Get(partition, "b")));
+            Assert.Equal(happens ? AnswerCode.Done : AnswerCode.No, Get(partition, "c"));
+        }
+    }
+
+    [Fact]
+    public void A_time_to_live_waits_for_the_decision()
+    {
+        var partition = new Partition();
+        partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([Set("a", 5, lifeMillis: 1_000)], w));
+        partition.Settle();
+        Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true)]);
+        partition.ClockMillis += 5_000;
+        partition.Settle();
+        Assert.Equal(AnswerCode.Done, Get(partition, "a"));
+        Finish(partition, Ada, s_id, happens: true);
+        partition.ClockMillis += 100;
+        partition.Settle();
+        Assert.Equal(AnswerCode.No, Get(partition, "a"));
+    }
+
+    [Fact]
+    public void Only_who_prepared_it_and_members_finish_it()
+    {
+        var partition = new Partition();
+        Prepare(partition, Ada, s_id, [Set("a", 1)]);
+        Assert.Equal(AnswerCode.No, Finish(partition, Bob, s_id, happens: true));
+        Assert.Equal(AnswerCode.Locked, Get(partition, "a"));
+        Assert.Equal(AnswerCode.Done, Finish(partition, Bob, s_id, happens: true, TransactionOperation.Resolve));
+        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: false)); // it is over
+        Assert.Equal(1, ValueOf(partition, "a"));
+    }
+
+    [Fact]
+    public void The_next_holder_of_a_lock_waits_with_his_mark()
+    {
+        var partition = new Partition { Before = 100 };
+        Mark(partition, 20);
+        Assert.Equal(AnswerCode.Done, TryPrepare(partition, Ada, s_id, [Set("a", 1)], new PlainMark("night", 20)).Code);
+        Assert.Equal(AnswerCode.Locked, Mark(partition, 30));
+        Finish(partition, Ada, s_id, happens: true);
+        Assert.Equal(AnswerCode.Done, Mark(partition, 30));
+        Assert.Equal((AnswerCode.No, AnswerCode.Fenced),
+            TryPrepare(partition, Ada, new(Ada, 2), [Set("a", 2)], new PlainMark("night", 20)));
+        Assert.Equal(1, ValueOf(partition, "a"));
+
+        AnswerCode Mark(Partition at, long token)
+        {
+            var code = AnswerCode.Invalid;
+            at.Send(Bob, PrimitiveKind.Map, "m", (byte)DataOperation.Mark, w => PlainMark.Write(new("night", token), w),
+                a => code = a.Code);
+            at.Settle();
+            return code;
+        }
+    }
+
+    [Fact]
+    public void A_page_ends_before_a_row_that_is_about_to_change()
+    {
+        var partition = new Partition();
+        foreach (string key in new[] { "a", "b", "d" }) Put(partition, key, 1);
+        Prepare(partition, Ada, s_id, [Set("c", 1)]);
+        Assert.Equal((2, true), Page(partition, "", backwards: false));
+        Assert.Equal((1, true), Page(partition, "", backwards: true));
+        Assert.Equal((1, false), Page(partition, "d", backwards: false));
+        Assert.Equal(AnswerCode.Locked, (AnswerCode)ReadPage(partition, "c", backwards: false)[0]);
+        Assert.Equal(AnswerCode.Done, Change(partition, Bob, new PlainChange(DataAction.RemoveRange, "a"u8.ToArray(), [])));
+        Assert.Equal(AnswerCode.Locked, Change(partition, Bob, new PlainChange(DataAction.RemoveRange, "a"u8.ToArray(), [])));
+        Assert.Equal((AnswerCode.No, AnswerCode.Done), (Get(partition, "b"), Get(partition, "d")));
+    }
+
+    [Fact]
+    public void Once_somebody_heard_never_it_is_never_decided()
+    {
+        var root = NewRoot();
+        Assert.Equal(Ada, Ask(root, Ada, TransactionOperation.Begin).Fields.Int64());
+        Assert.Equal(AnswerCode.No, Ask(root, Member, TransactionOperation.Ask, s_id.Write).Code);
+        Assert.Equal(AnswerCode.No, Decide(root, Ada, s_id, 3).Code);
+        var next = s_id with { Number = 2 };
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, next, 3, 4).Code);
+        Assert.Equal(AnswerCode.Done, Ask(root, Member, TransactionOperation.Ask, next.Write).Code);
+        root.End(Ada);
+        root.Settle();
+        Assert.Equal(AnswerCode.Done, Ask(root, Member, TransactionOperation.Ask, next.Write).Code);
+        Assert.Equal(AnswerCode.Done, Ask(root, Bob, TransactionOperation.Begin).Code);
+        Assert.Equal(AnswerCode.No, Decide(root, Bob, s_id with { Number = 5 }, 3).Code); // only Ada could
+        foreach (int partition in new[] { 3, 4 })
+            Ask(root, Member, TransactionOperation.Finished, w =>
+            {
+                next.Write(w);
+                w.Int32(partition);
+            });
+        Assert.Equal(AnswerCode.Done, Ask(root, Member, TransactionOperation.Ask, next.Write).Code); // whoever lost his session still asks
+        root.ClockMillis += 700_000;
+        root.Settle();
+        Assert.Equal(AnswerCode.No, Ask(root, Member, TransactionOperation.Ask, next.Write).Code);
+    }
+
+    [Fact]
+    public void A_member_that_begins_again_respects_the_locks()
+    {
+        var partition = new Partition();
+        Put(partition, "a", 5);
+        Prepare(partition, Ada, s_id, [Set("a", 6)]);
+        partition.Restore(100);
+        partition.ChangeLeader();
+        Assert.Equal((AnswerCode.Locked, AnswerCode.Locked), (Get(partition, "a"), Change(partition, Bob, Set("a", 7))));
+        Finish(partition, Member, s_id, happens: true, TransactionOperation.Resolve);
+        Assert.Equal(6, ValueOf(partition, "a"));
+        Put(partition, "a", 7);
+        Finish(partition, Member, s_id, happens: true, TransactionOperation.Resolve); // it is over
+        Assert.Equal(7, ValueOf(partition, "a"));
+    }
+
+    [Fact]
+    public void A_decision_is_known_until_each_partition_has_finished_it()
+    {
+        var root = NewRoot();
+        Ask(root, Ada, TransactionOperation.Begin);
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, 3, 4).Code);
+        root.End(Ada);
+        Ask(root, Member, TransactionOperation.Finished, w =>
+        {
+            s_id.Write(w);
+            w.Int32(3);
+        });
+        root.ClockMillis += 3_600_000; // the other one has no majority for an hour
+        root.Settle();
+        Assert.Equal(AnswerCode.Done, Ask(root, Member, TransactionOperation.Ask, s_id.Write).Code);
+    }
+
+    [Fact]
+    public void An_outcome_that_has_just_expired_is_forgotten_and_not_aborted()
+    {
+        var root = NewRoot();
+        long before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, isAsked: true).Code);
+        root.ClockMillis += 700_000;
+        root.Apply(root.RunDue()); // the outcome is deleted, and the due list has not run yet
+        var answer = Ask(root, Bob, TransactionOperation.Ask, w =>
+        {
+            s_id.Write(w);
+            w.Int64(before);
+        });
+        Assert.Equal((AnswerCode.No, true), (answer.Code, answer.Fields.Bool()));
+    }
+
+    [Fact]
+    public void Another_question_does_not_turn_a_forgotten_commit_into_an_abort()
+    {
+        var root = NewRoot();
+        long before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, isAsked: true).Code);
+        root.ClockMillis += 700_000;
+        root.Settle();
+        Assert.Equal(AnswerCode.No, Ask(root, Bob, TransactionOperation.Ask, s_id.Write).Code); // without a version
+        var answer = Ask(root, Ada, TransactionOperation.Ask, w =>
+        {
+            s_id.Write(w);
+            w.Int64(before);
+        });
+        Assert.Equal((AnswerCode.No, true), (answer.Code, answer.Fields.Bool()));
+    }
+
+    [Fact]
+    public void What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten()
+    {
+        var root = NewRoot();
+        long before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
+        var (second, third, late) = (s_id with { Number = 2 }, s_id with { Number = 3 }, s_id with { Number = 4 });
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, isAsked: true).Code); // all of it in the root
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, second, isAsked: true, 3).Code);
+        Ask(root, Ada, TransactionOperation.Settle, w =>
+        {
+            w.Int32(1);
+            second.Write(w);
+        });
+        Assert.Equal((AnswerCode.Done, AnswerCode.Done), (Outcome(s_id).Code, Outcome(second).Code));
+        Assert.Equal((AnswerCode.No, false), Told(Outcome(third)));
+        root.ClockMillis += 700_000;
+        root.Settle();
+        root.ChangeLeader();
+        Assert.Equal((AnswerCode.No, true), Told(Outcome(s_id)));
+        Assert.Equal((AnswerCode.No, false), Told(Outcome(third))); // it was told so before
+        Assert.Equal((AnswerCode.No, true), Told(Outcome(late))); // it may have happened, for all that is known
+        Assert.Equal(AnswerCode.No, Decide(root, Ada, late, 3).Code);
+        before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
+        Assert.Equal((AnswerCode.No, false), Told(Outcome(s_id with { Number = 5 })));
+
+        Answer Outcome(TransactionId id) => Ask(root, Bob, TransactionOperation.Ask, w =>
+        {
+            id.Write(w);
+            w.Int64(before);
+        });
+
+        static (AnswerCode, bool IsForgotten) Told(Answer answer) => (answer.Code, answer.Fields.Bool());
+    }
+
+    /// <summary>Creates a root whose catalog has the partitions 1 to 4.</summary>
+    internal static Partition NewRoot(SpaceLimits? limits = null)
+    {
+        var catalogue = new CatalogueGround(limits: limits);
+        catalogue.Begin("bank", partitions: 4);
+        return catalogue.Root;
+    }
+
+    internal static PlainChange Set(string key, long value, bool isOwned = false, long lifeMillis = 0) =>
+        new(DataAction.Set, System.Text.Encoding.ASCII.GetBytes(key), BitConverter.GetBytes(value)) { IsOwned = isOwned,
+            LifeMillis = lifeMillis };
+
+    internal static PlainChange Check(string key, long version, bool isThere) =>
+        new(DataAction.Check, System.Text.Encoding.ASCII.GetBytes(key), [], isThere ? DataCondition.IsThere : DataCondition.HasVersion,
+            version);
+
+    private static void Put(Partition partition, string key, long value) =>
+        Assert.Equal(AnswerCode.Done, Change(partition, Bob, Set(key, value)));
+
+    internal static AnswerCode Change(Partition partition, long session, PlainChange change)
+    {
+        var code = AnswerCode.Invalid;
+        partition.Send(session, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([change], w), a => code = a.Code);
+        partition.Apply(int.MaxValue);
+        return code;
+    }
+
+    internal static void Prepare(Partition partition, long session, TransactionId id, PlainChange[] changes) =>
+        Assert.Equal(AnswerCode.Done, TryPrepare(partition, session, id, changes).Code);
+
+    internal static (AnswerCode Code, AnswerCode Part) TryPrepare(
+        Partition partition, long session, TransactionId id, PlainChange[] changes, PlainMark? mark = null)
+    {
+        var answer = Ask(partition, session, TransactionOperation.Prepare, w =>
+        {
+            id.Write(w);
+            w.Bool(false);
+            w.Int32(changes.Length);
+            foreach (var change in changes)
+            {
+                var arguments = new ByteWriter();
+                PlainChange.Write([change], arguments, mark);
+                new TransactionPart { Kind = PrimitiveKind.Map, Name = "m"u8, Operation = 1, Arguments = arguments.Written }.Write(w);
+            }
+        });
+        return (answer.Code, answer.Code == AnswerCode.No ? (AnswerCode)answer.Bytes[13] : default);
+    }
+
+    internal static AnswerCode Finish(
+        Partition partition, long session, TransactionId id, bool happens, TransactionOperation operation = TransactionOperation.Finish) =>
+        Ask(partition, session, operation, w =>
+        {
+            id.Write(w);
+            w.Bool(happens);
+        }).Code;
+
+    internal static Answer Decide(Partition root, long session, TransactionId id, params int[] partitions) =>
+        Decide(root, session, id, isAsked: false, partitions);
+
+    internal static Answer Decide(Partition root, long session, TransactionId id, bool isAsked, params int[] partitions) =>
+        Ask(root, session, TransactionOperation.Decide, w =>
+        {
+            id.Write(w);
+            w.Bool(isAsked);
+            w.Int32(partitions.Length);
+            foreach (int partition in partitions) w.Int32(partition);
+            w.Int32(0);
+        });
+
+    internal static Answer Ask(Partition partition, long session, TransactionOperation operation, Action<ByteWriter>? arguments = null)
+    {
+        Answer? answer = null;
+        partition.Send(session, PrimitiveKind.Transaction, "transactions", (byte)operation, arguments, a => answer = a);
+        partition.Settle();
+        return answer!;
+    }
+
+    internal static AnswerCode Get(Partition partition, string key) => (AnswerCode)partition.Ask(PrimitiveKind.Map, "m", 2, w =>
+    {
+        default(FenceMark).Write(w);
+        w.Text(key);
+    })[0];
+
+    internal static long ValueOf(Partition partition, string key) =>
+        partition.Leader.Space.TryGetRow(PrimitiveKind.Map, "m"u8, System.Text.Encoding.ASCII.GetBytes(key), out var row)
+            ? BinaryPrimitives.ReadInt64LittleEndian(row.Value) : -1;
+
+    private static (int Count, bool More) Page(Partition partition, string first, bool backwards)
+    {
+        byte[] answer = ReadPage(partition, first, backwards);
+        Assert.Equal(AnswerCode.Done, (AnswerCode)answer[0]);
+        return (BitConverter.ToInt32(answer, 1), answer[^1] != 0);
+    }
+
+    private static byte[] ReadPage(Partition partition, string first, bool backwards) => partition.Ask(PrimitiveKind.Map, "m", 3, w =>
+    {
+        default(FenceMark).Write(w);
+        w.Text(first);
+        w.Text("");
+        w.Bool(backwards);
+        w.Bool(true);
+        w.Int32(100);
+    });
+}

@@ -1,0 +1,61 @@
+using Quorate.Wire.Tls;
+
+namespace Quorate.Transport.Tests.Sockets;
+
+/// <summary>Certificates are read again when their files rest after a change; what cannot be used changes nothing.</summary>
+public sealed class CertificatesTests : IDisposable
+{
+    private readonly Authority _authority = new();
+    private readonly List<string> _said = [];
+
+    public void Dispose() => _authority.Dispose();
+
+    [Fact]
+    public void A_new_file_is_taken_and_a_broken_one_is_one_warning()
+    {
+        string file = _authority.Give("first", file: "own.pem");
+        var certificates = new Certificates(new TlsFiles(file), (_, text) => _said.Add(text));
+        Looks(certificates);
+        Assert.Equal("CN=first", certificates.Present.Own!.Subject);
+        Assert.Empty(_said);
+
+        File.WriteAllText(file, "-----BEGIN CERTIFICATE-----\n");
+        Looks(certificates);
+        Assert.Equal("CN=first", certificates.Present.Own!.Subject);
+        Assert.StartsWith("a new certificate cannot be used, and the one before stays in use: ", Assert.Single(_said),
+            StringComparison.Ordinal);
+
+        _authority.Give("second", file: "own.pem");
+        Looks(certificates);
+        Assert.Equal("CN=second", certificates.Present.Own!.Subject);
+        Assert.Equal(2, _said.Count);
+
+        _authority.Give("late", days: -2, file: "own.pem");
+        Looks(certificates);
+        Assert.Equal("CN=second", certificates.Present.Own!.Subject);
+        Assert.Contains("this certificate expired on ", _said[2], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void What_cannot_be_used_is_said_in_one_line()
+    {
+        string own = _authority.Give("own"), other = _authority.Give("other"), both = _authority.AsPkcs12(own, "right");
+        Assert.Equal($"{own}: the key in {other} belongs to another certificate", Refusal(new TlsFiles(own, other)));
+        Assert.Equal($"{both}: it is no PKCS12 file, or the password is wrong", Refusal(new TlsFiles(both, Password: "wrong")));
+        Assert.Equal($"{both}: it is no PEM; if it is PKCS12, it needs its password", Refusal(new TlsFiles(both)));
+        string java = Path.Join(_authority.Directory, "java.jks");
+        File.WriteAllBytes(java, [0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
+        Assert.Contains("keytool -importkeystore", Refusal(new TlsFiles(java, Password: "x")), StringComparison.Ordinal);
+        Assert.Contains("keytool -importkeystore", Refusal(new TlsFiles("", Authority: java)), StringComparison.Ordinal);
+        Assert.NotNull(TlsIdentity.Read(new TlsFiles(both, Password: "right")).Own);
+    }
+
+    private static string Refusal(TlsFiles files) => Assert.Throws<TlsException>(() => TlsIdentity.Read(files)).Message;
+
+    /// <summary>A change counts at the second look that finds the same.</summary>
+    private static void Looks(Certificates certificates)
+    {
+        certificates.Look();
+        certificates.Look();
+    }
+}
