@@ -25,7 +25,9 @@ internal sealed partial class ClientCore
     internal void LearnAddresses(string addresses, ulong cluster = 0)
     {
         var usable = _servers.Learn(addresses, Server);
-        if (IsRoot) _identity.Learn(cluster, addresses, [.. usable, Server]);
+        if (!IsRoot) return;
+        _identity.Learn(cluster, addresses, [.. usable, Server]);
+        _identity.OnAnswered(Server); // the list may name this member for the first time
     }
 
     /// <summary>Ends the connection if the member belongs to another cluster, whose verdict says nothing about this session.</summary>
@@ -58,11 +60,11 @@ internal sealed partial class ClientCore
     }
 
     /// <summary>
-    /// Judges a member of an earlier release, which reports no id, at an address that the client's cluster has never had. It belongs to
-    /// that cluster if it resumes the session or lists one of its members. Until then it cannot end a session that may still be valid.
+    /// Checks a member of an earlier release, which reports no id. Even at a known address, it belongs to the client's cluster only if it
+    /// resumes the session or lists one of the cluster's members. Until then it cannot end a session that may still be valid.
     /// </summary>
     private bool IsOtherWithoutId(ulong cluster, Verdict verdict, string addresses, bool hasSession) =>
-        cluster == 0 && _identity.Id != 0 && !_identity.Knows(Server) && verdict switch
+        cluster == 0 && _identity.Id != 0 && verdict switch
         {
             Verdict.Welcome => _session == 0 && !_identity.SharesMember(addresses),
             Verdict.UnknownSession or Verdict.WrongPassword or Verdict.Deleted => hasSession,

@@ -25,15 +25,17 @@ public sealed class IdentityTests
     }
 
     [Theory]
-    [InlineData("x:9", false)]
-    [InlineData("", false)]
-    [InlineData(Members, true)]
-    public void A_member_without_an_id_at_an_unknown_address_must_list_a_known_member(string listed, bool isUsed)
+    [InlineData("x:9", "x:9", false)]
+    [InlineData("x:9", "", false)]
+    [InlineData("x:9", Members, true)]
+    [InlineData("c:3", "", false)]
+    [InlineData("c:3", Members, true)]
+    public void A_member_without_an_id_must_list_a_known_member(string address, string listed, bool isUsed)
     {
         var stage = ServedBy(Members + ",x:9");
         stage.Cluster = 0;
 
-        Assert.Equal(isUsed, RunUntilServed(stage, "x:9", listed));
+        Assert.Equal(isUsed, RunUntilServed(stage, address, listed));
     }
 
     [Fact]
