@@ -62,7 +62,7 @@ internal static class HiddenMembers
     }
 
     /// <summary>Finds the field that a getter returns: as it is, created on first use, or as a read-only view.</summary>
-    private static FieldInfo? FindField(PropertyInfo property)
+    public static FieldInfo? FindField(PropertyInfo property)
     {
         const byte LoadThis = 0x02, LoadField = 0x7B, Call = 0x28, CallVirtual = 0x6F, Return = 0x2A, Duplicate = 0x25, IfSet = 0x2D;
         var owner = property.DeclaringType!;

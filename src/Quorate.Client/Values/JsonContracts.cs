@@ -54,11 +54,12 @@ internal sealed class JsonContracts
         if (type.Kind != JsonTypeInfoKind.Object) return;
         bool isSettable = type.Properties.All(static property => property.Get is null || property.Set is not null);
         HiddenMembers.Restore(type);
+        var shadowed = ShadowedMembers.Find(type);
         var own = type.OnSerializing;
         type.OnSerializing = value =>
         {
             own?.Invoke(value);
-            ValueInspection.OnObject(type, value, isSettable);
+            ValueInspection.OnObject(type, value, isSettable, shadowed);
         };
     }
 

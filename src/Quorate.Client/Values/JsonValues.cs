@@ -98,6 +98,7 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         inspection.BeginTrial();
         byte[] readBack = ReadBack(written, type, inspection, out bool isComplete);
         inspection.ThrowIfDerivedTypeIsLost();
+        inspection.ThrowIfShadowedMemberIsLost();
         if (!written.SequenceEqual(readBack)
             && s_unordered.Find(written.ToArray(), _codec.BytesOf(value, type.Complete), readBack) is { } path)
         {

@@ -38,6 +38,11 @@ internal sealed class ValueInspection : IDisposable
     /// <summary>The objects of derived types that the value has, and after them those of the value that was read back.</summary>
     private readonly List<(Type Declared, Type Actual)> _derived = [];
     private int _writtenDerived;
+
+    /// <summary>The values of shadowed members, in the same order.</summary>
+    private readonly List<(MemberInfo Member, string Json)> _shadowed = [];
+    private int _writtenShadowed;
+    private bool _isInShadowedMember;
     private ConcurrentDictionary<Type, bool>? _tried;
     private ValueInspection? _outer;
 
@@ -54,9 +59,10 @@ internal sealed class ValueInspection : IDisposable
     }
 
     /// <summary>Is called by the serializer before each object.</summary>
-    public static void OnObject(JsonTypeInfo type, object value, bool isSettable)
+    public static void OnObject(JsonTypeInfo type, object value, bool isSettable, MemberInfo[] shadowed)
     {
-        if (t_current is not { } inspection) return;
+        if (t_current is not { _isInShadowedMember: false } inspection) return;
+        foreach (var member in shadowed) inspection.AddShadowed(member, value, type.Options);
         bool isDerived = value.GetType() != type.Type && type.PolymorphismOptions is null;
         if (isDerived) inspection._derived.Add((type.Type, value.GetType()));
         bool isTried = inspection._tried!.TryGetValue(type.Type, out bool isPlain);
@@ -94,7 +100,16 @@ internal sealed class ValueInspection : IDisposable
             .FirstOrDefault(static loss => loss is not null);
     }
 
-    public void BeginTrial() => _writtenDerived = _derived.Count;
+    public void BeginTrial() => (_writtenDerived, _writtenShadowed) = (_derived.Count, _shadowed.Count);
+
+    /// <summary>Refuses a shadowed member whose value differs in the value that was read back.</summary>
+    public void ThrowIfShadowedMemberIsLost()
+    {
+        if (_writtenShadowed == 0) return;
+        if (_shadowed[.._writtenShadowed].Except(_shadowed[_writtenShadowed..]).FirstOrDefault().Member is not { } lost) return;
+        throw new NotSupportedException($"The member {lost.DeclaringType!.Name}.{lost.Name} would not be stored, because a member of a "
+            + "derived type hides it. Rename one of the two.");
+    }
 
     /// <summary>Refuses an object of a derived type unless the value that was read back has it too, as with a computed property.</summary>
     public void ThrowIfDerivedTypeIsLost()
@@ -118,7 +133,16 @@ internal sealed class ValueInspection : IDisposable
     {
         _untried.Clear();
         _derived.Clear();
+        _shadowed.Clear();
+        _isInShadowedMember = false;
         (t_current, t_free, _tried, _outer) = (_outer, this, null, null);
+    }
+
+    private void AddShadowed(MemberInfo member, object owner, JsonSerializerOptions options)
+    {
+        NeedsTrial = _isInShadowedMember = true;
+        _shadowed.Add((member, ShadowedMembers.Encode(member, owner, options)));
+        _isInShadowedMember = false;
     }
 
     private static bool IsCollection(Type type, JsonSerializerOptions options) =>

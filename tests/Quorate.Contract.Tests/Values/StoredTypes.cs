@@ -102,3 +102,20 @@ internal sealed class Computed
     public Job AsJob => new Refund("a", Amount);
     public Stack<int> AsStack => new([0, Amount]);
 }
+
+internal class Shelf
+{
+    public int Label { get; set; }
+    public Job? Item { get; set; }
+}
+
+internal sealed class NamedShelf : Shelf
+{
+    public new string Label { get; set; } = "";
+
+    public new Job Item
+    {
+        get => base.Item ?? new Job("none");
+        set => base.Item = value;
+    }
+}

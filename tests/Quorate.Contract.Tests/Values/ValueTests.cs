@@ -43,6 +43,16 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
     }
 
     [Fact]
+    public async Task A_hidden_member_of_a_base_class_is_refused_only_if_its_value_would_be_lost()
+    {
+        var shelf = new NamedShelf { Label = "top", Item = new Job("a") };
+        await Connect().GetVariable<NamedShelf>(Name + "/kept").SetAsync(shelf, Stop);
+
+        ((Shelf)shelf).Label = 1;
+        await RefusedAsync(shelf, "Shelf.Label", "Rename");
+    }
+
+    [Fact]
     public async Task A_type_that_was_accepted_once_is_still_checked()
     {
         var batch = Connect().GetVariable<Batch>(Name);
