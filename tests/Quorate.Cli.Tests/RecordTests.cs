@@ -156,7 +156,7 @@ public sealed class RecordTests : IDisposable
         await File.WriteAllBytesAsync(file, flipped);
         var damaged = Replay();
         Assert.Contains($"{file}, offset ", damaged.Damage, StringComparison.Ordinal);
-        Assert.Contains("is not what was written", damaged.Damage, StringComparison.Ordinal);
+        Assert.Contains("a chunk is damaged", damaged.Damage, StringComparison.Ordinal);
 
         flipped = [.. whole];
         flipped[200] ^= 1; // in the opening
@@ -188,7 +188,7 @@ public sealed class RecordTests : IDisposable
         using (await Live(member, 1)) await member.DisposeAsync();
         string key = Path.Combine(_root, "other.key");
         await File.WriteAllBytesAsync(key, new byte[32]);
-        Assert.Contains("another key sealed it", Assert.Throws<RecordException>(() => MemberReplay.Run(Record, key)).Message, StringComparison.Ordinal);
+        Assert.Contains("the key is wrong", Assert.Throws<RecordException>(() => MemberReplay.Run(Record, key)).Message, StringComparison.Ordinal);
     }
 
     /// <summary>More than a ring holds: the oldest segments go, and the replay begins at an opening in the member's mid-life.</summary>

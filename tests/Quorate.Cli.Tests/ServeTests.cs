@@ -97,10 +97,10 @@ public partial class ServeTests
         using var left =
             Command.Start("serve", "--data", Path.Combine(directory.Path, "1"), "--zookeeper", "127.0.0.1:0", "--http", http, "--set",
             "segmentBytes=33554432");
-        left.WaitFor(said => said.Contains("cannot be reached: connection refused; 1 of 2 is there, too few to decide anything",
+        left.WaitFor(said => said.Contains("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum",
             StringComparison.Ordinal));
         string error = Command.Run("transfer-leadership", "--http", http).Error;
-        Assert.Contains("nobody leads: 1 of 2 is there, too few to decide anything; not there: member 2 (127.0.0.1:", error,
+        Assert.Contains("nobody leads: 1 of 2 is reachable, which is not a quorum; not there: member 2 (127.0.0.1:", error,
             StringComparison.Ordinal);
     }
 

@@ -13,11 +13,12 @@ public class AttendanceTests
         stage.Street.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
         var first = stage.Residents[0].Member;
         string? Told() => first.AttendanceWith(new ReplicaId(2));
-        Assert.Equal("5 of 5 are there", Told());
+        Assert.Equal("5 of 5 are reachable", Told());
         Assert.Null(first.AttendanceWith(new ReplicaId(9)));
         string[] expected =
-            ["4 of 5 are there, one more may fail", "3 of 5 are there, one more may not fail",
-            "2 of 5 are there, too few to decide anything"];
+            ["4 of 5 are reachable, another failure can be tolerated",
+            "3 of 5 are reachable, another failure would lose the quorum",
+            "2 of 5 are reachable, which is not a quorum"];
         for (int i = 0; i < expected.Length; i++)
         {
             stage.Residents[4 - i].Door.Die();
@@ -34,6 +35,6 @@ public class AttendanceTests
         stage.Street.Run(500);
         const string there = "1=m1:1,2=m2:1,3=m3:1", here = "1=m1:1,2=m2:1";
         Assert.Single(first.Notes,
-            $"member 2 was started with members {there}, this one with members {here}. No cluster forms until they are the same");
+            $"member 2 was started with members {there}, this one with members {here}. The cluster cannot form until these settings match");
     }
 }

@@ -8,11 +8,11 @@ namespace Quorate.Runtime.Tests;
 public partial class CoreNotesTests
 {
     [Theory]
-    [InlineData("damaged entry brought back: index, term", 5, 2, 0, "damaged entry brought back by the leader: 5 of term 2")]
-    [InlineData("whole entries above go with it: from, to", 164, 204, 0, "the undamaged entries 164 to 204 above it go with it")]
+    [InlineData("damaged entry brought back: index, term", 5, 2, 0, "damaged entry repaired by the leader: 5 of term 2")]
+    [InlineData("whole entries above go with it: from, to", 164, 204, 0, "the undamaged entries 164 to 204 after it are discarded too")]
     [InlineData("a member lies: two batches for one slot: who, view, slot", 1, 0, 7,
-        "member 1 lies: two batches for one slot (view 0, slot 7)")]
-    [InlineData("stands aside: its key is another one", 0, 0, 0, "this member takes no part: its key is another one")]
+        "member 1 violated the protocol: two batches for one slot (view 0, slot 7)")]
+    [InlineData("stands aside: its key is another one", 0, 0, 0, "this member is not participating: its key is another one")]
     public void A_fact_for_operators_is_a_sentence(string fact, long a, long b, long c, string line) =>
         Assert.Equal(line, CoreNotes.Of(2, fact, a, b, c).Text);
 

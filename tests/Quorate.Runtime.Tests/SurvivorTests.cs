@@ -84,7 +84,7 @@ public class SurvivorTests : INotes
         foreach (string directory in new[] { "/", "/data", "/data/mapped" }) disk.SyncDirectory(directory);
         disk.Crash();
         var no = Assert.Throws<StorageRefusal>(() => Survivor.Find(disk, "/data", null));
-        Assert.Contains("the machine was restarted since", no.Message, StringComparison.Ordinal);
+        Assert.Contains("the machine has restarted since", no.Message, StringComparison.Ordinal);
     }
 
     void INotes.Note(NoteKind kind, int level, string text)

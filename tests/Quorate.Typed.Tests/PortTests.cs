@@ -65,7 +65,7 @@ public class PortTests
         Assert.NotNull(half.Ended);
         Assert.NotNull(nameless.Ended);
         Assert.NotNull(nowhere.Ended);
-        Assert.All(stage[1].Closings, l => Assert.Contains("it did not begin a session in time", l, StringComparison.Ordinal));
+        Assert.All(stage[1].Closings, l => Assert.Contains("it did not open a session in time", l, StringComparison.Ordinal));
     }
 
     [Fact]

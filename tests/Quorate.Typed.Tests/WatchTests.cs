@@ -118,7 +118,7 @@ public class WatchTests
             Assert.InRange(wire.Unsent, 0, 4_000);
         }
         string line = Assert.Single(stage[1].Closings);
-        Assert.Contains("it does not read its answers: nothing in 4 s", line, StringComparison.Ordinal);
+        Assert.Contains("it is not reading its responses: nothing was read for 4 s", line, StringComparison.Ordinal);
         other.Join(1);
         Assert.True(other.AwaitJoined(1).Token > 0);
     }

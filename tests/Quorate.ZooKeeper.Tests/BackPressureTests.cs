@@ -64,7 +64,7 @@ public sealed class BackPressureTests
         Assert.True(client.Connection.Aborted);
         string line = Assert.Single(world.Closings);
         Assert.StartsWith("2 client 127.0.0.1:40000 (session 0x100000000000001) was disconnected: ", line, StringComparison.Ordinal);
-        Assert.Matches(@": it does not read its answers: nothing in 10 s, and 1,\d{3},\d{3} bytes wait$", line);
+        Assert.Matches(@": it is not reading its responses: nothing was read for 10 s, and 1,\d{3},\d{3} bytes are pending$", line);
     }
 
     /// <summary>Events cannot be held back as answers can.</summary>
@@ -84,7 +84,7 @@ public sealed class BackPressureTests
             client.Connection.Read(20);
         }
         Assert.InRange(events, 4_000, 7_000);
-        Assert.Contains("it reads more slowly than watch events come: 100,0", Assert.Single(world.Closings), StringComparison.Ordinal);
+        Assert.Contains("it reads more slowly than watch events arrive: 100,0", Assert.Single(world.Closings), StringComparison.Ordinal);
     }
 
     /// <summary>

@@ -33,19 +33,19 @@ public sealed class ClosingTests
         Assert.Equal(web, Said(world));
 
         world.Accept("10.0.0.9:1236").Send([0x16, 0x03, 0x01, 0x02, 0x00]);
-        Assert.EndsWith("it sent a TLS greeting; this port speaks without TLS", Said(world), StringComparison.Ordinal);
+        Assert.EndsWith("it sent a TLS handshake, but this port does not use TLS", Said(world), StringComparison.Ordinal);
 
         var silent = world.Accept("[::1]:1237");
         world.Turn();
         world.Pass(12_001);
         world.Turn();
         Assert.True(silent.Over);
-        Assert.Equal("1 client [0:0:0:0:0:0:0:1]:1237 was disconnected: it did not begin a session in time", Said(world));
+        Assert.Equal("1 client [0:0:0:0:0:0:0:1]:1237 was disconnected: it did not open a session in time", Said(world));
 
         client = world.Connect("10.0.0.9:1238");
         client.Post(77, _ => { });
         client.Turn();
-        Assert.EndsWith("it asked for an operation that does not exist: 77", Said(world), StringComparison.Ordinal);
+        Assert.EndsWith("it requested an unknown operation: 77", Said(world), StringComparison.Ordinal);
 
         client = world.Connect("10.0.0.9:1239");
         client.Post(OpCode.Auth, w =>
@@ -63,14 +63,14 @@ public sealed class ClosingTests
 
         client = world.Connect("10.0.0.9:1241");
         client.Connection.Owner!.OnClosed(client.Connection, "Connection reset by peer");
-        Assert.EndsWith("it left without closing its session: Connection reset by peer", Said(world), StringComparison.Ordinal);
+        Assert.EndsWith("it disconnected without closing its session: Connection reset by peer", Said(world), StringComparison.Ordinal);
 
         world.Accept("10.0.0.9:1242").Send(RawClient.ConnectFrame(session: 99));
-        Assert.EndsWith("its session is not known: it expired or was closed", Said(world), StringComparison.Ordinal);
+        Assert.EndsWith("its session is unknown: it expired or was closed", Said(world), StringComparison.Ordinal);
 
         world.Sessions.HasRoom = false;
         world.Accept("10.0.0.9:1243").Send(RawClient.ConnectFrame());
-        Assert.EndsWith("the disk is full: no new sessions until there is room", Said(world), StringComparison.Ordinal);
+        Assert.EndsWith("the disk is full: new sessions are refused until space is freed", Said(world), StringComparison.Ordinal);
 
         world.Sessions.Serving = false;
         world.Accept("10.0.0.9:1244").Send(RawClient.ConnectFrame());

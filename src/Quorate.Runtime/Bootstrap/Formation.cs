@@ -51,7 +51,9 @@ internal sealed record FormedList(long Number, ClusterConfiguration Configuratio
     }
 
     /// <summary>Why a directory that holds this list cannot be served by another protocol; null when it is its own.</summary>
-    public string? Refusal(string protocol) => Protocol == protocol ? null : $"this data directory belongs to a cluster that was formed with the protocol {Protocol}; it cannot be served with {protocol}. Start it with --protocol {Protocol}, or begin anew with another --data";
+    public string? Refusal(string protocol) => Protocol == protocol ? null : "this data directory belongs to a cluster that was formed "
+        + $"with the protocol {Protocol}, so it cannot be served with {protocol}. Start the member with --protocol {Protocol}, or use a "
+        + "different --data directory";
 
     public bool Names(ReplicaId id, ulong directory) => Members.Any(m => m.Id == id && m.Directory == directory);
 }
@@ -200,12 +202,12 @@ internal sealed class Formation
         if (h.SameList || _differenceNoted) return;
         _differenceNoted = true;
         _notes.Note(NoteKind.Waiting, 2,
-            $"member {from.Id.Value} was started with {Difference(settings)}. No cluster forms until they are the same");
+            $"member {from.Id.Value} was started with {Difference(settings)}. The cluster cannot form until these settings match");
     }
 
     private string Difference(string[] theirs)
     {
-        if (theirs.Length == 0) return $"other settings than this one, which has {string.Join("; ", _settings)}";
+        if (theirs.Length == 0) return $"different settings from this member, which has {string.Join("; ", _settings)}";
         var (there, here) = (theirs.Except(_settings), _settings.Except(theirs));
         return $"{string.Join("; ", there)}, this one with {string.Join("; ", here)}";
     }

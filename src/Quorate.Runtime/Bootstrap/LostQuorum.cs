@@ -58,8 +58,9 @@ internal static class LostQuorum
     public static string? WhyNot(GroupRow group) => group switch
     {
         { Protocol: GroupRow.Gossip } => "a gossip group has no partitions",
-        { Protocol: GroupRow.PrimaryBackup } => "with primary-backup, choose a copy by `quorate groups promote` while the member runs",
-        { IsForgetful: true } => $"partitions of storage level {group.Storage} begin again by themselves",
+        { Protocol: GroupRow.PrimaryBackup } => "with primary-backup, choose a copy with `quorate groups promote` while the member is "
+            + "running",
+        { IsForgetful: true } => $"partitions of storage level {group.Storage} restart automatically",
         _ => null,
     };
 

@@ -62,7 +62,7 @@ internal sealed class QuorumChoice
         foreach (string part in rest.Split(','))
         {
             string[] sides = part.Split('=');
-            reason = $"'{part}' is not ID={(kind == QuorumKind.Zones ? "ZONE" : "WEIGHT")} of a listed member";
+            reason = $"'{part}' must have the form ID={(kind == QuorumKind.Zones ? "ZONE" : "WEIGHT")}, with the id of a listed member";
             if (sides.Length != 2 || !byte.TryParse(sides[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id) || !ids.Contains(id) || sides[1].Length == 0) return null;
             string[] words = kind == QuorumKind.Zones ? sides[1].Split('*') : ["", sides[1]];
             byte weight = 1;

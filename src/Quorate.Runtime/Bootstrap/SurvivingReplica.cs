@@ -73,8 +73,8 @@ internal sealed class SurvivingReplica
     private void Restore(ClusterConfiguration formed)
     {
         Sessions.Begin(formed);
-        if (_log.BaseLost) throw new StorageRefusal($"{DamageOf()}: the rest of the log is worth nothing " +
-            $"without it. Restore that file from a backup, or try the directory of another member");
+        if (_log.BaseLost) throw new StorageRefusal($"{DamageOf()}: the rest of the log is unusable without it. Restore that file from a "
+            + "backup, or try the directory of another member");
         var body = _store.Snapshots.Newest(Number);
         if (!body.Snapshot.IsNone) RestoreSnapshot(body);
         long last = _log.Map.Last;
@@ -84,7 +84,8 @@ internal sealed class SurvivingReplica
     }
 
     private string DamageOf() =>
-        _store.Damage.FirstOrDefault(d => d.Partition == Number)?.ToString() ?? $"{PartitionLog.NameOf(Number)} has no begin";
+        _store.Damage.FirstOrDefault(d => d.Partition == Number)?.ToString() ?? $"{PartitionLog.NameOf(Number)} has lost the start of its "
+            + "log";
 
     private void RestoreSnapshot(in BodyHandle body)
     {
@@ -96,8 +97,8 @@ internal sealed class SurvivingReplica
         while (whole && reader.ReadSlice(out var slice)) whole = state.RestoreSlice(slice, ref configuration);
         if (!whole || !state.EndRestore() || configuration is null || state.Digest != body.Snapshot.Digest)
         {
-            throw new StorageRefusal($"the snapshot at {body.Snapshot.Index} of {PartitionLog.NameOf(Number)} does not give the state " +
-                "that it was made of");
+            throw new StorageRefusal($"the snapshot at {body.Snapshot.Index} of {PartitionLog.NameOf(Number)} does not restore to the "
+                + "state that it was taken from");
         }
         state.EndInstall(body.Snapshot, configuration);
     }

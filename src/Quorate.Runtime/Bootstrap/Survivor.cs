@@ -83,9 +83,8 @@ internal sealed class Survivor : IDisposable
     }
 
     private static bool Refuse(LostJournal lost) =>
-        throw new StorageRefusal($"{lost.Damage[0]}: nobody can tell what was there, so no cluster can begin with this directory. " +
-        $"Restore " +
-        $"that file from a backup, or try the directory of another member");
+        throw new StorageRefusal($"{lost.Damage[0]}: the damaged content is unknown, so a cluster cannot be recovered from this directory. "
+            + "Restore that file from a backup, or try the directory of another member");
 
     /// <summary>Whose directory it is, and at which storage level. Throws <see cref="StorageRefusal"/> when no cluster can begin with
     /// it.</summary>
@@ -94,16 +93,16 @@ internal sealed class Survivor : IDisposable
         var disked = level == StorageLevel.Mapped ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Disk);
         var mapped = level == StorageLevel.Disk ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Mapped);
         if (disked is not null && mapped is not null)
-            throw new StorageRefusal($"{dataDirectory} holds what a member kept at storage level disk, and what it kept at mapped: say " +
-                $"which, --storage disk or --storage mapped");
+            throw new StorageRefusal($"{dataDirectory} holds data of both storage levels, disk and mapped: specify --storage disk or "
+                + "--storage mapped");
         if ((disked ?? mapped) is not { } identity)
-            throw new StorageRefusal($"{dataDirectory} holds no member's data (at storage level memory nothing outlives the process)");
+            throw new StorageRefusal($"{dataDirectory} contains no member data (storage level memory does not write any)");
         if (FormedList.Decode(identity.Formation.Span) is not { } list || !identity.Formed)
-            throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to " +
-                $"bring back");
+            throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to "
+                + "recover");
         if (mapped is not null && identity.BootId != disk.BootId)
-            throw new StorageRefusal($"{dataDirectory} was kept at storage level mapped, and the machine was restarted since: what was " +
-                $"only in its memory is lost, and nobody can tell how much");
+            throw new StorageRefusal($"{dataDirectory} uses storage level mapped, and the machine has restarted since it was written: an "
+                + "unknown amount of unsynced data is lost");
         if (WhyNot(list.Protocol) is { } reason) throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory}: {reason}");
         return new StorageOptions { DataDirectory = dataDirectory, Self = identity.Self, Level = identity.Level,
             EntriesAreVotes = GroupProtocol.Find(list.Protocol, new AgreementOptions())!.EntriesAreVotes };
@@ -118,12 +117,11 @@ internal sealed class Survivor : IDisposable
     /// <summary>Protocols in which one member alone cannot know what was decided.</summary>
     private static string? WhyNot(string protocol) => protocol switch
     {
-        "pbft" => "with the protocol pbft nobody believes one member alone. Members that are left approve new ones in the place of the " +
-            "lost: quorate members approve; "
-            + "when fewer are left than a quorum, make new keys for all (quorate keys new) and copy the tree out of a backup",
-        Registers.RegisterMember.Protocol => "with the protocol caspaxos a member knows its own votes, and not which values were " +
-        "decided. " +
-        "Start the others again, or begin anew with empty directories and write the registers again",
+        "pbft" => "with the protocol pbft, the data of a single member is not trusted. Replace lost members with `quorate members "
+            + "approve`. If less than a quorum remains, create new keys for all members (`quorate keys new`) and copy the tree from a "
+            + "backup",
+        Registers.RegisterMember.Protocol => "with the protocol caspaxos a member knows only its own votes, not which values were "
+            + "decided. Restart the other members, or start with empty directories and write the registers again",
         _ => null,
     };
 }

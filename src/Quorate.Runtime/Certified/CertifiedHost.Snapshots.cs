@@ -26,7 +26,8 @@ internal sealed partial class CertifiedHost
 
     public override bool SnapshotUnderWay => _writer is not null || _incoming is not null;
 
-    public override void AskSnapshot(Action<string> answer) => answer("the members of this group make snapshots at the same positions, where the log has grown enough");
+    public override void AskSnapshot(Action<string> answer) => answer("snapshots cannot be requested in this group: all members take them "
+        + "at the same positions, when the log has grown enough");
 
     // ---- Own ones
 
@@ -115,7 +116,8 @@ internal sealed partial class CertifiedHost
             places.Add((reader.Position - part.Length, part.Length));
         }
         var configuration = places.Count == CertifiedState.PartCount ? _state.EndRestore(body.Snapshot) : null;
-        if (configuration is null) throw new InvariantException("SnapshotRestores", $"the snapshot at slot {body.Snapshot.Index} does not give the state that was certified");
+        if (configuration is null) throw new InvariantException("SnapshotRestores", $"the snapshot at slot {body.Snapshot.Index} does not "
+            + "restore to the certified state");
         _stored = new Stored(body.Snapshot, _state.SnapshotParts, places, body);
         _news.Enqueue(new SnapshotParts(body.Snapshot.Index, _state.SnapshotParts));
         return configuration;

@@ -62,7 +62,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (Links is not null) _sessions.Direct = connection => new DirectConnection(this, connection);
         foreach (var e in _core.State.Electorates) Know(e.Configuration);
         int voters = (Begun ? _core.Configuration : _group.Latest).VoterCount; // a core that is held knows nobody yet
-        _notes.Note(NoteKind.Started, 1, $"of {voters} members {Byzantine.Faults(voters)} may lie; a ZooKeeper client trusts the one that it is connected to");
+        _notes.Note(NoteKind.Started, 1, $"up to {Byzantine.Faults(voters)} of {voters} members may be Byzantine; a ZooKeeper client "
+            + "trusts the member that it is connected to");
     }
 
     /// <summary>Whose words are verified from here on.</summary>

@@ -43,7 +43,7 @@ internal static class ClientAddress
     /// <summary>The first bytes of something that is not understood, for a log line.</summary>
     public static string Shown(ReadOnlySpan<byte> bytes)
     {
-        if (bytes is [0x16, 0x03, ..]) return "a TLS greeting; this port speaks without TLS";
+        if (bytes is [0x16, 0x03, ..]) return "a TLS handshake, but this port does not use TLS";
         var first = bytes[..Math.Min(bytes.Length, 16)];
         foreach (byte b in first)
             if (b is < 0x20 and not (0x0a or 0x0d) or > 0x7e) return "bytes " + Convert.ToHexStringLower(first);

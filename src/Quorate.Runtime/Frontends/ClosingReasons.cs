@@ -3,7 +3,7 @@ namespace Quorate.Runtime.Frontends;
 /// <summary>Why the face closes connections, in the words of the log.</summary>
 internal static class ClosingReasons
 {
-    public const string Early = "it did not begin a session in time";
+    public const string Early = "it did not open a session in time";
     public const string NotServing = "this member does not serve";
     public const string Foreign = "it does not speak ZooKeeper's protocol";
     public const string ForeignTyped = "it does not speak Quorate's protocol";
@@ -13,19 +13,19 @@ internal static class ClosingReasons
     public const string Undecodable = "its request cannot be decoded";
     public const string Ahead = 
         "it has seen later changes than this cluster has: older data was restored, or it belongs to another cluster";
-    public const string NoRoom = "the disk is full: no new sessions until there is room";
-    public const string UnknownSession = "its session is not known: it expired or was closed";
+    public const string NoRoom = "the disk is full: new sessions are refused until space is freed";
+    public const string UnknownSession = "its session is unknown: it expired or was closed";
     public const string WrongPassword = "the password of its session is wrong";
-    public const string WrongUser = "there is no such user, or his password is wrong";
-    public const string NoUser = "this member serves its users only: give the client a user and his password";
+    public const string WrongUser = "the user does not exist or the password is wrong";
+    public const string NoUser = "authentication is required: configure the client with a user name and password";
     public const string Revoked = "its user was removed, has a new password, or lost a permission: it must log in again";
     public const string NeedsLogin = "its session holds a lock or an entry that a client without a login may not hold";
     public const string LoginsBusy = "its password cannot be verified now, usually because too many logins are waiting: try again";
     public const string AuthFailed = "its authentication failed";
-    public const string UnknownOperation = "it asked for an operation that does not exist";
-    public const string Unread = "it does not read its answers";
-    public const string Events = "it reads more slowly than watch events come";
-    public const string Crowded = "clients that do not read hold too much of this member's memory, this one longest";
-    public const string TooLong = "its answer is longer than a frame of the protocol can be";
-    public const string Left = "it left without closing its session";
+    public const string UnknownOperation = "it requested an unknown operation";
+    public const string Unread = "it is not reading its responses";
+    public const string Events = "it reads more slowly than watch events arrive";
+    public const string Crowded = "unread responses use too much of this member's memory, and this client has been stalled the longest";
+    public const string TooLong = "its response exceeds the maximum frame size";
+    public const string Left = "it disconnected without closing its session";
 }

@@ -320,12 +320,13 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         if (_left > 0 && now - ReadAt > Patience)
         {
             long seconds = (now - ReadAt) / 1_000_000;
-            string detail = string.Create(CultureInfo.InvariantCulture, $": nothing in {seconds} s, and {_left:N0} bytes wait");
+            string detail = string.Create(CultureInfo.InvariantCulture, $": nothing was read for {seconds} s, and {_left:N0} bytes are "
+                + $"pending");
             HangUp(2, ClosingReasons.Unread, detail);
         }
         else if (events > _shares.Limits.MaxUnsentBytes)
         {
-            HangUp(2, ClosingReasons.Events, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes wait"));
+            HangUp(2, ClosingReasons.Events, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes are pending"));
         }
         else if (HasRead)
         {

@@ -45,14 +45,14 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
     private bool MayMake(WantedGroup group, string? whyNot)
     {
         if (whyNot is not null && whyNot != _waits)
-            notes.Note(NoteKind.Setting, 1, $"groups: {group.Name} cannot be made yet: {whyNot}");
+            notes.Note(NoteKind.Setting, 1, $"groups: {group.Name} cannot be created yet: {whyNot}");
         _waits = whyNot;
         return whyNot is null;
     }
 
     private bool Make(WantedGroup group)
     {
-        notes.Note(NoteKind.Setting, 1, $"groups: {group.Name} is made, because the settings name it");
+        notes.Note(NoteKind.Setting, 1, $"groups: creating {group.Name}, which is listed in the settings");
         client.Say(GroupOperation.Create, w =>
         {
             w.Text(group.Name);
@@ -71,16 +71,18 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
     {
         var differs = new List<string>();
         if (wanted.Partitions is { } partitions && partitions != present.PartitionCount)
-            differs.Add(string.Create(CultureInfo.InvariantCulture, $"{present.PartitionCount} partitions, and not {partitions}"));
+            differs.Add(string.Create(CultureInfo.InvariantCulture, $"{present.PartitionCount} partitions instead of {partitions}"));
         if (wanted.Replicas is > 0 and { } replicas && replicas != present.Replicas)
-            differs.Add($"{(present.Replicas == 0 ? "the usual number of" : present.Replicas)} replicas, and not {replicas}");
+            differs.Add($"{(present.Replicas == 0 ? "the default number of" : present.Replicas)} replicas instead of {replicas}");
         if (wanted.Protocol is { } protocol && protocol != present.Protocol)
-            differs.Add($"the protocol {present.Protocol}, and not {protocol}");
+            differs.Add($"the protocol {present.Protocol} instead of {protocol}");
         if (wanted.Storage is { } storage && storage != present.Storage)
-            differs.Add($"the storage level {present.Storage}, and not {storage}");
+            differs.Add($"the storage level {present.Storage} instead of {storage}");
         if (wanted.Labels.Count > 0 && !wanted.Labels.SequenceEqual(present.Labels))
-            differs.Add($"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))}, and not {Labels.Text(wanted.Labels)}");
+            differs.Add($"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))} instead of "
+                + $"{Labels.Text(wanted.Labels)}");
         return differs.Count == 0 ? null
-            : $"groups: {present.Name} exists with {string.Join(", with ", differs)} as the settings say: it stays as it is";
+            : $"groups: {present.Name} exists with {string.Join(", with ", differs)}. The group differs from the settings and is left "
+                + "unchanged";
     }
 }

@@ -58,9 +58,10 @@ internal sealed partial class GroupHost
     private void Close(Seat seat, string why, uint epoch, Bulkhead? bulkhead)
     {
         _closed[seat.Partition] = new ClosedPartition(seat.Partition, why, epoch);
-        string next = bulkhead is null ? "" : ". Start this member again, and the partition begins anew from its records";
+        string next = bulkhead is null ? "" : ". Restart this member to reopen the partition from its stored data";
         _doors.Notes.Note(NoteKind.PartitionClosed, 3,
-            $"group {seat.Group}, partition {seat.Partition}: {why}. It is closed at this member, and the other partitions serve{next}");
+            $"group {seat.Group}, partition {seat.Partition}: {why}. The partition is closed at this member; other partitions keep "
+                + $"serving{next}");
         if (bulkhead is not null) _doors.Notes.Note(NoteKind.PartitionClosed, 0, bulkhead.Whole);
         TellClosed();
     }

@@ -106,7 +106,7 @@ internal sealed partial class GroupHost
 
     private bool IsUnknown(int partition) => Find(partition) is null && FindClosed(partition) is null;
     private static string WhyLeaving(GroupRow group) => group.State == GroupState.Leaving ? "it was deleted"
-        : "too many members forgot it when they restarted: it begins again, empty";
+        : "too many members lost its data when they restarted, so it restarts empty";
 
     private bool HasEnded(int partition)
     {
@@ -132,7 +132,7 @@ internal sealed partial class GroupHost
     private void NoteUnknown(GroupRow group)
     {
         if (_unknown.Add(group.Name)) _doors.Notes.Note(NoteKind.MemberOutdated, 3, $"group {group.Name}: it needs the storage level "
-            + $"{group.Storage}, which this release does not know: install a newer one");
+            + $"{group.Storage}, which this release does not support: upgrade this member");
     }
 
     private bool IsWritten(int partition)

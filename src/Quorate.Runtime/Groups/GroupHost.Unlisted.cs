@@ -52,8 +52,8 @@ internal sealed partial class GroupHost
         if (unlisted.AsSpan().SequenceEqual(_unlisted)) return;
         foreach (var (partition, group) in unlisted.Except(_unlisted))
             _doors.Notes.Note(NoteKind.Configuration, 2,
-                $"group {group}, partition {partition}: the catalogue of groups does not know it any "
-                + "more. It stays here as it is, and only clients that knew it before find it");
+                $"group {group}, partition {partition}: it is no longer in the group catalog. Its data is kept at this member, but only "
+                    + "clients that already know the partition can reach it");
         _unlisted = unlisted;
         _member.Facts.SayUnlisted(unlisted);
     }

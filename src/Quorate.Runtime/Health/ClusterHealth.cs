@@ -24,7 +24,7 @@ internal sealed record ClusterHealth(int MayFail, string WhyNeeded, IReadOnlyLis
     private static string WhyNeededIn(Member member, PartitionHealth root, GroupHealth[] groups)
     {
         if (member.Removed) return "";
-        if (!member.Serving) return "this member does not serve, so it cannot tell whether the others can do without it";
+        if (!member.Serving) return "this member is not serving, so it cannot determine whether it is safe to stop";
         string quorum = root.Needs(member.Options.Self) ? "the other voters are not a quorum" : "";
         return Phrases.Few([.. groups.Select(static g => g.WhyNeeded).Prepend(quorum).Where(static why => why.Length > 0)], "; ");
     }

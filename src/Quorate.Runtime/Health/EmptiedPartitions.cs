@@ -37,8 +37,8 @@ internal sealed class EmptiedPartitions(INotes notes)
         if (!_recent.ContainsKey(partition))
         {
             Count++;
-            notes.Note(NoteKind.PartitionEmptied, 2, $"group {group.Name}, partition {partition}: its data is lost, because too many "
-                + $"of its members restarted at once (storage {group.Storage}). It starts again empty");
+            notes.Note(NoteKind.PartitionEmptied, 2, $"group {group.Name}, partition {partition}: its data is lost, because too many of "
+                + $"its members restarted at once (storage {group.Storage}). The partition restarts empty");
         }
         _recent[partition] = (group.Name, group.Epoch, now.Micros + WarningMicros);
     }

@@ -24,7 +24,7 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
     public bool HasCaughtUp { get; private set; }
 
     /// <summary>Gets what the member is still waiting for, or an empty string.</summary>
-    public string WaitingFor { get; private set; } = "a leader that a quorum follows";
+    public string WaitingFor { get; private set; } = "a leader that is supported by a quorum";
 
     /// <summary>Evaluates the rule. The root must serve, because only then is the catalogue up to date.</summary>
     public void Evaluate(Instant now)

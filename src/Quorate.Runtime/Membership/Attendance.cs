@@ -13,12 +13,13 @@ internal static class Attendance
     {
         int voters = configuration.VoterCount, there = There(configuration, self, mesh);
         if (voters == 0) return "";
-        string count = $"{there} of {voters} {(there == 1 ? "is" : "are")} there";
-        if (!IsEnough(configuration, new Present(mesh, self, ReplicaId.None))) return count + ", too few to decide anything";
+        string count = $"{there} of {voters} {(there == 1 ? "is" : "are")} reachable";
+        if (!IsEnough(configuration, new Present(mesh, self, ReplicaId.None))) return count + ", which is not a quorum";
         if (there == voters) return count;
         foreach (var m in configuration.Members)
-            if (m.Voter && !IsEnough(configuration, new Present(mesh, self, m.Id))) return count + ", one more may not fail";
-        return count + ", one more may fail";
+            if (m.Voter && !IsEnough(configuration, new Present(mesh, self, m.Id))) return count + ", another failure would lose the "
+                + "quorum";
+        return count + ", another failure can be tolerated";
     }
 
     /// <summary>The same for a line about a peer; null when the configuration does not name it.</summary>

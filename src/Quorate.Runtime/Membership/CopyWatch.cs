@@ -160,9 +160,10 @@ internal sealed class CopyWatch
     {
         if (!KnownByDirectory && !_store.TryGiveDirectoryUp(_seed)) return null; // something is being written: next turn
         string line = $"{_store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
-            ? "What it promised since is forgotten, so it may not speak under this name again: make a new key in an empty directory, " +
-            "and let it be put in this one's place"
-            : "The others go on without it: started again, it begins anew as an empty one and takes everything from them");
+            ? "It has lost later votes, so this identity cannot be used again: create a new key in an empty directory, and replace the "
+                + "member with `quorate members approve`"
+            : "The other members continue without it. After a restart, this member starts with an empty directory and copies the data "
+                + "from them");
         _notes.Note(NoteKind.OlderCopy, 3, line);
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
@@ -198,9 +199,9 @@ internal sealed class CopyWatch
     private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) => fact.Run <= known.Run || fact.Born < known.Written;
 
     private void NoteOlder(ReplicaId peer, bool older) => _notes.Note(NoteKind.OlderCopy, older ? 3 : 1, older
-        ? $"the data directory of member {peer.Value} is an older copy of itself: it has forgotten what it promised since, and is not " +
-        $"believed. Start it with an empty one, or restore all members together"
-        : $"the data directory of member {peer.Value} is no older copy any more");
+        ? $"the data directory of member {peer.Value} is an older copy: it has lost later votes, so its messages are ignored. Start that "
+            + "member with an empty directory, or restore all members together"
+        : $"the data directory of member {peer.Value} is no longer an older copy");
 
     /// <summary>False while this directory is an older copy.</summary>
     private bool JudgeSelf(Instant now, ClusterConfiguration configuration)
@@ -213,8 +214,8 @@ internal sealed class CopyWatch
         }
         if (_olderSince == Instant.Never) _olderSince = now.Micros;
         if (!_olderNoted) _notes.Note(NoteKind.OlderCopy, 3,
-            $"{_store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a younger one. " +
-            $"What this member promised since is forgotten, so it takes part in nothing");
+            $"{_store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. This "
+                + "member has lost later votes, so it does not participate in the cluster");
         _olderNoted = true;
         if (now.Micros - _olderSince < SureMicros) return false;
         if (Membership.CanGoOn(configuration, new OthersWithTheirData(this))) _beginsAnew = true;
@@ -222,9 +223,9 @@ internal sealed class CopyWatch
         {
             _aloneNoted = true;
             _notes.Note(NoteKind.OlderCopy, 3, string.Create(CultureInfo.InvariantCulture,
-                $"the other members alone are no quorum, so {_store.DataDirectory} is not given up by itself. Start those that are " +
-                $"missing; or put back the youngest copy of it, or older copies of all members; or form a new cluster from what member " +
-                $"{witness.Value} has: quorate recover"));
+                $"the other members are not a quorum, so {_store.DataDirectory} is not discarded automatically. Start the missing members, "
+                    + $"restore the newest copy of this directory, restore older copies at all members, or form a new cluster from the "
+                    + $"data of member {witness.Value}: quorate recover"));
         }
         return false;
     }

@@ -20,8 +20,8 @@ internal readonly record struct OwnPlace(string Address, string? Listens, bool R
         if (asked is not null || listed.Length > 0 || known.Length > 0)
             return new OwnPlace(address, asked ?? (listed.Length > 0 ? null : known), asked is null);
         if (recorded is { Members.Length: > 1 } && recorded.Find(options.Self) is not null)
-            throw new StorageRefusal($"{options.DataDirectory} belongs to a cluster of {recorded.Members.Length} members, and does not " +
-                $"know where this one listens for the others: give --peer HOST:PORT, or --members with all of them");
+            throw new StorageRefusal($"{options.DataDirectory} belongs to a cluster of {recorded.Members.Length} members, but does not "
+                + "record this member's peer address: specify --peer HOST:PORT, or --members with all of them");
         return new OwnPlace("", null, false);
     }
 
@@ -36,8 +36,8 @@ internal readonly record struct OwnPlace(string Address, string? Listens, bool R
         }
         catch (NetworkException no) when (Recorded)
         {
-            string line = $"{no.Message}; the recorded configuration says that this member is at {place}. If it moved, say where it " +
-                $"listens: --peer HOST:PORT";
+            string line = $"{no.Message}; the recorded configuration lists this member at {place}. If it has moved, specify its new "
+                + "address with --peer HOST:PORT";
             if (!alone) throw new StorageRefusal(line);
             notes.Note(NoteKind.Setting, 2, line + ". Until then no other member can join it");
             return "";

@@ -69,32 +69,33 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INote
         if (!HoldsData)
         {
             string advice = here.Length == 0 ? "Do not empty any other data directory"
-                : $"The data are still at {here}: do not empty that directory, and do as the log there says";
-            return $"group lost: this member{(gone.Length == 0 ? "" : " and " + gone)} came back without data, and the rest is no " +
-                $"quorum. {advice}";
+                : $"The data is still at {here}: do not empty that directory, and follow the instructions in the log there";
+            return $"group lost: this member{(gone.Length == 0 ? "" : " and " + gone)} came back without data, and the remaining voters "
+                + $"are not a quorum. {advice}";
         }
         int left = sessions.Configuration.VoterCount - voters.Count(HasLost);
-        string begin = $"group lost: {gone} came back without data, and only {left} of {sessions.Configuration.VoterCount} voters " +
-            $"{(left == 1 ? "has" : "have")} any. This member still holds the data up to entry {Last}: ";
+        string begin = $"group lost: {gone} came back without data, and only {left} of {sessions.Configuration.VoterCount} voters "
+            + $"{(left == 1 ? "has" : "have")} data. This member still holds the data up to entry {Last}: ";
         return begin + (store.Identity.Level == StorageLevel.Memory
-            ? "in its memory alone (storage level memory), from where nothing brings it back. To begin anew, stop every member and start " +
-            "them again"
-            : $"copy {store.DataDirectory} before you do anything else. Where an old disk can be found, put it back and start that " +
-            $"member; else {WayOn}");
+            ? "it is in memory only (storage level memory) and cannot be recovered. To start over, stop all members and then start them "
+                + "again"
+            : $"copy {store.DataDirectory} before you do anything else. If an old disk is available, restore it and start that member; "
+                + $"otherwise {WayOn}");
     }
 
     private string TextOfAbsence()
     {
         var away = sessions.Configuration.Members.Where(m => m.Voter && m.Id != sessions.Self && linked[m.Id.Value] == 0).ToList();
-        return $"nobody leads: {Named(away, withAddress: true)} cannot be reached, and {sessions.Configuration.VoterCount - away.Count} " +
-            $"of {sessions.Configuration.VoterCount} voters decide nothing. Start them again. "
+        return $"there is no leader: {Named(away, withAddress: true)} cannot be reached, and "
+            + $"{sessions.Configuration.VoterCount - away.Count} of {sessions.Configuration.VoterCount} voters cannot form a quorum. Start "
+            + "the missing members. "
             + (HoldsData && store.Identity.Level != StorageLevel.Memory
-            ? $"Only if they are gone for good: this member holds the data up to entry {Last}; copy {store.DataDirectory}, then {WayOn}"
+            ? $"Only if they are permanently lost: this member holds the data up to entry {Last}; copy {store.DataDirectory}, then {WayOn}"
             : "");
     }
 
     private string WayOn => sessions.Configuration.Rule.Kind == QuorumKind.Byzantine
-        ? "replace who was lost: quorate members approve"
+        ? "replace the lost members: quorate members approve"
         : $"stop this member and form a new cluster from its data: quorate recover --data {store.DataDirectory}";
 
     private string Last => store.Journal.Partition(0).Map.Last.ToString(CultureInfo.InvariantCulture);

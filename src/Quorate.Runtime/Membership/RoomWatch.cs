@@ -43,7 +43,7 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, INotes no
         bool full = _full[member.Id.Value] = IsFull(member.Id);
         notes.Note(full ? NoteKind.NoRoom : NoteKind.RoomAgain, full ? 2 : 1, full
             ? $"the disk of member {member.Id.Value} ({member.Address}) is full"
-            : $"the disk of member {member.Id.Value} ({member.Address}) has room again");
+            : $"the disk of member {member.Id.Value} ({member.Address}) has free space again");
     }
 
     private void HandOver(Instant now, ReplicaHost host)
@@ -58,13 +58,13 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, INotes no
         {
             _next = now.Micros + LookMicros;
             if (!_stuck) notes.Note(NoteKind.NoRoom, 3,
-                "new writes are refused: too many disks are full, and those that have room decide nothing alone. Clients can read and " +
-                "delete");
+                "new writes are refused: too many disks are full, and the members with free space are not a quorum. Clients can still "
+                    + "read and delete");
             _stuck = true;
             return;
         }
         _next = now.Micros + PauseMicros;
-        notes.Note(NoteKind.NoRoom, 1, $"leadership goes to member {heir.Value}, whose disk has room");
+        notes.Note(NoteKind.NoRoom, 1, $"transferring leadership to member {heir.Value}, which has free disk space");
         host.Ask(ProposalKind.Transfer, null, heir, static (_, _) => { });
     }
 }

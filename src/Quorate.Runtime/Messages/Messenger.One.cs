@@ -34,7 +34,7 @@ internal sealed partial class Messenger
     /// <param name="value">The message.</param>
     public void Send(MessageClient client, long question, in TopicKey key, ulong to, int millis, ReadOnlySpan<byte> value)
     {
-        if (client.Questions == MessageLimits.OpenQuestions * 2) client.Refuse(question, "too many questions of this client wait already");
+        if (client.Questions == MessageLimits.OpenQuestions * 2) client.Refuse(question, "this client has too many outstanding requests");
         else if (Admits(client, question, value.Length))
         {
             client.Questions++;
@@ -52,7 +52,7 @@ internal sealed partial class Messenger
     {
         if (value.Length > MessageLimits.MostBytes)
         {
-            client.Refuse(question, $"a reply has at most {MessageLimits.MostBytes} bytes, and not {value.Length}");
+            client.Refuse(question, $"a reply can have at most {MessageLimits.MostBytes} bytes, but this one has {value.Length}");
             return;
         }
         bool isHis = _asked.TryGetValue(ticket, out var asked) && asked.By.Client == client;

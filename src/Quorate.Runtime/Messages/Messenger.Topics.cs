@@ -40,7 +40,7 @@ internal sealed partial class Messenger
         {
             if (client.Listeners.Count == MessageClient.MostListeners)
             {
-                client.Refuse(question, $"a client has at most {MessageClient.MostListeners} subscriptions");
+                client.Refuse(question, $"a client can have at most {MessageClient.MostListeners} subscriptions");
                 return;
             }
             listener = new Listener(client, wanted.Number, _topics.Get(key));

@@ -120,8 +120,8 @@ internal sealed partial class Messenger
     private bool Admits(MessageClient client, long question, int bytes)
     {
         if (bytes > MessageLimits.MostBytes)
-            client.Refuse(question, $"a message has at most {MessageLimits.MostBytes} bytes, and not {bytes}");
-        else if (client.Bytes > MostClientBytes) client.Refuse(question, "too many messages of this client wait already");
+            client.Refuse(question, $"a message can have at most {MessageLimits.MostBytes} bytes, but this one has {bytes}");
+        else if (client.Bytes > MostClientBytes) client.Refuse(question, "this client has too many pending messages");
         else if (_sending + bytes > Math.Max(QueueBudget, MostClientBytes) * (bytes + client.Bytes <= ClientMemory.ModestBytes ? 2 : 1))
             client.Refuse(question, "this member's memory for messages is used up: send less at once, or raise clientMemoryBudget");
         else

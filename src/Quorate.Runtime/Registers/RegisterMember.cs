@@ -145,12 +145,13 @@ public sealed class RegisterMember : IMemberKind
             var words = new List<string>();
             if (group.Change is { } change) words.Add(change.Decides ? "the next configuration is being decided"
                 : string.Create(CultureInfo.InvariantCulture,
-                    $"before {(group.Votes ? "the group changes" : "this member votes")} its registers are looked through: " +
-                    $"{change.Looked:#,0} so far"));
+                    $"scanning the registers before {(group.Votes ? "the group changes" : "this member votes")}: {change.Looked:#,0} so "
+                        + $"far"));
             foreach (var m in group.Epoch.Configuration.Members)
             {
                 if (m.Voter || m.Id == Self) continue;
-                words.Add($"member {m.Id.Value} " + (m.Directory == 0 ? "was added and has not come yet" : "catches up before it votes"));
+                words.Add($"member {m.Id.Value} " + (m.Directory == 0 ? "was added but has not connected yet" : "is catching up before it "
+                    + "votes"));
             }
             return string.Join("; ", words);
         }

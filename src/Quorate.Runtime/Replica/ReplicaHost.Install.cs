@@ -40,7 +40,7 @@ internal partial class ReplicaHost
         {
             _writer.Abandon(); // no event comes of it; a finished one still has its own
             EndWriting();
-            AnswerSnapshot("a leader's snapshot took its place");
+            AnswerSnapshot("the snapshot was superseded by one from the leader");
         }
         _state.BeginInstall();
         _unfinished = default;
@@ -103,6 +103,7 @@ internal partial class ReplicaHost
         }
         if (whole) return false;
         long index = r.Body.Snapshot.Index;
-        throw new InvariantException("SnapshotRestores", $"the snapshot at index {index} does not give the state that it was made of");
+        throw new InvariantException("SnapshotRestores", $"the snapshot at index {index} does not restore to the state that it was taken "
+            + "from");
     }
 }

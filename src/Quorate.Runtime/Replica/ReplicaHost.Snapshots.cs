@@ -166,7 +166,7 @@ internal partial class ReplicaHost
                     _snapshotPause = Math.Min(2 * _snapshotPause, RetrySnapshotMostMicros);
                     EndWriting();
                     if (e.Reason != _snapshotFailure) _notes.Note(NoteKind.SnapshotFailed, 2,
-                        $"a snapshot failed: {e.Reason}; it is tried again");
+                        $"a snapshot failed: {e.Reason}; it will be retried");
                     _snapshotFailure = e.Reason;
                     AnswerSnapshot($"the snapshot failed: {e.Reason}");
                     Tell(_now, new SnapshotFailed());

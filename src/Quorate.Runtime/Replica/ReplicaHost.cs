@@ -356,7 +356,7 @@ internal partial class ReplicaHost
     private void NoteMark(int before)
     {
         if (Standing.Marked == 0)
-            _notes.Note(NoteKind.Mended, 1, $"no damaged entry is left of {before}: this member may become leader again");
+            _notes.Note(NoteKind.Mended, 1, $"no damaged entries remain (there were {before}): this member may become leader again");
         else if (before == 0)
             _notes.Note(NoteKind.Damage, 2, $"damaged entries: {Standing.Marked}, the highest {Standing.MarkedHighest}. Until a leader has "
                 + "repaired them, this member does not become leader, and votes only for members that have these entries");
@@ -495,8 +495,8 @@ internal partial class ReplicaHost
         if (_lowSpace == _lowSent) return;
         _retrySnapshotAt = 0;
         if (Partition == 0) _notes.Note(_lowSpace ? NoteKind.NoRoom : NoteKind.RoomAgain, _lowSpace ? 2 : 1, _lowSpace
-            ? $"the disk of this member is full: make room at {_store.DataDirectory}, and it goes on by itself"
-            : "the disk of this member has room again");
+            ? $"the disk of this member is full: free space in {_store.DataDirectory}, and the member resumes automatically"
+            : "the disk of this member has free space again");
         _lowSent = _lowSpace;
         _log.LetsTrailingGo |= _lowSpace;
         Tell(_now, new LogSpace(_lowSpace));

@@ -53,8 +53,8 @@ public sealed class RingMember : IMemberKind
         if (kind == FrameKind.Formation && !_strangerTold)
         {
             _strangerTold = true;
-            _member!.Notes.Note(NoteKind.Waiting, 2, $"member {from.Id.Value} waits for others to form a cluster with: it was started " +
-                $"without --totem agreed, and this one will not answer");
+            _member!.Notes.Note(NoteKind.Waiting, 2, $"member {from.Id.Value} is trying to form a cluster because it was started without "
+                + "--totem agreed; this member ignores it");
         }
         return true;
     }

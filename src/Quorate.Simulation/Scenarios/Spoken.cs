@@ -15,9 +15,9 @@ internal static class Spoken
         if (After(text, "session 0x") is { } expires && expires.EndsWith(" expires", StringComparison.Ordinal)) return $"lets {world.OwnerOf(Hex(expires[..^8]))}'s session expire";
         if (level == 1 && After(text, "configuration at ") is not null) return world.Leads(member) ? $"has the configuration {world.ConfigurationOf(member)}" : null;
         if (After(text, "installing a snapshot") is not null) return "installs a snapshot";
-        if (After(text, "damaged entry brought back") is not null) return "gets a damaged entry back";
-        if (level == 1 && (text.EndsWith("has room again", StringComparison.Ordinal)
-            || text.StartsWith("leadership goes to", StringComparison.Ordinal))) return text;
+        if (After(text, "damaged entry repaired") is not null) return "gets a damaged entry back";
+        if (level == 1 && (text.EndsWith("has free space again", StringComparison.Ordinal)
+            || text.StartsWith("transferring leadership to", StringComparison.Ordinal))) return text;
         return level >= 2 ? Plain(text) : null;
     }
 

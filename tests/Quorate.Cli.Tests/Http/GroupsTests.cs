@@ -39,8 +39,8 @@ public class GroupsTests
         int leader = (await members.WaitForAsync(0, s => s.Leader > 0)).Leader;
         await members.All[leader - 1].DisposeAsync();
         int left = leader % 3;
-        await members.WaitForAsync(left, _ => log.Lines.Any(line => line.EndsWith("it stays as it is", StringComparison.Ordinal)));
-        string other = $"groups: Orders exists with {partitions} partitions, and not ";
+        await members.WaitForAsync(left, _ => log.Lines.Any(line => line.EndsWith("is left unchanged", StringComparison.Ordinal)));
+        string other = $"groups: Orders exists with {partitions} partitions instead of ";
         Assert.Contains(log.Lines, line => line.StartsWith(other, StringComparison.Ordinal));
         Assert.Equal(partitions, (await members.All[left].StatusAsync()).Groups[0].Partitions);
 

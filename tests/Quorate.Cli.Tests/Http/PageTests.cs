@@ -22,7 +22,7 @@ public class PageTests
         await LooksRightAsync(browser);
 
         await members.All[2].DisposeAsync();
-        await SaysAsync(browser, "warning", "member 3 .*is missing since .*; one more may not fail");
+        await SaysAsync(browser, "warning", "member 3 .*is missing since .*; no further failure can be tolerated");
         Assert.StartsWith("missing", await browser.EvaluateAsync($"{Rows}[2].cells[1].textContent"), StringComparison.Ordinal);
 
         // Cut off from the others: no leader, and page and command say who is needed.
@@ -32,14 +32,14 @@ public class PageTests
         {
             var (code, _, error) = Command.Run([.. command, "--http", members.HttpOf(0)]);
             Assert.Equal(1, code);
-            Assert.Matches("nobody leads: 1 of 3 is there.*member 2 .*member 3 ", error);
+            Assert.Matches("nobody leads: 1 of 3 is reachable.*member 2 .*member 3 ", error);
         }
 
         // The member itself is gone: what it said last stays, and is called old.
         await side.DisposeAsync();
         await browser.WaitForAsync($"!{Unreachable}.hidden && document.getElementById('told').className === 'old'");
         string said = await browser.EvaluateAsync(Unreachable + ".textContent");
-        Assert.Contains("No news from this member since", said, StringComparison.Ordinal);
+        Assert.Contains("No response from this member since", said, StringComparison.Ordinal);
     }
 
     private static Task SaysAsync(Browser browser, string level, string text) =>

@@ -187,9 +187,9 @@ public sealed class UsersTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("", "this member serves its users only: give the client a user and his password")]
-    [InlineData(";user=ann;password=wrong", "there is no such user, or his password is wrong: ann")]
-    [InlineData(";user=bob;password=right", "there is no such user, or his password is wrong: bob")]
+    [InlineData("", "authentication is required: configure the client with a user name and password")]
+    [InlineData(";user=ann;password=wrong", "the user does not exist or the password is wrong: ann")]
+    [InlineData(";user=bob;password=right", "the user does not exist or the password is wrong: bob")]
     public async Task Whoever_is_no_user_is_told_so_at_once_even_where_he_would_wait_for_ever(string options, string said)
     {
         await using var client = QuorateClient.Create(_member.ZooKeeper + options);
@@ -227,10 +227,10 @@ public sealed class UsersTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("ann", "a line is NAME SECRET and rights")]
-    [InlineData("ann plain", "its secret is none that `quorate user add` makes")]
-    [InlineData("ann - own=x", "'own=x' is not read=, write=, hold= or manage= with prefixes of names")]
-    [InlineData("ann - 3=x", "'3=x' is not read=, write=, hold= or manage= with prefixes of names")]
+    [InlineData("ann", "a line must have the form NAME SECRET [PERMISSIONS]")]
+    [InlineData("ann plain", "the secret is invalid: create it with `quorate user add`")]
+    [InlineData("ann - own=x", "'own=x' is not read=, write=, hold= or manage= followed by name prefixes")]
+    [InlineData("ann - 3=x", "'3=x' is not read=, write=, hold= or manage= followed by name prefixes")]
     public void A_line_that_is_wrong_is_refused_with_the_reason(string line, string said)
     {
         Assert.Null(UserLine.Read(line, out string wrong));

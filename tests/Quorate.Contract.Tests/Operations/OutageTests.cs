@@ -36,7 +36,7 @@ public sealed class OutageTests
         (await member.SendAsync("GET /health/ready")).Expect(503);
         (await member.SendAsync("GET /health/live")).Expect(200);
         member.Command("status").Expect(1, "2 of 3 voters must run");
-        member.Command("status --safe-to-stop").Expect(1, "this member does not serve");
+        member.Command("status --safe-to-stop").Expect(1, "this member is not serving");
 
         await cluster[1].StartUntilReadyAsync(); // a member that is down does not block readiness
         await cluster[2].StartUntilReadyAsync();
@@ -54,7 +54,7 @@ public sealed class OutageTests
         await cluster[0].UntilLevelAsync("error");
 
         var reads = Enumerable.Range(0, 65).Select(_ => cluster[0].SendAsync("GET /api/maps/m/k")).ToList();
-        (await await Task.WhenAny(reads)).Expect(503, "64 others are asking now");
+        (await await Task.WhenAny(reads)).Expect(503, "too many concurrent requests (limit 64)");
         foreach (string line in s_waitingCommands) cluster.Command(line + " --timeout 0.1").Expect(1, "timed out after 0.1 s");
         using var patient = Commands.Start($"counter add patient --timeout 120 --servers {cluster.Servers}");
 
@@ -62,7 +62,7 @@ public sealed class OutageTests
         cluster[2].Start();
         await Wait.UntilAsync(() => patient.HasExited);
         Assert.Equal((0, "1\n"), (patient.ExitCode, patient.OutText));
-        Assert.Single(await Task.WhenAll(reads), response => response.Body.Contains("64 others are asking now"));
+        Assert.Single(await Task.WhenAll(reads), response => response.Body.Contains("too many concurrent requests (limit 64)"));
         await cluster[0].UntilHoldsAsync("orders", count => count == 1); // ending the command did not end the creation
     }
 

@@ -43,7 +43,7 @@ public sealed class SettingsTests
         member.Kill();
         member.More = ["--set", "groups=orders=2"];
         await member.StartUntilReadyAsync();
-        await member.UntilLogAsync("orders exists with 1 partitions, and not 2");
+        await member.UntilLogAsync("orders exists with 1 partitions instead of 2");
         await member.UntilHoldsAsync("orders", count => count == 1);
         member.Terminate();
 
@@ -66,7 +66,7 @@ public sealed class SettingsTests
         string path = "/registers/" + new string('k', 1024), value = new('v', 65_536);
         (await member.SendAsync("PUT " + path, value)).Expect(200);
         (await member.SendAsync("PUT " + path, value + "v")).Expect(413, "65536");
-        (await member.SendAsync($"PUT {path}k", "v")).Expect(400, "a key has 1 to 1024 bytes");
+        (await member.SendAsync($"PUT {path}k", "v")).Expect(400, "a key must have 1 to 1024 bytes");
         Assert.Equal(value, (await member.SendAsync("GET " + path)).Body);
     }
 

@@ -99,7 +99,7 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         }
         for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(leader, "GET / HTTP/1.1");) Thread.Sleep(20);
         Assert.True(Said(leader, "was disconnected: it does not speak ZooKeeper's protocol: it sent 'GET / HTTP/1.1'"), leader.Words());
-        Assert.False(Said(leader, "it does not read"), leader.Words());
+        Assert.False(Said(leader, "it is not reading"), leader.Words());
     }
 
     private static bool Said(Member member, string what) =>

@@ -151,7 +151,7 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
         output.WriteLine($"{asked} requests of 1 MB asked, resident grew by {(most - before) >> 20} MiB, hung up: {closed}, slowest ping of another client {slowest.TotalMilliseconds:0} ms");
         Assert.True(closed, "a client that reads nothing was not hung up on in 25 s");
         Assert.True(most - before < 50L << 20, $"resident grew by {(most - before) >> 20} MiB");
-        const string reason = "was disconnected: it does not read its answers: nothing in 4 s";
+        const string reason = "was disconnected: it is not reading its responses: nothing was read for 4 s";
         var until = DateTime.UtcNow.AddSeconds(10); // the log comes after the deed
         while (DateTime.UtcNow < until && !lone.Member.Child!.OutText.Contains(reason, StringComparison.Ordinal)) Thread.Sleep(20);
         Assert.Contains(reason, lone.Member.Child!.ErrText + lone.Member.Child.OutText, StringComparison.Ordinal);

@@ -85,7 +85,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
         Directory.Delete(member.Data, recursive: true);
         Directory.Move(copy, member.Data);
         member.Start();
-        WaitForWords(member, "is an older copy of this member's data directory", "it begins anew as an empty one");
+        WaitForWords(member, "is an older copy of this member's data directory", "starts with an empty directory");
         member.WaitUntilServing(30);
         Assert.Equal("x", Read(member, "/since"));
     }
@@ -112,7 +112,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
             }
         output.WriteLine($"{kept} nodes of 400 kB, {refused} refusals while the leadership moved");
         Assert.NotEqual(1, all.Leader().Id);
-        WaitForWords(first, "the disk of this member is full", "leadership goes to member");
+        WaitForWords(first, "the disk of this member is full", "transferring leadership to member");
         WaitForWords(all[1], "the disk of member 1 (");
         Assert.DoesNotContain("the disk of member", first.Child!.OutText, StringComparison.Ordinal);
     }

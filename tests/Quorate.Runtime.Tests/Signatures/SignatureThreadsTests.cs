@@ -132,7 +132,7 @@ public sealed class SignatureThreadsTests : IDisposable
         foreach (string text in new[] { "", "nonsense", rsa.ExportPkcs8PrivateKeyPem(), curve.ExportPkcs8PrivateKeyPem(), curve.ExportSubjectPublicKeyInfoPem() })
         {
             File.WriteAllText(MemberKey.PathIn(data), text);
-            Assert.Contains("no key of the curve P-256", Assert.Throws<StorageRefusal>(() => MemberKey.Read(data)).Message, StringComparison.Ordinal);
+            Assert.Contains("does not contain a P-256", Assert.Throws<StorageRefusal>(() => MemberKey.Read(data)).Message, StringComparison.Ordinal);
         }
     }
 }

@@ -70,7 +70,7 @@ public class StoragePromisesTests
     [Theory, InlineData("loses-write"), InlineData("misdirects")]
     public void Misdirected_at_a_lone_member(string how)
     {
-        Plays.Holds(Plays.Lone(), $"disk n1 {how} .segment\nX set /b changed\nX set /a changed\nrun 1s\npower n1\nstart n1\n", "expect n1 down\nexpect n1 said offset\nexpect n1 said Choices:\nexpect n1 said .segment\nstart n1\nexpect n1 down\n");
+        Plays.Holds(Plays.Lone(), $"disk n1 {how} .segment\nX set /b changed\nX set /a changed\nrun 1s\npower n1\nstart n1\n", "expect n1 down\nexpect n1 said offset\nexpect n1 said Restore\nexpect n1 said .segment\nstart n1\nexpect n1 down\n");
     }
 
     [Theory, InlineData("loses-write"), InlineData("misdirects")]
@@ -88,16 +88,16 @@ public class StoragePromisesTests
     // ---- Flipped: a bit of a committed record, or of the newest snapshot
 
     [Fact]
-    public void Flipped_at_a_lone_member() => Plays.Holds(Plays.Lone(), "kill n1\ndisk n1 flip log second\nstart n1\n", "expect n1 down\nexpect n1 said offset\nexpect n1 said Choices:\nexpect n1 said .segment\n");
+    public void Flipped_at_a_lone_member() => Plays.Holds(Plays.Lone(), "kill n1\ndisk n1 flip log second\nstart n1\n", "expect n1 down\nexpect n1 said offset\nexpect n1 said Restore\nexpect n1 said .segment\n");
 
     [Fact]
-    public void Flipped_at_a_minority() => Plays.Holds(Plays.Three(), "kill n3\ndisk n3 flip log second\nstart n3\nsettle\n", "expect n3 said offset\nexpect n3 said \"damaged entry brought back\"\ntransfer n3\nX get /b\nexpect X told \"second, version 0\"\n", Whole);
+    public void Flipped_at_a_minority() => Plays.Holds(Plays.Three(), "kill n3\ndisk n3 flip log second\nstart n3\nsettle\n", "expect n3 said offset\nexpect n3 said \"damaged entry repaired\"\ntransfer n3\nX get /b\nexpect X told \"second, version 0\"\n", Whole);
 
     [Fact]
     public void Flipped_at_all() => Plays.Holds(Plays.Three(), "kill n1 n2 n3\ndisk n1 flip log second\ndisk n2 flip log second\ndisk n3 flip log second\nstart n1\nstart n2\nstart n3\nrun 10s\n", "expect nobody serves\nexpect nobody leads\nexpect n1 said offset\nexpect n2 said offset\nexpect n3 said offset\n");
 
     [Fact]
-    public void Flipped_in_the_snapshot_of_a_lone_member() => Plays.Holds(Plays.Lone().Replace("cluster 1", "cluster 1 trailing=0", StringComparison.Ordinal), "snapshot n1\nrun 500ms\nkill n1\ndisk n1 flip snapshot second\nstart n1\n", "expect n1 down\nexpect n1 said .snapshot\nexpect n1 said Choices:\n");
+    public void Flipped_in_the_snapshot_of_a_lone_member() => Plays.Holds(Plays.Lone().Replace("cluster 1", "cluster 1 trailing=0", StringComparison.Ordinal), "snapshot n1\nrun 500ms\nkill n1\ndisk n1 flip snapshot second\nstart n1\n", "expect n1 down\nexpect n1 said .snapshot\nexpect n1 said Restore\n");
 
     [Fact]
     public void Flipped_in_the_snapshot_of_a_minority() => Plays.Holds(Plays.Three(settings: "trailing=0"), "snapshot n3\nrun 500ms\nkill n3\ndisk n3 flip snapshot second\nstart n3\nuntil n3 serves\nsettle\n", "expect n3 said .snapshot\nexpect n3 said \"installing a snapshot\"\n", Whole);
@@ -108,7 +108,7 @@ public class StoragePromisesTests
     // ---- Unreadable: a block answers EIO
 
     [Theory, InlineData("log"), InlineData("snapshot")]
-    public void Unreadable_at_a_lone_member(string where) => Plays.Holds(Plays.Lone().Replace("cluster 1", "cluster 1 trailing=0", StringComparison.Ordinal), where == "log" ? "" : "snapshot n1\nrun 500ms\n", $"kill n1\ndisk n1 unreadable {where} second\nstart n1\n", "expect n1 down\nexpect n1 said Choices:\n");
+    public void Unreadable_at_a_lone_member(string where) => Plays.Holds(Plays.Lone().Replace("cluster 1", "cluster 1 trailing=0", StringComparison.Ordinal), where == "log" ? "" : "snapshot n1\nrun 500ms\n", $"kill n1\ndisk n1 unreadable {where} second\nstart n1\n", "expect n1 down\nexpect n1 said Restore\n");
 
     [Theory, InlineData("log"), InlineData("snapshot")]
     public void Unreadable_at_a_minority(string where) => Plays.Holds(Plays.Three(settings: "trailing=0"), where == "log" ? "" : "snapshot n3\nrun 500ms\n", $"kill n3\ndisk n3 unreadable {where} second\nstart n3\nuntil n3 votes\nsettle\n", Whole);
@@ -132,12 +132,12 @@ public class StoragePromisesTests
     [Fact]
     public void Full_at_a_lone_member() => Plays.Holds(Plays.Lone(), "X set /b changed\nX create /fill\ndisk n1 full\n",
         "repeat 60 X asks set /fill *15KiB\nrun 5s\nexpect n1 up\nexpect n1 said \"is full\"\ndisk n1 room\nrun 5s\nexpect n1 said \"has " +
-        "room again\"\nX create /d fourth\nexpect X told /d\n", NothingLost);
+        "free space again\"\nX create /d fourth\nexpect X told /d\n", NothingLost);
 
     [Fact]
     public void Full_at_a_minority() => Plays.Holds(Plays.Three(settings: "snapshot=256KiB"),
         "X set /b changed\nX create /fill\ndisk n3 full\n",
-        "repeat 60 X set /fill *15KiB\nexpect n3 up\nexpect n3 said \"is full\"\ndisk n3 room\nrun 5s\nexpect n3 said \"has room " +
+        "repeat 60 X set /fill *15KiB\nexpect n3 up\nexpect n3 said \"is full\"\ndisk n3 room\nrun 5s\nexpect n3 said \"has free space " +
         "again\"\nsettle\n", NothingLost);
 
     [Fact]

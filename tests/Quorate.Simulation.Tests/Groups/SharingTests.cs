@@ -93,7 +93,7 @@ public class SharingTests
 
     /// <summary>What a member said of the snapshots that it began to send.</summary>
     private static List<string> Sent(NeighbourWorld world, SimMember from, SimMember to) => world.Notes.FindAll(n =>
-        n.StartsWith($"n{from.Number} group", StringComparison.Ordinal) && n.EndsWith($"goes to n{to.Number}", StringComparison.Ordinal));
+        n.StartsWith($"n{from.Number} group", StringComparison.Ordinal) && n.EndsWith($"bytes) to n{to.Number}", StringComparison.Ordinal));
 
     /// <summary>A member is down while the three partitions that another one leads write so much.</summary>
     private static (SimMember Away, SimMember Leader, int[] Partitions) LeaveBehind(NeighbourWorld world, int writes)

@@ -49,8 +49,8 @@ public class SurvivorTests
     }
 
     [Theory]
-    [InlineData("wipe n1\nrecover n1", "holds no member's data")]
-    [InlineData("ruin log treasure\nrecover n1", "nobody can tell what was there")]
+    [InlineData("wipe n1\nrecover n1", "contains no member data")]
+    [InlineData("ruin log treasure\nrecover n1", "the damaged content is unknown")]
     public void What_no_cluster_can_begin_with_is_one_clear_line(string commands, string line)
     {
         commands = commands.Replace("ruin", "disk n1 ruin", StringComparison.Ordinal);

@@ -86,7 +86,7 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
             ImageRef.Call => ReadCall(),
             ImageRef.Array => ReadArray(),
             ImageRef.Object => ReadObject(),
-            _ => throw new ImageException($"the opening holds a reference of kind {(byte)kind}"),
+            _ => throw new ImageException($"the state image contains a reference of unknown kind {(byte)kind}"),
         };
     }
 

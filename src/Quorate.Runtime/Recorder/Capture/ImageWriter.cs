@@ -128,7 +128,8 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
             _out.Var(at);
             return;
         }
-        if (externals.IsForeign(type.IsArray ? type.GetElementType()! : type)) throw new ImageException($"{type} is outside of the doors, and a {_owner?.Name} holds it");
+        if (externals.IsForeign(type.IsArray ? type.GetElementType()! : type)) throw new ImageException($"{type} cannot be recorded "
+            + $"because it is not deterministic state, but {_owner?.Name} references it");
         at = _named.Count;
         _named.Add(type, at);
         var shape = ShapeOf(type);
@@ -155,7 +156,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     private void Call(Delegate call)
     {
         var calls = call.GetInvocationList();
-        if (calls.Length != 1) throw new ImageException($"{call.GetType()} calls more than one");
+        if (calls.Length != 1) throw new ImageException($"{call.GetType()} is a multicast delegate, which cannot be recorded");
         if (call.Method.DeclaringType is not { } declaring || externals.IsForeign(declaring))
         {
             Named(ImageRef.Silent, ImageNames.Of(call.GetType()));
@@ -220,7 +221,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     {
         size = 0;
         if (!type.IsValueType) return ImageField.Reference;
-        if (type.IsByRefLike) throw new ImageException($"{type} lives on the stack");
+        if (type.IsByRefLike) throw new ImageException($"{type} is a ref struct, which cannot be recorded");
         if ((bool)s_holds.MakeGenericMethod(type).Invoke(null, null)!) return ImageField.Struct;
         size = (int)s_size.MakeGenericMethod(type).Invoke(null, null)!;
         return ImageField.Raw;

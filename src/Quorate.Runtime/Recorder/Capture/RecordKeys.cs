@@ -28,7 +28,8 @@ internal static class RecordKeys
         try
         {
             byte[] key = File.ReadAllBytes(file);
-            return key.Length == RecordFormat.KeyBytes ? key : throw new RecordException($"{file} is no key of a record: it has {key.Length} bytes, not {RecordFormat.KeyBytes}");
+            return key.Length == RecordFormat.KeyBytes ? key : throw new RecordException($"{file} is not a record key: it has {key.Length} "
+                + $"bytes, not {RecordFormat.KeyBytes}");
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {

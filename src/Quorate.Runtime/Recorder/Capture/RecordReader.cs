@@ -87,7 +87,8 @@ internal sealed class RecordReader : IDisposable
     }
 
     /// <summary>The next part of the opening.</summary>
-    public ReadOnlyMemory<byte> Opening() => TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening ? bytes : throw new RecordException($"{File} holds no whole opening; it ends at offset {_pieceAt}");
+    public ReadOnlyMemory<byte> Opening() => TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening ? bytes : throw new RecordException($"{File} "
+        + $"has an incomplete state image; it ends at offset {_pieceAt}");
 
     public byte Byte() => Span(1)[0];
 
@@ -152,7 +153,8 @@ internal sealed class RecordReader : IDisposable
             {
                 int read = file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
                 if (read < head.Length && chain.Count > 0) continue; // begun when the process ended
-                if (!RecordFormat.TryHead(head.AsSpan(0, read), out long number, out bool continues, out string version)) throw new RecordException($"{path}, offset 0: this is no whole head of a record's segment");
+                if (!RecordFormat.TryHead(head.AsSpan(0, read), out long number, out bool continues, out string version)) throw new RecordException($"{path}, "
+                    + "offset 0: the segment header is incomplete or damaged");
                 if (chain.Count > 0 && (!continues || number != chain[^1].Number + 1)) chain.Clear();
                 chain.Add(new RecordSegment(path, number, continues, version));
             }
@@ -160,7 +162,8 @@ internal sealed class RecordReader : IDisposable
         return chain.Count > 0 ? chain : throw new RecordException($"{directory} holds no record");
     }
 
-    private RecordException Bad() => new(string.Create(CultureInfo.InvariantCulture, $"{File}, piece at offset {_pieceAt}: an event does not parse; the record is of another build"));
+    private RecordException Bad() => new(string.Create(CultureInfo.InvariantCulture, $"{File}, chunk at offset {_pieceAt}: an event cannot "
+        + $"be parsed; the record was written by another build"));
 
     private bool TryPiece(out RecordPiece piece, out byte[] bytes)
     {
@@ -172,7 +175,8 @@ internal sealed class RecordReader : IDisposable
         bool last = _next == _segments.Count;
         if (last && IsRestOfBlock(head[..read])) return false;
         if (read < head.Length && last) return IsTorn(read);
-        if (read < head.Length || !RecordFormat.TryPieceHead(head, _index, out int length, out piece)) throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: the head of a piece is damaged"));
+        if (read < head.Length || !RecordFormat.TryPieceHead(head, _index, out int length, out piece)) throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, "
+            + $"offset {_pieceAt}: a chunk header is damaged"));
         var sealedBytes = new byte[length + RecordFormat.TagBytes];
         read = _file.ReadAtLeast(sealedBytes, sealedBytes.Length, throwOnEndOfStream: false);
         if (read < sealedBytes.Length && last) return IsTorn(head.Length + read);
@@ -185,7 +189,9 @@ internal sealed class RecordReader : IDisposable
         }
         catch (CryptographicException bad)
         {
-            throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: {(_index == 0 ? "the first piece cannot be opened: another key sealed it, or it is damaged" : "a piece is not what was written")} ({length} bytes)"), bad);
+            throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: "
+                + $"{(_index == 0 ? "the first chunk cannot be decrypted: the key is wrong, or the chunk is damaged" : "a chunk is damaged")} "
+                + $"({length} bytes)"), bad);
         }
         _index++;
         return true;

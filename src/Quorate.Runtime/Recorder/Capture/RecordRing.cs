@@ -135,7 +135,7 @@ internal sealed class RecordRing : IDisposable
         catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
         {
             _failed = true;
-            _note(2, $"the record cannot be written: {no.Message}; it ends here, the member goes on without one");
+            _note(2, $"the record cannot be written: {no.Message}; recording has stopped, and the member continues without it");
         }
     }
 

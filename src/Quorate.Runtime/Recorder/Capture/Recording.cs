@@ -116,7 +116,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         }
         catch (ImageException no)
         {
-            throw new RecordException("record: no opening can be made: " + no.Message, no);
+            throw new RecordException("record: cannot capture the member's state: " + no.Message, no);
         }
     }
 
@@ -234,7 +234,8 @@ internal sealed class Recording : NetworkTap, IDisposable
         {
             _print.Write(Begin(RecordEvent.TurnEnd)!.Take(OutputPrint.Bytes));
             if (_events.Length >= PieceBytes || _now - _handedAt >= HandMicros) Hand();
-            if (_ring.Waiting > WaitingBytes + _openingBytes) Gap($"the disk of {_options.Directory} does not keep up: {_ring.Waiting >> 20} MiB of record wait. This segment ends here, and what follows is not kept until they are written");
+            if (_ring.Waiting > WaitingBytes + _openingBytes) Gap($"the disk of {_options.Directory} is too slow: {_ring.Waiting >> 20} "
+                + "MiB of the record are pending. This segment ends here, and recording pauses until they are written");
         }
         if (_ring.Failed) _on = false;
         if (_root is null || _ring.Failed || _now < _restUntil || !_disk!.IsQuiet) return;
@@ -349,7 +350,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         {
             _on = _continues = false;
             _restUntil = _now + RestMicros;
-            _options.Note(2, $"no opening of a record can be made: {no.Message}; tried again in {RestMicros / 1_000_000} s");
+            _options.Note(2, $"cannot capture the member's state for the record: {no.Message}; retrying in {RestMicros / 1_000_000} s");
             return;
         }
         _print = default;
@@ -357,7 +358,8 @@ internal sealed class Recording : NetworkTap, IDisposable
         _handedAt = _now;
         (_on, _continues) = (true, true);
         OpeningMicros = BootClock.Micros() - began;
-        if (_openedAt == 0) _options.Note(1, $"recording to {_options.Directory}: an opening has {_openingBytes >> 10} KiB and took {OpeningMicros} us");
+        if (_openedAt == 0) _options.Note(1, $"recording to {_options.Directory}: the state image has {_openingBytes >> 10} KiB and took "
+            + $"{OpeningMicros} us");
         _openedAt = _now;
     }
 

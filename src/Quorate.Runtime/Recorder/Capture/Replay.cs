@@ -113,7 +113,8 @@ internal sealed class Replay
         return _outcome;
     }
 
-    private string Place() => string.Create(CultureInfo.InvariantCulture, $"turn {_outcome.Turns}, {DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMillis):HH:mm:ss.fff} UTC, {_record.File}, piece at offset {_record.Offset}");
+    private string Place() => string.Create(CultureInfo.InvariantCulture, $"turn {_outcome.Turns}, "
+        + $"{DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMillis):HH:mm:ss.fff} UTC, {_record.File}, chunk at offset {_record.Offset}");
 
     private Member ReadOpening(ImageReader image)
     {
@@ -219,7 +220,8 @@ internal sealed class Replay
         _network.Flush();
         Span<byte> print = stackalloc byte[OutputPrint.Bytes];
         _network.Print.Write(print);
-        if (!print.SequenceEqual(recorded)) throw new ReplayDifference("what was sent until this turn's end is not what was sent then");
+        if (!print.SequenceEqual(recorded)) throw new ReplayDifference("the output up to the end of this turn differs from the recorded "
+            + "output");
     }
 
     private void Accept()
@@ -291,7 +293,7 @@ internal sealed class Replay
                 int busy = (int)numbers.ElementAtOrDefault(3); // older records do not have it
                 _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text) { BusyPercent = busy });
                 break;
-            default: throw new ReplayDifference($"the record holds a question of kind {(byte)ask}");
+            default: throw new ReplayDifference($"the record contains a request of unknown kind {(byte)ask}");
         }
     }
 

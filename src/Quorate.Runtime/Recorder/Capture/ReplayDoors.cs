@@ -14,7 +14,8 @@ internal sealed class ReplaySeed(RecordReader record) : ISeed
     {
         ReplayDoors.Expect(record, RecordEvent.Seed, "a seed");
         var given = record.Sized();
-        if (given.Length != bytes.Length) throw new ReplayDifference($"{bytes.Length} bytes of chance are asked for, {given.Length} were given");
+        if (given.Length != bytes.Length) throw new ReplayDifference($"{bytes.Length} random bytes were requested, but {given.Length} were "
+            + "recorded");
         given.CopyTo(bytes);
     }
 }
@@ -95,7 +96,7 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
         var failure = record.Bool() ? new DiskException((DiskFailure)record.Byte(), record.Text()) : null;
         byte[] log = record.Sized().ToArray();
         int at = _outstanding.FindIndex(o => o.Number == number);
-        if (at < 0) throw new ReplayDifference($"the record hands work {number} of the disk back, which the member has not given it");
+        if (at < 0) throw new ReplayDifference($"the record completes disk operation {number}, which the member has not submitted");
         work = _outstanding[at].Work;
         _outstanding.RemoveAt(at);
         Run(work, log);
@@ -118,7 +119,7 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
         }
         bool whole = _at == log.Length;
         _log = null;
-        if (!whole) throw new ReplayDifference($"a {work.GetType().Name} asked the disk for less than it did");
+        if (!whole) throw new ReplayDifference($"a {work.GetType().Name} made fewer disk calls than were recorded");
     }
 
     internal void Call(DiskCall call, string? path)
@@ -137,7 +138,7 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
     internal ReadOnlySpan<byte> Span(int count)
     {
         if (_log is not { } log) return record.Span(count);
-        if ((uint)count > (uint)(log.Length - _at)) throw new ReplayDifference("a work of the disk asks for more than it did");
+        if ((uint)count > (uint)(log.Length - _at)) throw new ReplayDifference("a disk operation made more calls than were recorded");
         _at += count;
         return log.AsSpan(_at - count, count);
     }
@@ -191,7 +192,8 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
             return count;
         }
         int at = _given.FindIndex(g => g.Offset == offset && g.Bytes.Length == count);
-        if (at < 0) throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture, $"{path}: what was read at {offset} had been written there, which the replay did not"));
+        if (at < 0) throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture, $"{path}: the recorded read at {offset} refers "
+            + $"to a write that the replay did not make"));
         _given[at].Bytes.CopyTo(into);
         return count;
     }
@@ -202,7 +204,8 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
     {
         disk.Call(DiskCall.Write, null);
         uint checksum = BitConverter.ToUInt32(disk.Span(4));
-        if (checksum != Crc32C.Of(bytes)) throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture, $"{path}: {bytes.Length} bytes are written at {offset} that are not those that were"));
+        if (checksum != Crc32C.Of(bytes)) throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture, $"{path}: {bytes.Length} "
+            + $"bytes written at {offset} differ from the recorded bytes"));
         if (!RecordingFile.Remembers(path, bytes.Length)) return;
         int length = bytes.Length;
         _given.RemoveAll(g => g.Offset < offset + length && offset < g.Offset + g.Bytes.Length);

@@ -17,7 +17,8 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
 
     public ref OutputPrint Print => ref _print;
 
-    public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection) ? connection : throw new ReplayDifference($"the record speaks of connection {number}, which the member does not have");
+    public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection) ? connection : throw new ReplayDifference("the "
+        + $"record refers to connection {number}, which the member does not have");
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new ReplayDifference($"the member listens on {address} in the middle of a record");
 

@@ -34,7 +34,8 @@ internal sealed class MemberKey
     /// <summary>Throws <see cref="StorageRefusal"/> when a key stands there.</summary>
     public static void RefuseAnother(string dataDirectory)
     {
-        if (File.Exists(PathIn(dataDirectory))) throw new StorageRefusal($"{PathIn(dataDirectory)} exists: a key is never written over, since whoever loses it loses its votes");
+        if (File.Exists(PathIn(dataDirectory))) throw new StorageRefusal($"{PathIn(dataDirectory)} exists: a key is never overwritten, "
+            + "because a member that loses its key loses its vote");
     }
 
     /// <summary>Makes the file, whole from the moment that it can be seen. Throws <see cref="StorageRefusal"/> when there is one.</summary>
@@ -72,7 +73,8 @@ internal sealed class MemberKey
         }
         catch (Exception no) when (no is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new StorageRefusal($"there is no key in {dataDirectory}: make one with `quorate keys new --id N --data {dataDirectory}`");
+            throw new StorageRefusal($"there is no key in {dataDirectory}: create one with `quorate keys new --id N --data "
+                + $"{dataDirectory}`");
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
@@ -80,7 +82,7 @@ internal sealed class MemberKey
         }
         catch (Exception no) when (no is CryptographicException or ArgumentException)
         {
-            throw new StorageRefusal($"{path} holds no key of the curve P-256");
+            throw new StorageRefusal($"{path} does not contain a P-256 private key");
         }
     }
 
