@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Quorate;
 
-// An application may have a member and a client: both throw these, and they are defined where both can reach them.
+// Members and clients both throw these exceptions, so they are defined in an assembly that both reference.
 [assembly: TypeForwardedTo(typeof(QuorateException))]
 [assembly: TypeForwardedTo(typeof(QuorateConfigurationException))]

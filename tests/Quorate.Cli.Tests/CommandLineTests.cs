@@ -54,7 +54,7 @@ public class CommandLineTests
     [InlineData("serve --config /no/such/file", "/no/such/file")]
     [InlineData("serve --pid-file /no/such/dir/pid", "--pid-file")]
     [InlineData("serve --id 2 --members 1=127.0.0.1:7101", "not in the list")]
-    [InlineData("serve --protocol pbft", "needs the common keys file")]
+    [InlineData("serve --protocol pbft", "needs the shared keys file")]
     [InlineData("serve --set keys=group.keys", "empty with the protocol raft")]
     [InlineData("keys new --id 0 --data /no/such", "1 to 254")]
     [InlineData("keys new --id 1 --data /no/such --peer nowhere", "HOST:PORT")]

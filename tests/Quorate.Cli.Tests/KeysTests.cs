@@ -91,7 +91,7 @@ public class KeysTests
         File.Delete(MemberKey.PathIn(DataOf(directory, 1)));
         var (code, _, error) = Command.Run("keys", "new", "--id", "1", "--data", DataOf(directory, 1));
         Assert.Equal(2, code);
-        Assert.Contains("a member's already", error, StringComparison.Ordinal);
+        Assert.Contains("already belongs to a member", error, StringComparison.Ordinal);
         Assert.False(File.Exists(MemberKey.PathIn(DataOf(directory, 1))));
     }
 
@@ -110,18 +110,18 @@ public class KeysTests
         string Second(int field, string value) => string.Join(' ', fields[1].Select((f, i) => i == field ? value : f));
         Says("3 members are listed; it takes 4", lines[..3]);
         Says("0 members are listed", "", "# none");
-        Says("line 2: the id is that of member 1", lines[0], Second(0, "1"), lines[2], lines[3]);
-        Says("line 2: the address is that of member 1", lines[0], Second(1, fields[0][1]), lines[2], lines[3]);
-        Says("line 2: the directory is that of member 1", lines[0], Second(2, fields[0][2]), lines[2], lines[3]);
-        Says("line 2: the key is that of member 1", lines[0], Second(3, fields[0][3]), lines[2], lines[3]);
+        Says("line 2: the id is already used by member 1", lines[0], Second(0, "1"), lines[2], lines[3]);
+        Says("line 2: the address is already used by member 1", lines[0], Second(1, fields[0][1]), lines[2], lines[3]);
+        Says("line 2: the directory is already used by member 1", lines[0], Second(2, fields[0][2]), lines[2], lines[3]);
+        Says("line 2: the key is already used by member 1", lines[0], Second(3, fields[0][3]), lines[2], lines[3]);
         Says("line 1: must be ID HOST:PORT DIRECTORY KEY", "1 127.0.0.1:7101");
-        Says("'x' is no id", Second(0, "x"));
+        Says("'x' is not a valid id", Second(0, "x"));
         Says("the port is missing", Second(1, "nowhere"));
-        Says("a port of its own", Second(1, "nowhere:0"));
+        Says("a fixed port", Second(1, "nowhere:0"));
         Says("16 hexadecimal digits", Second(2, "12"));
         Says("16 hexadecimal digits", Second(2, new string('0', 16)));
-        Says("no public key", Second(3, "c2hvcnQ="));
-        Says("no public key", Second(3, Convert.ToBase64String([.. Enumerable.Repeat((byte)7, 64)]))); // not on the curve
+        Says("not a P-256 public key", Second(3, "c2hvcnQ="));
+        Says("not a P-256 public key", Second(3, Convert.ToBase64String([.. Enumerable.Repeat((byte)7, 64)]))); // not on the curve
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public class KeysTests
         var place = Hosting.KeyedPlace.Open(Of(3, 3));
         Assert.Equal((members[2].Key, members[2].Directory), (place.Key.Public, place.Self.Directory));
         Assert.Contains("no line for member 5", Refused(5, 1), StringComparison.Ordinal);
-        Assert.Contains("another key for member 1", Refused(1, 2), StringComparison.Ordinal);
+        Assert.Contains("a key for member 1 that does not match", Refused(1, 2), StringComparison.Ordinal);
         Assert.Contains("quorate keys new", Refused(1, 9), StringComparison.Ordinal);
         File.WriteAllLines(file, members[..3].Select(KeysFile.LineOf));
         Assert.Contains("group.keys: 3 members are listed", Refused(1, 1), StringComparison.Ordinal);
@@ -164,11 +164,11 @@ public class KeysTests
     }
 
     [Theory]
-    [InlineData("", "", false, "disk", "", "needs the common keys file")]
-    [InlineData("group.keys", "1=127.0.0.1:7101", false, "disk", "", "which names the members")]
+    [InlineData("", "", false, "disk", "", "needs the shared keys file")]
+    [InlineData("group.keys", "1=127.0.0.1:7101", false, "disk", "", "lists the members")]
     [InlineData("group.keys", "", true, "disk", "", "from its keys file alone")]
     [InlineData("group.keys", "", false, "memory", "", "counts as faulty")]
-    [InlineData("group.keys", "", false, "disk", "super:x", "nobody passes every access list")]
+    [InlineData("group.keys", "", false, "disk", "super:x", "claim the superuser's identity")]
     [InlineData("group.keys", "", false, "disk", "", null)]
     public void A_group_that_believes_nobody_is_told_what_it_needs(string keys, string members, bool formWithQuorum, string storage, string super, string? what)
     {

@@ -37,15 +37,15 @@ public partial class LogTests
         var warning =
             Assert.Single(lines, l => l.GetProperty("level").GetString() == "warn"
             && l.GetProperty("event").GetInt32() == (int)NoteKind.Started);
-        Assert.StartsWith("the run before this one ended without a stop: it was killed, or it crashed (process ",
+        Assert.StartsWith("the previous run did not shut down cleanly: it was killed, or it crashed (process ",
             warning.GetProperty("text").GetString(), StringComparison.Ordinal);
         lines.RemoveAll(static l => l.GetProperty("event").GetInt32() == (int)NoteKind.SlowTurn); // on a busy machine, at any time
-        Assert.Equal(["stopping: SIGTERM; what is under way is finished first", "stopped: SIGTERM"],
+        Assert.Equal(["stopping: SIGTERM; finishing work in progress", "stopped: SIGTERM"],
             lines[^2..].Select(l => l.GetProperty("text").GetString()));
         Assert.Equal([(int)NoteKind.Stopping, (int)NoteKind.Stopped], lines[^2..].Select(l => l.GetProperty("event").GetInt32()));
 
         string interrupted = Run(data, 2, "--log-level", "debug");
-        Assert.DoesNotContain("without a stop", interrupted, StringComparison.Ordinal);
+        Assert.DoesNotContain("did not shut down cleanly", interrupted, StringComparison.Ordinal);
         Assert.Contains(" debug ", interrupted, StringComparison.Ordinal);
         Assert.EndsWith("stopped: Ctrl-C (SIGINT)", interrupted.TrimEnd(), StringComparison.Ordinal);
     }
@@ -75,8 +75,8 @@ public partial class LogTests
             await host.StopAsync();
         }
         var ours = log.Lines.Where(l => l.Category == "Quorate.Shell.QuorateMember").ToList();
-        Assert.StartsWith("quorate 0.2.0 starts: member 1, alone, protocol raft, nothing is kept (storage memory), process ", ours[0].Text,
-            StringComparison.Ordinal);
+        Assert.StartsWith("quorate 0.2.0 starts: member 1, alone, protocol raft, no persistent data (storage memory), process ",
+            ours[0].Text, StringComparison.Ordinal);
         Assert.Equal((NoteKind.Started, "Started", 1), ((NoteKind)ours[0].Id.Id, ours[0].Id.Name, ours[0].Member));
         Assert.Equal("stopped: the application stops", ours[^1].Text);
     }
@@ -90,7 +90,7 @@ public partial class LogTests
         Assert.Null(first.Write());
         Assert.StartsWith("it was killed, or it crashed (process ", new RunningFile(directory.Path, "boot 1").Before,
             StringComparison.Ordinal);
-        Assert.StartsWith("the machine went down or was restarted under it (process ", new RunningFile(directory.Path, "boot 2").Before,
+        Assert.StartsWith("the machine went down or was restarted (process ", new RunningFile(directory.Path, "boot 2").Before,
             StringComparison.Ordinal);
         first.Remove();
         Assert.Null(new RunningFile(directory.Path, "boot 2").Before);

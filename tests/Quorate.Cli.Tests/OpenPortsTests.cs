@@ -20,9 +20,9 @@ public class OpenPortsTests
     public void Every_open_port_stands_in_one_line()
     {
         string said = Warning("10.0.0.1:7101", "zookeeper=0.0.0.0:2181", "http=0.0.0.0:8080")!;
-        Assert.Equal("other machines reach ports without a lock: zookeeper (0.0.0.0:2181) reads and writes for whoever connects; "
-            + "members (10.0.0.1:7101) takes whoever connects for a member; http (0.0.0.0:8080) lets whoever connects change the cluster. "
-            + "docs/security.md locks them", said);
+        Assert.Equal("other machines can reach unsecured ports: zookeeper (0.0.0.0:2181) lets any client read and write; "
+            + "members (10.0.0.1:7101) accepts any peer as a member; http (0.0.0.0:8080) lets any caller change the cluster. "
+            + "See docs/security.md", said);
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public class OpenPortsTests
     }
 
     [Theory]
-    [InlineData("tlsMembers=true", "tlsMembers: members need a certificate each")]
+    [InlineData("tlsMembers=true", "tlsMembers: each member needs a certificate")]
     [InlineData("tlsKey=/k", "tlsKey: a key needs its certificate")]
     [InlineData("tlsClients=maybe", "tlsClients: 'maybe' is not allowed; it must be none, want or need")]
     [InlineData("secureClientPort=x", "secureClientPort: 'x' is not a port or HOST:PORT")]

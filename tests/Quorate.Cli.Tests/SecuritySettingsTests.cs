@@ -50,8 +50,8 @@ public sealed partial class SecuritySettingsTests : IDisposable
     [InlineData("tlsAuthority: no client is asked", "tlsCertificate=c", "tlsAuthority=a", "http=https://127.0.0.1:1")]
     [InlineData("tlsClients: no client is asked", "tlsClients=need")]
     [InlineData("tlsClients: a client certificate of any authority", "tlsCertificate=c", "secureClientPort=1", "tlsClients=need")]
-    [InlineData("secureClientPort: there is no port with TLS, since no certificate", "secureClientPort=1")]
-    [InlineData("secureClientPort: there is no port with TLS, since this kind", "secureClientPort=1", "protocol=caspaxos")]
+    [InlineData("secureClientPort: no TLS port is opened, because no certificate", "secureClientPort=1")]
+    [InlineData("secureClientPort: no TLS port is opened, because this kind", "secureClientPort=1", "protocol=caspaxos")]
     public void A_TLS_setting_without_effect_is_a_warning(string warning, params string[] sets) =>
         Assert.StartsWith(warning, Assert.Single(SecuritySettings.TlsWarnings(Read(sets))), StringComparison.Ordinal);
 

@@ -102,7 +102,7 @@ public class SettingsTests
             .Select(g => g.Storage));
         Assert.Equal(["mapped"], Read(sets: ["groups=cache=4:storage=mapped"]).WantedGroups().Select(g => g.Storage));
         Assert.Empty(Read(environment: new() { ["QUORATE_GROUPS"] = " " }).WantedGroups());
-        Assert.StartsWith("groups: 'cache:partition=4': there is no 'partition' of a group: it has partitions, ",
+        Assert.StartsWith("groups: 'cache:partition=4': unknown group option 'partition': use partitions, ",
             ErrorOf(() => Read("""{ "groups": { "cache": { "partition": 4 } } }""")), StringComparison.Ordinal);
     }
 
@@ -134,17 +134,17 @@ public class SettingsTests
         options.WantedGroups().Select(g => (g.Name, g.Partitions!.Value, g.Protocol)));
 
     [Theory]
-    [InlineData("groups: '8': a number alone is no group: write NAME=PARTITIONS, as in orders=8", "groups=orders 8")]
+    [InlineData("groups: '8': a group needs a name: write NAME=PARTITIONS, as in orders=8", "groups=orders 8")]
     [InlineData("groups: 'orders=65': a group has 1 to 64 partitions, and not 65", "groups=orders=65")]
     [InlineData("groups: 'orders=8:rafft': a group's protocol is one of raft, ", "groups=orders=8:rafft")]
-    [InlineData("groups: 'orders=8:colour=red': there is no 'colour' of a group: it has partitions, ", "groups=orders=8:colour=red")]
+    [InlineData("groups: 'orders=8:colour=red': unknown group option 'colour': use partitions, ", "groups=orders=8:colour=red")]
     [InlineData("groups: 'orders=8:storage=tape': a group's storage is \"disk\", \"mapped\" or", "groups=orders=8:storage=tape")]
-    [InlineData("groups: 'orders=8:replicas=two': 'two' is no number of replicas", "groups=orders=8:replicas=two")]
-    [InlineData("groups: 'films:label=ssd': 'ssd' is no label: write KEY=VALUE, as in zone=a", "groups=films:label=ssd")]
+    [InlineData("groups: 'orders=8:replicas=two': 'two' is not a valid number of replicas", "groups=orders=8:replicas=two")]
+    [InlineData("groups: 'films:label=ssd': 'ssd' is not a valid label: write KEY=VALUE, as in zone=a", "groups=films:label=ssd")]
     [InlineData("groups: 'b' behind 'films:label=zone=a' may be a label or a group: ", "groups=films:label=zone=a,b")]
     [InlineData("groups: 'rack=3' behind 'films:label=disk=ssd' may be a label", "groups=films:label=disk=ssd,rack=3")]
     [InlineData("groups: 'default=8': \"default\" is the group that every cluster has", "groups=default=8")]
-    [InlineData("groups: ORDERS is there twice in orders,ORDERS=4", "groups=orders,ORDERS=4")]
+    [InlineData("groups: ORDERS appears twice in orders,ORDERS=4", "groups=orders,ORDERS=4")]
     [InlineData("groups: 'orders' is not allowed; it must be empty with the protocol totem", "groups=orders", "protocol=totem")]
     public void A_group_that_cannot_be_is_refused_in_one_line(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
@@ -169,11 +169,11 @@ public class SettingsTests
     private static void AreLabels(QuorateOptions options) => Assert.Equal("rack=r3,zone=a", options.Labels);
 
     [Theory]
-    [InlineData("labels: 'a' is no label: write KEY=VALUE, as in zone=a", "labels=a")]
-    [InlineData("labels: 'b' is no label: write KEY=VALUE", "labels=zone=a,b")]
-    [InlineData("labels: 'zone=' is no label: key and value have 1 to 63 letters, ", "labels=zone=")]
-    [InlineData("labels: 'zone=a=b' is no label: ", "labels=zone=a=b")]
-    [InlineData("labels: a member has one zone, and not both a and b", "labels=zone=a,zone=B")]
+    [InlineData("labels: 'a' is not a valid label: write KEY=VALUE, as in zone=a", "labels=a")]
+    [InlineData("labels: 'b' is not a valid label: write KEY=VALUE", "labels=zone=a,b")]
+    [InlineData("labels: 'zone=' is not a valid label: keys and values need 1 to 63 letters, ", "labels=zone=")]
+    [InlineData("labels: 'zone=a=b' is not a valid label: ", "labels=zone=a=b")]
+    [InlineData("labels: a member can have only one zone, but both a and b were given", "labels=zone=a,zone=B")]
     [InlineData("labels: 'zone=a' is not allowed; it must be empty with the protocol caspaxos", "labels=zone=a", "protocol=caspaxos")]
     public void Labels_that_are_none_are_refused_in_one_line(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
@@ -299,7 +299,7 @@ public class SettingsTests
     public void An_empty_list_of_members_is_taken_and_said()
     {
         var options = Read(environment: new() { ["QUORATE_MEMBERS"] = "" });
-        Assert.Equal("members is empty (the environment): this member is a cluster of its own", Assert.Single(NoticesOf(options)));
+        Assert.Equal("members is empty (the environment): this member forms a single-member cluster", Assert.Single(NoticesOf(options)));
     }
 
     [Fact]
@@ -347,7 +347,8 @@ public class SettingsTests
     /// <summary>A ring alone keeps nothing, and only totem has one.</summary>
     [Theory]
     [InlineData("totem: 'agreed' is not allowed; it must be log with the protocol raft: only totem has a ring", "totem=agreed", "storage=memory")]
-    [InlineData("storage: 'disk' is not allowed; it must be memory with totem=safe: a ring alone keeps nothing", "protocol=totem", "totem=safe")]
+    [InlineData("storage: 'disk' is not allowed; it must be memory with totem=safe: a ring without a log stores nothing",
+        "protocol=totem", "totem=safe")]
     [InlineData("record: 'r' is not allowed; it must be empty with totem=agreed", "protocol=totem", "totem=agreed", "storage=memory",
         "record=r")]
     public void A_ring_alone_is_refused_with_what_it_cannot_have(string error, params string[] sets) =>
@@ -367,12 +368,12 @@ public class SettingsTests
     }
 
     [Theory]
-    [InlineData("[1]", "c.json must be one JSON object; it looks like {\"id\": 1, \"data\": \"d1\"}")]
-    [InlineData("", "c.json is empty; it looks like")]
-    [InlineData("{ id: 1 }", "c.json is no JSON (line 1, column 3); it looks like {\"id\": 1, \"data\": \"d1\"}")]
+    [InlineData("[1]", "c.json must be one JSON object; expected a file such as {\"id\": 1, \"data\": \"d1\"}")]
+    [InlineData("", "c.json is empty; expected a file such as")]
+    [InlineData("{ id: 1 }", "c.json is not valid JSON (line 1, column 3); expected a file such as {\"id\": 1, \"data\": \"d1\"}")]
     [InlineData("{\n\"id\": 1\n\"data\": \"d\" }", "(line 3, column 1)")]
     [InlineData("{ \"id\": 1 } x", "(line 1, column 13)")]
-    [InlineData("tickTime=2000", "is no JSON (line 1, column 2)")]
+    [InlineData("tickTime=2000", "is not valid JSON (line 1, column 2)")]
     [InlineData("{ \"id\": [1, 2] }", "id: '1,2'")]
     [InlineData("{ \"id\": [{}] }", "id: '[{}]'")]
     public void A_file_that_is_no_JSON_is_refused_with_line_and_column(string json, string words) =>
@@ -412,7 +413,8 @@ public class SettingsTests
         string page = SettingsCommand.Markdown();
         foreach (var setting in Settings.All) Assert.Contains($"| {setting.Name} | ", page, StringComparison.Ordinal);
         Assert.Contains("| http | `127.0.0.1:8080` | ", page, StringComparison.Ordinal);
-        Assert.Contains("| storage | `disk` | what a write survives: the machine, the process, nothing (`disk\\|mapped\\|memory`) |",
+        Assert.Contains("| storage | `disk` | durability: disk survives a machine crash, mapped a process crash, memory neither "
+            + "(`disk\\|mapped\\|memory`) |",
             page, StringComparison.Ordinal);
     }
 }

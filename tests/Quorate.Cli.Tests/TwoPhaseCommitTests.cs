@@ -70,7 +70,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
 
         var log = new Lines();
         await using (Start("another", new() { [1] = shelf }, log: log))
-            await Until(() => log.Said.Any(l => l.Contains("by hand", StringComparison.Ordinal)));
+            await Until(() => log.Said.Any(l => l.Contains("roll it back manually", StringComparison.Ordinal)));
         Assert.Equal(1, shelf.Open);
         await using (Start("a", new() { [1] = shelf })) await Until(() => shelf.Open == 0);
         Assert.Empty(shelf.Committed);

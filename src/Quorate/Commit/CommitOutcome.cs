@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>What came of a transaction. It is the same at every resource, now or as soon as that can be reached.</summary>
-/// <param name="Committed">It counts everywhere; else nowhere.</param>
-/// <param name="Reason">Why it was aborted; empty when it was not.</param>
+/// <summary>The outcome of a transaction. Every resource applies the same outcome, as soon as it can be reached.</summary>
+/// <param name="Committed">Whether the transaction committed at all resources. Otherwise it committed at none.</param>
+/// <param name="Reason">The reason for the abort, or an empty string if the transaction committed.</param>
 [Experimental("QUORATE001")]
 public readonly record struct CommitOutcome(bool Committed, string Reason);

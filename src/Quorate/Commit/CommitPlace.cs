@@ -4,7 +4,7 @@ using Quorate.Storage;
 namespace Quorate.Commit;
 
 /// <summary>
-/// A resource's place in transactions: its core of two-phase commit, and what that wrote and said. On the main loop.
+/// Runs the two-phase commit core of one resource, with its log and the messages that wait for a durable write. Used on the event loop.
 /// </summary>
 internal sealed class CommitPlace : IDisposable
 {
@@ -22,10 +22,10 @@ internal sealed class CommitPlace : IDisposable
 
     /// <param name="number">The resource's number.</param>
     /// <param name="resource">The resource.</param>
-    /// <param name="log">Its records.</param>
-    /// <param name="turn">What it stands in.</param>
-    /// <param name="post">To the main loop.</param>
-    /// <param name="notes">For the log.</param>
+    /// <param name="log">The resource's partition of the journal.</param>
+    /// <param name="turn">The owner, which routes messages.</param>
+    /// <param name="post">Runs an action on the event loop.</param>
+    /// <param name="notes">The event log.</param>
     public CommitPlace(int number, ICommitResource resource, PartitionLog log, CommitTurn turn, Action<Action> post, INotes notes)
     {
         Number = new ReplicaId((byte)number);
@@ -37,7 +37,7 @@ internal sealed class CommitPlace : IDisposable
     public ResourceCalls Resource { get; }
     public IEntrySource Entries => _log;
 
-    /// <summary>Something became durable, and its core does not know yet.</summary>
+    /// <summary>Whether a write has become durable since the core was last notified.</summary>
     public bool HasNews => _log.Durable > _durable;
 
     public long NextWake => Math.Min(_core.NextWake, _lookAt);
@@ -61,7 +61,7 @@ internal sealed class CommitPlace : IDisposable
         Act();
     }
 
-    /// <summary>What became durable, and what is due.</summary>
+    /// <summary>Reports durable writes to the core and runs its due timers.</summary>
     public void Pump(Instant now)
     {
         if (HasNews)
@@ -85,7 +85,9 @@ internal sealed class CommitPlace : IDisposable
 
     public void Dispose() => Resource.Dispose();
 
-    /// <summary>What the resource says. What is prepared for a coordinator that nobody can ask stays until a person ends it.</summary>
+    /// <summary>
+    /// Passes a resource's response to the core. A transaction whose coordinator is unknown stays prepared until an operator resolves it.
+    /// </summary>
     private void Hear(ResourceWord word)
     {
         if (_turn.IsClosing || (word.Says == ResourceSays.Holds && !_turn.Knows(Number, word.Id))) return;

@@ -6,16 +6,16 @@ using Quorate.Transport.Sockets;
 namespace Quorate.Commit;
 
 /// <summary>
-/// The main loop's side of two-phase commit: a core for each resource of this process, one journal under all of them, and the links to
-/// other processes. Between cores of one process a word goes straight, in its order.
+/// The event loop's part of two-phase commit: one core per local resource, their shared journal, and the connections to other processes.
+/// Messages between local cores are delivered directly and in order.
 /// </summary>
 internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
 {
-    /// <summary>Names the kind of process in greetings: members of clusters refuse it, and it refuses them.</summary>
+    /// <summary>Identifies this kind of process in the handshake, so that it and cluster members reject each other.</summary>
     private const ulong Cluster = 0x32_50_43_31; // "2PC1"
 
     private readonly Dictionary<int, string> _elsewhere;
-    private readonly Dictionary<ReplicaId, ReplicaId> _processes = []; // by resource: the process that speaks for it
+    private readonly Dictionary<ReplicaId, ReplicaId> _processes = []; // maps each resource to its process
     private readonly List<CommitPlace> _places = [];
     private readonly Queue<Word> _words = new();
     private readonly Dictionary<long, Action<AnswerKind, string?>> _asked = [];
@@ -37,7 +37,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
         foreach (int number in options.Here.Keys) _processes.Add(new ReplicaId((byte)number), Self);
         foreach (var (number, address) in _elsewhere)
             _processes.Add(new ReplicaId((byte)number), new ReplicaId((byte)_elsewhere.Where(e => e.Value == address).Min(e => e.Key)));
-        // A directory's own number is in it: one that was emptied never gives a transaction the name of an earlier one.
+        // The run includes the directory ID, so a directory that was wiped never reuses a transaction name.
         var identity = store.Identity;
         Run = unchecked(identity.Directory + identity.Run);
         _mesh = new Mesh(network, notes, new MeshIdentity(Self, identity.Directory, identity.Run, Cluster, 1, options.Address), this);
@@ -46,19 +46,19 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
         if (_elsewhere.Count > 0) _mesh.Listen(options.Address);
     }
 
-    /// <summary>The first of this process's resources, whose core coordinates what is begun here.</summary>
+    /// <summary>The lowest-numbered local resource. Its core coordinates the transactions that begin in this process.</summary>
     public ReplicaId Self { get; }
 
     public ulong Run { get; }
     public Instant Now { get; private set; }
 
-    /// <summary>Nothing is taken any more.</summary>
+    /// <summary>Whether new requests are ignored because the process is stopping.</summary>
     public bool IsClosing { get; private set; }
 
     /// <summary>Called when everything is on the disk after <see cref="BeginClose"/>.</summary>
     public Action? Closed { get; set; }
 
-    /// <summary>Before the first turn.</summary>
+    /// <summary>Recovers and starts the cores. Called before the first turn.</summary>
     public void Start(Instant now)
     {
         Now = now;
@@ -86,7 +86,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
         {
             Work();
             _store.Pump(now);
-            if (_store.Failed is { } failed) throw failed; // ends the loop: what was to be written may be lost
+            if (_store.Failed is { } failed) throw failed; // stops the loop, because pending writes may be lost
         }
         while (_places.Exists(static p => p.HasNews));
         _mesh.Pump(now);
@@ -95,7 +95,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
         return wake;
     }
 
-    /// <summary>Asks for a commit; the answer comes in a later turn, or never when this process stops.</summary>
+    /// <summary>Requests a commit. The callback runs in a later turn, or never if this process stops first.</summary>
     public void Commit(CommitRequest request, Action<AnswerKind, string?> answer)
     {
         if (IsClosing) return;
@@ -108,7 +108,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
         if (_asked.Remove(proposal, out var tell)) tell(answer, reason);
     }
 
-    /// <summary>What was gathered goes to the disk.</summary>
+    /// <summary>Starts flushing pending writes to disk.</summary>
     public void BeginClose()
     {
         IsClosing = true;
@@ -123,7 +123,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
 
     public IEnumerable<ResourceCalls> Resources => _places.Select(static p => p.Resource);
 
-    // ---- Words
+    // ---- Messages
 
     public void Send(ReplicaId from, ReplicaId to, ProtocolMessage message)
     {
@@ -133,7 +133,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
             _words.Enqueue(new Word(from, to, message));
             return;
         }
-        if (_mesh.Begin(process, FrameKind.Protocol) is not { } frame) return; // whoever waits for it asks again
+        if (_mesh.Begin(process, FrameKind.Protocol) is not { } frame) return; // the core retries
         frame.Byte(to.Value);
         frame.Byte(from.Value);
         _codec.Encode(message, _places[0].Entries, frame);
@@ -152,17 +152,17 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
 
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link)
     {
-        // What waits for this peer is said again soon.
+        // The cores retransmit on a timer.
     }
 
     public void OnLinkDown(ReplicaId peer)
     {
-        // A core judges nobody by a link.
+        // The cores do not use connection state for failure detection.
     }
 
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
     {
-        // Two-phase commit has no bodies. What comes all the same is dropped, here and below.
+        // Two-phase commit has no bulk transfers, so any that arrive are dropped.
     }
 
     public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes)
@@ -176,14 +176,14 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
     }
 
     /// <summary>
-    /// Whether somebody can be asked about a transaction. A coordinator whose data directory is gone cannot say that something aborted.
+    /// Returns whether the transaction's coordinator can be queried. A coordinator that lost its data directory must not presume an abort.
     /// </summary>
     public bool Knows(ReplicaId place, TransactionId id)
     {
         if (_processes.TryGetValue(id.Coordinator, out var process) && (process != Self || IsOfThisDirectory(id))) return true;
         if (_strangers.Add(id))
-            _notes.Note(NoteKind.Waiting, 2, $"resource {place.Value} holds {TransactionName.Of(id)} prepared, and nobody here knows its " +
-                "coordinator's records any more: find out what the other resources did with it, and commit or undo it by hand");
+            _notes.Note(NoteKind.Waiting, 2, $"resource {place.Value} has prepared {TransactionName.Of(id)}, but its coordinator's " +
+                "records are lost: check the outcome at the other resources, then commit or roll it back manually");
         return false;
     }
 

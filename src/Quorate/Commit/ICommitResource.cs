@@ -2,43 +2,50 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// What holds a part of your transactions: a database, a queue, a file store. Write one over whatever can promise to commit.
-/// A transaction has one name, also where two resources are in one server.
-/// Calls for one transaction come one after the other, those for others meanwhile. What throws is tried again, for as long as it takes.
-/// </summary>
+/// <summary>Represents a participant in two-phase commit, such as a database, a queue or a file store.</summary>
+/// <remarks>
+/// A transaction has the same name at every resource, even if two resources share a server. Calls for one transaction are sequential; calls
+/// for different transactions may be concurrent. If <see cref="PrepareAsync"/> throws, the transaction is aborted. Any other call that
+/// throws is retried indefinitely.
+/// </remarks>
 [Experimental("QUORATE001")]
 public interface ICommitResource
 {
-    /// <summary>
-    /// Can you do either from now on, whatever happens to you? <see cref="CommitVote.Yes"/> is a promise: it survives a crash, and only
-    /// <see cref="CommitAsync"/> or <see cref="AbortAsync"/> ends it. Asked again, it says the same.
-    /// </summary>
+    /// <summary>Prepares the transaction and votes on its outcome. A repeated call must return the same vote.</summary>
+    /// <param name="transaction">The transaction's name.</param>
+    /// <param name="cancellationToken">Canceled when the process stops.</param>
+    /// <returns>
+    /// The vote. After <see cref="CommitVote.Yes"/> the transaction must stay prepared, even across a crash, until
+    /// <see cref="CommitAsync"/> or <see cref="AbortAsync"/> is called.
+    /// </returns>
     Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken);
 
-    /// <summary>Lets it count. When nothing is prepared it was done before: nothing is to be done.</summary>
+    /// <summary>
+    /// Commits a prepared transaction. If it is not prepared, it has already been committed and the call must do nothing.
+    /// </summary>
     Task CommitAsync(string transaction, CancellationToken cancellationToken);
 
-    /// <summary>Undoes it, prepared or not. False: there was nothing to undo.</summary>
+    /// <summary>Rolls back the transaction, whether or not it is prepared.</summary>
+    /// <returns><see langword="false"/> if there was nothing to roll back.</returns>
     Task<bool> AbortAsync(string transaction, CancellationToken cancellationToken);
 
-    /// <summary>What is prepared. Names that are none of these transactions may be among them.</summary>
+    /// <summary>Lists the names of all prepared transactions. Names that Quorate did not create may be included and are ignored.</summary>
     Task<IReadOnlyCollection<string>> FindPreparedAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>What a resource says when it is asked to prepare.</summary>
+/// <summary>A resource's response to <see cref="ICommitResource.PrepareAsync"/>.</summary>
 [Experimental("QUORATE001")]
 public enum CommitVote
 {
-    /// <summary>It holds nothing of this transaction, and does not know why. Nobody commits then.</summary>
+    /// <summary>The resource has no record of the transaction. The transaction aborts.</summary>
     Nothing,
 
-    /// <summary>It can commit and can abort, also after a crash.</summary>
+    /// <summary>The resource is prepared: it can commit or abort, even after a crash.</summary>
     Yes,
 
-    /// <summary>It changed nothing and holds nothing any more: the outcome is none of its business.</summary>
+    /// <summary>The resource made no changes and has released the transaction, so it does not need the outcome.</summary>
     ReadOnly,
 
-    /// <summary>It cannot commit, and has undone its part.</summary>
+    /// <summary>The resource cannot commit and has rolled back its changes.</summary>
     No,
 }

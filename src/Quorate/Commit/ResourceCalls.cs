@@ -4,8 +4,8 @@ using Quorate.Protocols.AtomicCommit;
 namespace Quorate.Commit;
 
 /// <summary>
-/// The words between a core and its resource, which may take its time: off the main loop, one after the other for each transaction, side by
-/// side for several. What fails is tried again. Called on the main loop; what it hears is posted there.
+/// Calls a resource on behalf of its core, off the event loop, and retries failed calls. Calls are sequential within a transaction and
+/// concurrent across transactions. Requests come from the event loop, and results are posted back to it.
 /// </summary>
 internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceWord> hear, INotes notes)
     : IDisposable
@@ -17,7 +17,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     private HashSet<TransactionId>? _moved;
     private Task _looking = Task.CompletedTask;
 
-    /// <summary>A transaction's words that are under way.</summary>
+    /// <summary>The outstanding calls of one transaction.</summary>
     private readonly record struct Line(Task Last, int Words);
 
     public void Ask(ResourceWord word)
@@ -28,7 +28,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     }
 
     /// <summary>
-    /// Asks what is prepared. What was spoken of meanwhile is left out: whether it is still prepared, its own words say.
+    /// Queries the prepared transactions. Those with a concurrent call are skipped, because that call's result is more recent.
     /// </summary>
     public void Look()
     {
@@ -37,12 +37,12 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         _looking = Task.Run(LookAsync);
     }
 
-    /// <summary>No call is under way when it returns, and none will be.</summary>
+    /// <summary>Cancels all calls and waits for them to end.</summary>
     public async Task StopAsync()
     {
         await _stopped.CancelAsync().ConfigureAwait(false);
         foreach (var call in _lines.Values.Select(l => l.Last).Append(_looking).ToArray())
-            await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // each ends by this cancellation at the latest
+            await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the cancellation ends every call
     }
 
     public void Dispose() => _stopped.Dispose();
@@ -70,7 +70,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         });
     }
 
-    /// <summary>Whoever fails in the middle may have prepared or not: it is undone, which is a No.</summary>
+    /// <summary>A failed prepare may have taken effect, so it is rolled back and counts as a No vote.</summary>
     private async Task<ResourceSays> PrepareAsync(string name)
     {
         try
@@ -94,7 +94,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
 
     private async Task LookAsync()
     {
-        var names = await TryAsync("say what is prepared", resource.FindPreparedAsync).ConfigureAwait(false);
+        var names = await TryAsync("list prepared transactions", resource.FindPreparedAsync).ConfigureAwait(false);
         post(() =>
         {
             var moved = _moved!;
@@ -104,7 +104,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         });
     }
 
-    /// <summary>Until it succeeds, or this process stops. The first of its failures is logged, and their end.</summary>
+    /// <summary>Retries a call until it succeeds or the process stops. Logs the first failure and the recovery.</summary>
     private async Task<T> TryAsync<T>(string what, Func<CancellationToken, Task<T>> ask)
     {
         for (int failures = 0, pause = FirstPauseMillis; ; failures++, pause = Math.Min(2 * pause, LongestPauseMillis))
@@ -114,13 +114,13 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
                 var answer = await ask(_stopped.Token).ConfigureAwait(false);
                 if (failures > 0)
                     notes.Note(NoteKind.Protocol, 1, string.Create(CultureInfo.InvariantCulture,
-                        $"resource {place} could {what} after {failures} failures"));
+                        $"resource {place} managed to {what} after {failures} failures"));
                 return answer;
             }
             catch (Exception failed) when (!_stopped.IsCancellationRequested)
             {
                 if (failures == 0)
-                    notes.Note(NoteKind.Waiting, 2, $"resource {place} could not {what}, and is asked again: {failed.Message}");
+                    notes.Note(NoteKind.Waiting, 2, $"resource {place} could not {what}, retrying: {failed.Message}");
             }
             await Task.Delay(pause, _stopped.Token).ConfigureAwait(false);
         }

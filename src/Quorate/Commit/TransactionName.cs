@@ -3,7 +3,7 @@ using Quorate.Protocols.AtomicCommit;
 
 namespace Quorate.Commit;
 
-/// <summary>A transaction's name as resources are told it: letters, digits and hyphens, at most 50.</summary>
+/// <summary>Formats and parses the transaction names that resources see: at most 50 letters, digits and hyphens.</summary>
 internal static class TransactionName
 {
     private const string Begin = "quorate";
@@ -11,7 +11,7 @@ internal static class TransactionName
     public static string Of(TransactionId id) =>
         string.Create(CultureInfo.InvariantCulture, $"{Begin}-{id.Coordinator.Value}-{id.Run:x16}-{id.Number}");
 
-    /// <summary>Null: a name that is not of this kind.</summary>
+    /// <summary>Parses a name. Returns null if Quorate did not create it.</summary>
     public static TransactionId? Read(string name)
     {
         string[] words = name.Split('-');

@@ -11,18 +11,21 @@ using Quorate.Wire.Tls;
 namespace Quorate;
 
 /// <summary>
-/// Transactions over resources of your own: all of them commit, or none does, whatever is killed meanwhile. While a process is away, what
-/// it coordinates and what was prepared waits for it (docs/protocols/atomic-commit.md). Safe from any thread.
+/// Coordinates atomic transactions across application-defined resources: all of them commit or none does, even if processes crash.
 /// </summary>
+/// <remarks>
+/// While a process is down, the prepared transactions that depend on it wait for its return (docs/protocols/atomic-commit.md). This type is
+/// thread-safe.
+/// </remarks>
 [Experimental("QUORATE001")]
 public sealed class TwoPhaseCommit : IAsyncDisposable
 {
     private const int SegmentBytes = 1024 * 1024, MaxEntryBytes = 4096;
 
-    /// <summary>Transactions that are begun and not committed yet: of more the oldest cannot be committed any more.</summary>
+    /// <summary>The limit on transactions that are begun but not committed. Beyond it, the oldest can no longer be committed.</summary>
     private const ulong MostOpen = 65_536;
 
-    /// <summary>So often it is looked whether the certificate's files have changed.</summary>
+    /// <summary>The interval at which the certificate files are checked for changes.</summary>
     private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -50,7 +53,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             {
                 DataDirectory = Path.GetFullPath(options.Data), Self = new ReplicaId((byte)options.Here.Keys.Min()), OwnRecords = true,
                 SegmentBytes = SegmentBytes, MaxEntryBytes = MaxEntryBytes,
-                MayBeginAnew = static _ => false, // nobody else knows what was promised here
+                MayBeginAnew = static _ => false, // no other process has a copy of these votes
             }, new SystemSeed(), _notes);
             _certificates = options.TlsCertificate.Length == 0 ? null : new Certificates(
                 new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsPassword, options.TlsAuthority),
@@ -72,19 +75,22 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         _strand = new Strand(_network, _turn, _notes, "quorate-commit")
         {
             Ended = OnEnded,
-            IsStarting = true, // nobody's session hangs on a slow turn of this loop, so none is told
+            IsStarting = true, // no sessions depend on this loop, so slow turns are not logged
         };
         _turn.Closed = _strand.Stop;
         if (_certificates is not null) _looking = new Timer(_ => _certificates.Look(), null, s_look, s_look);
     }
 
     /// <summary>
-    /// Completes when it has stopped: with what stopped it, or null when it was asked to. After a failure dispose of it and start it anew.
+    /// Gets a task that completes when this instance has stopped. Its result is the failure that stopped it, or <see langword="null"/>
+    /// after a requested stop. After a failure, dispose of this instance and start a new one.
     /// </summary>
     public Task<Exception?> Ended => _ended.Task;
 
-    /// <summary>Begins, and ends what an earlier run left open.</summary>
-    /// <exception cref="QuorateConfigurationException">An option or the data directory cannot be used.</exception>
+    /// <summary>Starts the coordinator and resolves the transactions that an earlier run left open.</summary>
+    /// <param name="options">The resources, addresses and data directory.</param>
+    /// <returns>The running instance.</returns>
+    /// <exception cref="QuorateConfigurationException">An option is invalid, or the data directory cannot be used.</exception>
     public static TwoPhaseCommit Start(TwoPhaseCommitOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -95,7 +101,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         return commit;
     }
 
-    /// <summary>A name for a new transaction. Do its work at each resource under this name, then <see cref="CommitAsync"/>.</summary>
+    /// <summary>Begins a transaction. Do its work at each resource under the returned name, then call <see cref="CommitAsync"/>.</summary>
+    /// <returns>The transaction's name.</returns>
     public string Begin()
     {
         ulong number = Interlocked.Increment(ref _transactions);
@@ -105,38 +112,42 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     }
 
     /// <summary>
-    /// Commits what these resources hold of a transaction that this process began, or aborts it. Once for each transaction. Cancelling ends
-    /// the waiting only.
+    /// Commits a transaction at the specified resources, or aborts it if any of them cannot commit. Call it once per transaction.
     /// </summary>
+    /// <param name="transaction">A name that <see cref="Begin"/> returned in this process.</param>
+    /// <param name="resources">The numbers of the participating resources.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the commit.</param>
+    /// <returns>Whether the transaction committed, and the reason if it did not.</returns>
+    /// <exception cref="ArgumentException">Another process began the transaction, or a resource is not configured.</exception>
     /// <exception cref="QuorateOutcomeUnknownException">
-    /// This process stops, or it was asked before, or began the transaction before its last start.
+    /// This process is stopping, the transaction was already submitted, or it was begun before the last restart.
     /// </exception>
     public async Task<CommitOutcome> CommitAsync(string transaction, IEnumerable<int> resources,
         CancellationToken cancellationToken = default)
     {
         if (TransactionName.Read(transaction) is not { } id || id.Coordinator != _turn.Self)
-            throw new ArgumentException($"'{transaction}' was not begun by this process", nameof(transaction));
+            throw new ArgumentException($"Transaction '{transaction}' was not begun by this process.", nameof(transaction));
         int[] all = [.. resources];
         if (Array.Find(all, r => !_resources.Contains(r)) is > 0 and var stranger)
-            throw new ArgumentException($"there is no resource {stranger}", nameof(resources));
-        if (id.Run != _turn.Run || !_begun.TryRemove(id.Number, out _)) // a second vote could end otherwise than the first
-            throw new QuorateOutcomeUnknownException($"{transaction} was to be committed before, or was begun long ago");
+            throw new ArgumentException($"Resource {stranger} is not configured.", nameof(resources));
+        if (id.Run != _turn.Run || !_begun.TryRemove(id.Number, out _)) // a second vote could have a different outcome
+            throw new QuorateOutcomeUnknownException($"Transaction {transaction} was already submitted for commit, or is too old.");
         var answer = new TaskCompletionSource<(AnswerKind Kind, string? Reason)>(TaskCreationOptions.RunContinuationsAsynchronously);
         var request = new CommitRequest(id, [.. all.Select(static r => new ReplicaId((byte)r))]);
         _strand.Post(() => _turn.Commit(request, (kind, reason) => answer.TrySetResult((kind, reason))));
         await Task.WhenAny(answer.Task, _ended.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (!answer.Task.IsCompleted)
-            throw new QuorateOutcomeUnknownException($"this process stopped before it knew what comes of {transaction}");
+            throw new QuorateOutcomeUnknownException($"This process stopped before the outcome of {transaction} was known.");
         var (kind, reason) = await answer.Task.ConfigureAwait(false);
         return kind switch
         {
             AnswerKind.Done => new CommitOutcome(true, ""),
             AnswerKind.Refused => new CommitOutcome(false, reason ?? ""),
-            _ => throw new QuorateOutcomeUnknownException(reason ?? $"what came of {transaction} is not known"),
+            _ => throw new QuorateOutcomeUnknownException(reason ?? $"The outcome of transaction {transaction} is unknown."),
         };
     }
 
-    /// <summary>Stops. What is prepared stays so until the next start.</summary>
+    /// <summary>Stops this instance. Prepared transactions stay prepared until the next start.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!_ended.Task.IsCompleted) _strand.Post(_turn.BeginClose);
@@ -144,7 +155,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         await _telling.ConfigureAwait(false);
     }
 
-    /// <summary>On the main loop's thread, its last act.</summary>
+    /// <summary>Runs on the event loop's thread as its last action.</summary>
     private void OnEnded(Exception? failure) => _ = Task.Run(() => EndAsync(failure));
 
     private async Task EndAsync(Exception? failure)

@@ -4,45 +4,54 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Quorate;
 
-/// <summary>Who takes part in transactions, and where. Each resource has a number, the same for all processes and for ever.</summary>
+/// <summary>
+/// Configures <see cref="TwoPhaseCommit"/>. Each resource has a number that must be the same in all processes and must never change.
+/// </summary>
 [Experimental("QUORATE001")]
 public sealed class TwoPhaseCommitOptions
 {
-    /// <summary>The directory in which this process remembers what it promised and decided. Nobody else's; some megabytes.</summary>
+    /// <summary>
+    /// Gets the directory in which this process stores its votes and decisions. It needs a few megabytes and must not be shared.
+    /// </summary>
     public required string Data { get; init; }
 
-    /// <summary>The resources that this process speaks for, by their numbers: 1 to 254.</summary>
+    /// <summary>Gets the resources of this process, keyed by their numbers (1 to 254).</summary>
     public required IReadOnlyDictionary<int, ICommitResource> Here { get; init; }
 
-    /// <summary>Those of other processes: number, and HOST:PORT of the process. Empty when all are here.</summary>
+    /// <summary>
+    /// Gets the HOST:PORT of the process that hosts each remote resource, keyed by resource number. The default is empty.
+    /// </summary>
     public IReadOnlyDictionary<int, string> Elsewhere { get; init; } = new Dictionary<int, string>();
 
-    /// <summary>Where this process listens for the others, HOST:PORT.</summary>
+    /// <summary>Gets the HOST:PORT on which this process listens for other processes.</summary>
     public string Address { get; init; } = "";
 
     /// <summary>
-    /// The file of this process's certificate, PEM or PKCS12; it names the host of <see cref="Address"/>. Empty: links are not encrypted,
-    /// and whoever reaches the port can speak there.
+    /// Gets the path of this process's certificate (PEM or PKCS#12), which must be valid for the host of <see cref="Address"/>. If it is
+    /// empty, connections are neither encrypted nor authenticated.
     /// </summary>
     public string TlsCertificate { get; init; } = "";
 
-    /// <summary>The PEM file of its private key; empty: the key stands in <see cref="TlsCertificate"/>.</summary>
+    /// <summary>Gets the path of the private key (PEM). If it is empty, the key is read from <see cref="TlsCertificate"/>.</summary>
     public string TlsKey { get; init; } = "";
 
-    /// <summary>The password of the key, or of the PKCS12 file.</summary>
+    /// <summary>Gets the password of the private key or PKCS#12 file.</summary>
     public string TlsPassword { get; init; } = "";
 
-    /// <summary>The PEM file of the authority. Whoever has a certificate of it is taken for one of the processes.</summary>
+    /// <summary>
+    /// Gets the path of the CA certificate (PEM). Any peer with a certificate from this CA is accepted as one of the processes.
+    /// </summary>
     public string TlsAuthority { get; init; } = "";
 
+    /// <summary>Gets the logger. By default nothing is logged.</summary>
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
-    /// <summary>Null when they can be used; else one line.</summary>
+    /// <summary>Returns a one-line error, or null if the options are valid.</summary>
     internal string? Refusal()
     {
-        if (Here.Count == 0) return "Here: name at least one resource";
+        if (Here.Count == 0) return "Here: specify at least one resource";
         foreach (int number in Here.Keys.Concat(Elsewhere.Keys))
-            if (number is < 1 or > 254) return $"resource {number}: numbers are 1 to 254";
+            if (number is < 1 or > 254) return $"resource {number}: the number must be from 1 to 254";
         foreach (var (number, address) in Elsewhere)
         {
             if (Here.ContainsKey(number)) return $"resource {number} is both here and elsewhere";
@@ -50,7 +59,8 @@ public sealed class TwoPhaseCommitOptions
         }
         if (Elsewhere.Count > 0 && Quorate.Address.Parse(Address, out string reason) is null) return $"Address: {reason}";
         if (TlsCertificate.Length > 0)
-            return TlsAuthority.Length > 0 ? null : "TlsAuthority: name the authority whose certificates the other processes have";
-        return TlsKey.Length + TlsAuthority.Length > 0 ? "TlsCertificate: links are encrypted only with a certificate: name it" : null;
+            return TlsAuthority.Length > 0 ? null : "TlsAuthority: specify the CA that issued the certificates of the other processes";
+        return TlsKey.Length + TlsAuthority.Length > 0
+            ? "TlsCertificate: a certificate is required if TlsKey or TlsAuthority is set" : null;
     }
 }

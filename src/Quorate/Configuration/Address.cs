@@ -2,10 +2,15 @@ using System.Globalization;
 
 namespace Quorate;
 
-/// <summary>HOST:PORT; an IPv6 host is written in brackets.</summary>
+/// <summary>A network address, written as HOST:PORT. An IPv6 host is written in brackets.</summary>
+/// <param name="Host">The host name or IP address, without brackets.</param>
+/// <param name="Port">The port number.</param>
 public readonly record struct Address(string Host, int Port)
 {
-    /// <summary>Null and a reason when the text is no address; the reason says what to write instead where that can be told.</summary>
+    /// <summary>Parses an address of the form HOST:PORT.</summary>
+    /// <param name="text">The text to parse.</param>
+    /// <param name="reason">Why the text is invalid, with a suggested correction where possible; empty on success.</param>
+    /// <returns>The address, or <see langword="null"/> if the text is invalid.</returns>
     public static Address? Parse(string text, out string reason)
     {
         text = text.Trim();
@@ -26,11 +31,12 @@ public readonly record struct Address(string Host, int Port)
         return reason.Length == 0 && IsPort(port, out int number) ? new Address(host, number) : null;
     }
 
+    /// <summary>Formats the address as HOST:PORT.</summary>
     public override string ToString() => Host.Contains(':', StringComparison.Ordinal)
         ? string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}")
         : string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
 
-    /// <summary>Only this machine reaches it.</summary>
+    /// <summary>Whether only this machine can reach the address.</summary>
     internal bool IsLoopback => Host == "localhost"
         || (System.Net.IPAddress.TryParse(Host, out var ip) && System.Net.IPAddress.IsLoopback(ip));
 

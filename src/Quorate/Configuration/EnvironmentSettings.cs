@@ -2,24 +2,23 @@ using System.Text.RegularExpressions;
 
 namespace Quorate;
 
-/// <summary>Settings in the environment: QUORATE_TICKTIME, and as .NET writes them Quorate__TickTime and Quorate:TickTime.</summary>
+/// <summary>
+/// Reads settings from environment variables, written as QUORATE_TICKTIME or in the .NET forms Quorate__TickTime and Quorate:TickTime.
+/// </summary>
 internal static partial class EnvironmentSettings
 {
     public const string Source = "the environment", ConfigFile = "QUORATE_CONFIG";
 
-    /// <summary>What `quorate lock` tells the command that it runs, which may be a member.</summary>
+    /// <summary>The fencing token that <c>quorate lock</c> passes to its child process, which may itself be a member.</summary>
     public const string Fence = "QUORATE_FENCE";
 
-    /// <summary>Of the user by whom commands ask.</summary>
+    /// <summary>The password with which commands log in.</summary>
     public const string Password = "QUORATE_PASSWORD";
 
     /// <summary>Makes a command print the stack trace of an unexpected exception.</summary>
     public const string StackTrace = "QUORATE_STACK_TRACE";
 
-    /// <summary>
-    /// What is meant for a member among all variables. Kubernetes describes each Service to every container, one that is called quorate
-    /// too: that is nobody's setting.
-    /// </summary>
+    /// <summary>Selects the variables that are member settings. Skips those that Kubernetes injects for a Service named quorate.</summary>
     public static IEnumerable<GivenSetting> Of(IEnumerable<KeyValuePair<string, string>> variables)
     {
         foreach (var (written, value) in variables)

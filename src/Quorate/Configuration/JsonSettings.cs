@@ -5,12 +5,12 @@ using System.Text.Json;
 namespace Quorate;
 
 /// <summary>
-/// A JSON file of settings: {"id": 1, "data": "d1", "members": {"1": "HOST:PORT"}, "jute": {"maxbuffer": 4096}}, or an appsettings.json
-/// with a section Quorate. Nested names are joined by dots. Comments, trailing commas and whatever encoding an editor chose are fine.
+/// Reads a JSON settings file, such as {"id": 1, "data": "d1", "members": {"1": "HOST:PORT"}, "jute": {"maxbuffer": 4096}}, or an
+/// appsettings.json with a Quorate section. Nested names are joined with dots. Comments, trailing commas, UTF-16 and UTF-32 are accepted.
 /// </summary>
 internal sealed class JsonSettings
 {
-    private const string Section = "Quorate.", LooksLike = """it looks like {"id": 1, "data": "d1"}""";
+    private const string Section = "Quorate.", LooksLike = """expected a file such as {"id": 1, "data": "d1"}""";
     private readonly byte[] _utf8;
     private readonly string _file;
     private readonly List<GivenSetting> _given = [];
@@ -30,8 +30,8 @@ internal sealed class JsonSettings
         catch (Exception no) when (no is JsonException or InvalidOperationException)
         {
             string place = no is JsonException { LineNumber: { } line, BytePositionInLine: { } column }
-                ? string.Create(CultureInfo.InvariantCulture, $"line {line + 1}, column {column + 1}") : "it has text that is no UTF-8";
-            throw new QuorateConfigurationException($"{file} is no JSON ({place}); {LooksLike}", no);
+                ? string.Create(CultureInfo.InvariantCulture, $"line {line + 1}, column {column + 1}") : "it contains invalid UTF-8";
+            throw new QuorateConfigurationException($"{file} is not valid JSON ({place}); {LooksLike}", no);
         }
         if (!settings._hasSection) return (settings._given, []);
         var inSection = settings._given.ToLookup(static g => g.Name.StartsWith(Section, StringComparison.OrdinalIgnoreCase));
@@ -62,7 +62,7 @@ internal sealed class JsonSettings
                 _hasSection |= prefix.Length == 0 && (key + ".").Equals(Section, StringComparison.OrdinalIgnoreCase);
                 int before = _given.Count;
                 ReadObject(ref reader, key + ".");
-                // A group of which nothing is said is one all the same.
+                // An empty object still declares a group.
                 if (_given.Count == before && key.Contains("groups.", StringComparison.OrdinalIgnoreCase))
                     _given.Add(new GivenSetting(key, "", Place(line)));
             }
@@ -74,8 +74,7 @@ internal sealed class JsonSettings
     private string Place(int line) => string.Create(CultureInfo.InvariantCulture, $"{_file} line {line}");
 
     /// <summary>
-    /// A list of texts is one text with commas; members, four-letter words and the like are such lists. Anything else in a list stays JSON,
-    /// which no setting takes.
+    /// Joins an array of scalars with commas, as list settings expect. Any other array stays JSON, which no setting accepts.
     /// </summary>
     private string ReadValue(ref Utf8JsonReader reader)
     {
@@ -93,7 +92,7 @@ internal sealed class JsonSettings
         return isPlain ? string.Join(',', parts) : Encoding.UTF8.GetString(_utf8.AsSpan(start, (int)reader.BytesConsumed - start));
     }
 
-    /// <summary>PowerShell and old editors write UTF-16, and a mark before the first byte.</summary>
+    /// <summary>Converts to UTF-8. PowerShell and old editors write UTF-16 or a byte order mark.</summary>
     private static byte[] Utf8(byte[] bytes)
     {
         Encoding? other = bytes switch

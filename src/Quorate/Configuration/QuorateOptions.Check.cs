@@ -8,14 +8,18 @@ using Quorate.Storage;
 
 namespace Quorate;
 
-// What is allowed, and what goes with what.
+// Validation of individual settings and of their combinations.
 public sealed partial class QuorateOptions
 {
     private static readonly string[] s_elections = ["fast", "leader", "auth"], s_totems = ["log", "agreed", "safe"],
         s_storages = ["memory", "mapped", "disk"], s_httpChanges = ["anyone", "operator"];
     private static readonly string[] s_logLevels = ["debug", "info", "warn", "error"], s_logFormats = ["text", "json"];
 
-    /// <summary>The first thing that is wrong, in one line that names key, value and what is allowed; null when nothing is.</summary>
+    /// <summary>Validates the options.</summary>
+    /// <returns>
+    /// A one-line description of the first error, with the setting, its value and the allowed values; or <see langword="null"/> if the
+    /// options are valid.
+    /// </returns>
     public string? Check() =>
         CheckPlaces() ?? CheckTls() ?? CheckAgreement() ?? CheckLabels() ?? CheckGroups() ?? CheckClients() ?? CheckSizes() ?? CheckLog();
 
@@ -25,14 +29,14 @@ public sealed partial class QuorateOptions
         if (TryParseMembers(Members, out var members) is { } reason) return $"members: {reason}";
         if (members[0].Address.Length > 0 && !members.Any(m => m.Id == Id))
             return string.Create(CultureInfo.InvariantCulture,
-                $"members: id {Id} is not in the list {Members}; say with id which of them this one is");
+                $"members: id {Id} is not in the list {Members}; set id to this member's entry");
         if (Peer.Length > 0 && Address.Parse(Peer, out reason) is null) return NoAddress("peer", Peer, "HOST:PORT", reason);
         if (Address.Parse(ZooKeeper, out reason) is null) return NoAddress("zookeeper", ZooKeeper, "HOST:PORT", reason);
         bool isSecure = Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
         if (Http is not ("" or "none") && (isSecure ? HttpPlace.Parse(Http, out reason)?.Address : Address.Parse(Http, out reason)) is null)
             return NoAddress("http", Http, "HOST:PORT, https://HOST:PORT or none", reason);
         if (!s_httpChanges.Contains(HttpChanges)) return Wrong("httpChanges", HttpChanges, Or(s_httpChanges));
-        return Data.Length == 0 ? "data: no data directory is named" : null;
+        return Data.Length == 0 ? "data: no data directory is specified" : null;
     }
 
     private string? CheckAgreement()
@@ -40,42 +44,44 @@ public sealed partial class QuorateOptions
         if (!Protocols.Contains(Protocol)) return Wrong("protocol", Protocol, Or(Protocols));
         if (CheckKeys() is { } unkeyed) return unkeyed;
         if (Quorums != "majority" && GroupProtocol.Find(Protocol, Agreement()) is not { CountsByRule: true })
-            return Wrong("quorums", Quorums, $"majority with the protocol {Protocol}; multi-paxos and zab can count otherwise");
+            return Wrong("quorums", Quorums, $"majority with the protocol {Protocol}; multi-paxos and zab support other quorum rules");
         if (QuorumChoice.Parse(Quorums, [.. ParseMembers().Select(m => m.Id)], out string no) is null) return $"quorums: {Quorums}: {no}";
         if (!s_elections.Contains(Election)) return Wrong("election", Election, Or(s_elections));
         if (Election != "fast" && Protocol != "zab")
-            return Wrong("election", Election, $"fast with the protocol {Protocol}: zab has others");
+            return Wrong("election", Election, $"fast with the protocol {Protocol}: only zab supports other elections");
         if (CheckTimeout() is { } late) return late;
         if (ElectionWaitMs is < 0 or > 10_000) return Wrong("electionWaitMs", ElectionWaitMs, "milliseconds from 0 to 10000");
         if (!s_totems.Contains(Totem)) return Wrong("totem", Totem, Or(s_totems));
         if (IsRingAlone && Protocol != "totem") return Wrong("totem", Totem, $"log with the protocol {Protocol}: only totem has a ring");
         if (!s_storages.Contains(Storage)) return Wrong("storage", Storage, Or(s_storages));
-        return IsRingAlone && Storage != "memory" ? Wrong("storage", Storage, $"memory with totem={Totem}: a ring alone keeps nothing")
+        return IsRingAlone && Storage != "memory"
+            ? Wrong("storage", Storage, $"memory with totem={Totem}: a ring without a log stores nothing")
             : null;
     }
 
-    /// <summary>What a group whose members may lie needs, and what it cannot have (pbft.md §17 H6).</summary>
+    /// <summary>Validates the settings that a Byzantine fault-tolerant group requires or forbids (pbft.md §17 H6).</summary>
     internal string? CheckKeys()
     {
         if (GroupProtocol.Find(Protocol, Agreement()) is not { Keyed: true })
-            return Keys.Length == 0 ? null : Wrong("keys", Keys, $"empty with the protocol {Protocol}: its members believe each other");
+            return Keys.Length == 0 ? null : Wrong("keys", Keys, $"empty with the protocol {Protocol}: its members trust each other");
         if (Keys.Length == 0)
             return string.Create(CultureInfo.InvariantCulture,
-                $"keys: {Protocol} needs the common keys file: a line of `quorate keys new` for each of {KeyedGroup.LeastMembers} or more");
-        if (Members.Length > 0) return Wrong("members", Members, "empty beside a keys file, which names the members");
+                $"keys: {Protocol} needs the shared keys file, with {KeyedGroup.LeastMembers} or more lines from `quorate keys new`");
+        if (Members.Length > 0) return Wrong("members", Members, "empty when keys is set, because the keys file lists the members");
         if (FormWithQuorum) return $"formWithQuorum: a group with the protocol {Protocol} is formed from its keys file alone";
-        if (Record.Length > 0) return Wrong("record", Record, $"empty with the protocol {Protocol}: the flight recorder knows no keys");
+        if (Record.Length > 0)
+            return Wrong("record", Record, $"empty with the protocol {Protocol}: the flight recorder does not support keys");
         if (SuperDigest.Length > 0)
             return "DigestAuthenticationProvider.superDigest: "
-                + $"nobody passes every access list with the protocol {Protocol}: a member says who its clients are, and it may lie";
+                + $"not supported with the protocol {Protocol}, because a Byzantine member could claim the superuser's identity";
         return Storage == "memory"
             ? Wrong("storage", Storage,
-            $"disk or mapped with the protocol {Protocol}: a member that forgets what it promised counts as faulty") : null;
+            $"disk or mapped with the protocol {Protocol}: a member that loses its state counts as faulty") : null;
     }
 
     /// <summary>
-    /// A member serves its clients through an election, and stops before the shortest session could end elsewhere (sessions.md §6.2): four
-    /// time-outs have to fit.
+    /// A member keeps serving during an election, but must stop before the shortest session could expire elsewhere (sessions.md §6.2). Four
+    /// election timeouts must fit in that time.
     /// </summary>
     private string? CheckTimeout()
     {
@@ -83,10 +89,10 @@ public sealed partial class QuorateOptions
         int most = (MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout) / 8, usual = new QuorateOptions().ElectionTimeoutMs;
         if (ElectionTimeoutMs == usual) return null;
         if (Protocol is not ("raft" or "multi-paxos" or "zab"))
-            return Wrong("electionTimeoutMs", ElectionTimeoutMs, $"{usual} with the protocol {Protocol}, which has no such time-out");
+            return Wrong("electionTimeoutMs", ElectionTimeoutMs, $"{usual} with the protocol {Protocol}, which has no such timeout");
         return ElectionTimeoutMs >= least && ElectionTimeoutMs <= most ? null
             : Wrong("electionTimeoutMs", ElectionTimeoutMs,
-                $"milliseconds from {least} to {most}, an eighth of the shortest session time-out");
+                $"milliseconds from {least} to {most}, an eighth of the shortest session timeout");
     }
 
     private string? CheckClients()
@@ -98,7 +104,7 @@ public sealed partial class QuorateOptions
             $"minSessionTimeout: {min} must not be larger than maxSessionTimeout, which is {max}");
         if (JuteMaxBuffer is < 1024 or > Limits.LargestRequestBytes)
         {
-            string why = $"a request becomes one log entry, and those have at most {Limits.MaxEntryBytes}";
+            string why = $"a request becomes one log entry, which is limited to {Limits.MaxEntryBytes} bytes";
             return Wrong("jute.maxbuffer", JuteMaxBuffer, $"bytes from 1024 to {Limits.LargestRequestBytes}: {why}");
         }
         if (SuperDigest.Length > 0 && !SuperDigest.Contains(':', StringComparison.Ordinal))
@@ -119,9 +125,9 @@ public sealed partial class QuorateOptions
                 $"a multiple of {Limits.BlockBytes} from {least} (four of the largest entries)"));
         if (Record.Length > 0 && Protocol == RegisterMember.Protocol)
             return Wrong("record", Record,
-                $"empty with the protocol {Protocol}: the flight recorder keeps members with ZooKeeper's clients");
+                $"empty with the protocol {Protocol}: the flight recorder supports only members with a client port");
         if (Record.Length > 0 && IsRingAlone)
-            return Wrong("record", Record, $"empty with totem={Totem}: the flight recorder keeps members with ZooKeeper's clients");
+            return Wrong("record", Record, $"empty with totem={Totem}: the flight recorder supports only members with a client port");
         if (RecordSize < 64 * 1024 * 1024) return Wrong("recordSize", RecordSize, "bytes from 67108864");
         if (CheckMemory() is { } budget) return budget;
         return SnapshotDueBytes < 64 * 1024 ? Wrong("snapshotDueBytes", SnapshotDueBytes, "bytes from 65536") : null;

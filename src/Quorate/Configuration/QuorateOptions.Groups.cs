@@ -6,15 +6,15 @@ using Quorate.Wire;
 
 namespace Quorate;
 
-// Partition groups that are to exist, and what they ask of members.
+// Declared partition groups and member labels.
 public sealed partial class QuorateOptions
 {
     private static readonly string[] s_ofGroups = ["partitions", "replicas", "protocol", "storage", "label"];
     private string _groups = "", _labels = "";
 
     /// <summary>
-    /// What there is to say of this member: zone=a,rack=r3. Replicas of partition groups stand in different zones as far as there are so
-    /// many, there in different racks, and there on different hosts. A group may ask for any label.
+    /// Gets or sets this member's labels, such as <c>zone=a,rack=r3</c>. Replicas of partition groups are spread across zones first, then
+    /// racks, then hosts. A group can also require any label.
     /// </summary>
     public string Labels
     {
@@ -30,14 +30,18 @@ public sealed partial class QuorateOptions
     private string? CheckLabels() =>
         Wire.Labels.Parse(Labels, isChoice: false, out string why) is null ? "labels: " + why
             : Labels.Length > 0 && (IsRingAlone || Protocol == "caspaxos")
-                ? Wrong("labels", Labels, $"empty with {(IsRingAlone ? "totem=" + Totem : "the protocol " + Protocol)}: nobody asks there")
+                ? Wrong("labels", Labels,
+                    $"empty with {(IsRingAlone ? "totem=" + Totem : "the protocol " + Protocol)}: it does not use labels")
             : null;
 
     /// <summary>
-    /// Partition groups that are to exist: orders=8,cache=4:primary-backup. Whoever leads the cluster makes those that are missing, and
-    /// changes nothing that is there. Behind the number of partitions may stand the protocol, replicas=N, storage=mapped or memory, and
-    /// label=disk=ssd, which may be said again.
+    /// Gets or sets the partition groups that must exist, such as <c>orders=8,cache=4:primary-backup</c>. The leader creates missing groups
+    /// and never changes existing ones.
     /// </summary>
+    /// <remarks>
+    /// The partition count may be followed by colon-separated options: a protocol, <c>replicas=N</c>, <c>storage=mapped</c> or
+    /// <c>storage=memory</c>, and any number of labels such as <c>label=disk=ssd</c>.
+    /// </remarks>
     public string Groups
     {
         get => _groups;
@@ -55,20 +59,20 @@ public sealed partial class QuorateOptions
         foreach (string part in SettingValues.Parts(Groups))
         {
             if (IsMeantAsLabel(part, before))
-                return $"groups: '{part}' behind '{before}' may be a label or a group: write {before}:label=... for a label, and "
+                return $"groups: '{part}' after '{before}' may be a label or a group: write {before}:label=... for a label, and "
                     + $"{part}: for a group";
             before = part;
             if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
             if (GroupCatalogue.Refusal(group.Name, group.Protocol ?? GroupRow.UsualProtocol, group.Partitions ?? GroupRow.UsualPartitions,
                 group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {refusal}";
             if (GroupCatalogue.RefusalOf(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
-            if (!names.Add(group.Name)) return $"groups: {group.Name} is there twice in {Groups}";
+            if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";
         }
         return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab" ? null
             : Wrong("groups", Groups, $"empty with the protocol {Protocol}: groups need raft, multi-paxos or zab");
     }
 
-    /// <summary>NAME, NAME=PARTITIONS, and behind a colon each what else there is to say.</summary>
+    /// <summary>Parses NAME or NAME=PARTITIONS, followed by colon-separated options.</summary>
     private static WantedGroup? Parse(string part, out string wrong)
     {
         string[] words = part.Split(':');
@@ -76,13 +80,13 @@ public sealed partial class QuorateOptions
         if (equals >= 0) words = [words[0][..equals], words[0][(equals + 1)..], .. words[1..]];
         var group = new WantedGroup(words[0]);
         wrong = words is [var alone] && alone.All(char.IsAsciiDigit)
-            ? "a number alone is no group: write NAME=PARTITIONS, as in orders=8" : "";
+            ? "a group needs a name: write NAME=PARTITIONS, as in orders=8" : "";
         foreach (string word in words[1..])
             if (wrong.Length == 0 && word.Length > 0) (group, wrong) = With(group, word);
         return wrong.Length == 0 ? group : null;
     }
 
-    /// <summary>People know label=zone=a,b from the command. Here a comma begins the next group.</summary>
+    /// <summary>Detects label=zone=a,b, which is valid on the command line. Here a comma starts the next group.</summary>
     private static bool IsMeantAsLabel(string part, string before)
     {
         if (part.Contains(':', StringComparison.Ordinal) || !before.Contains(":label", StringComparison.OrdinalIgnoreCase)) return false;
@@ -102,16 +106,16 @@ public sealed partial class QuorateOptions
             "replicas" when isNumber => (group with { Replicas = number }, ""),
             "storage" => (group with { Storage = value.ToLowerInvariant() }, ""),
             "" or "protocol" => (group with { Protocol = SettingValues.Word(value, GroupCatalogue.Protocols) }, ""),
-            "partitions" or "replicas" => (group, $"'{value}' is no number of {name}"),
+            "partitions" or "replicas" => (group, $"'{value}' is not a valid number of {name}"),
             "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true,
                 out string why) is { } labels ? (group with { Labels = labels }, "") : (group, why),
-            _ => (group, $"there is no '{name}' of a group: it has {Or(s_ofGroups)}"),
+            _ => (group, $"unknown group option '{name}': use {Or(s_ofGroups)}"),
         };
     }
 
     /// <summary>
-    /// In files and .NET's configuration groups may be an object of NAME: PARTITIONS, or of NAME: { partitions, protocol, replicas }, or a
-    /// list of texts: all arrive here as names behind a dot. The labels of a group may be a text, a list or an object.
+    /// Combines dotted keys into one groups setting. In files and .NET configuration, groups may be an object of NAME: PARTITIONS or NAME:
+    /// { partitions, protocol, replicas }, or a list of strings. A group's labels may be a string, a list or an object.
     /// </summary>
     internal static IEnumerable<GivenSetting> JoinGroups(IEnumerable<GivenSetting> layer)
     {
@@ -143,7 +147,7 @@ public sealed partial class QuorateOptions
         if (parts.Count > 0) yield return first with { Name = "groups", Written = "", Value = string.Join(',', parts.Select(p => p.Said)) };
     }
 
-    /// <summary>zone=a,b in the words of a group, where a comma begins the next one: label=zone=a:label=zone=b.</summary>
+    /// <summary>Converts zone=a,b to label=zone=a:label=zone=b, because a comma would start the next group.</summary>
     private static string LabelWords(string key, string value)
     {
         var words = new List<string>();
@@ -156,7 +160,7 @@ public sealed partial class QuorateOptions
         return string.Join(':', words);
     }
 
-    /// <summary>Also when it is misspelled: `cache.partition` would else be a group of its own, and nobody be told.</summary>
+    /// <summary>Also matches misspelled options. Otherwise <c>cache.partition</c> would silently become a separate group.</summary>
     private static bool IsMeantOfGroups(string word) =>
         s_ofGroups.Contains(SettingValues.Word(word, s_ofGroups)) || Settings.Nearest(word, s_ofGroups) is not null;
 

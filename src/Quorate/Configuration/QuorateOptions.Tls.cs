@@ -4,37 +4,40 @@ using Quorate.Wire.Tls;
 
 namespace Quorate;
 
-// Who reaches this member encrypted, and what he has to show (docs/security.md).
+// Encryption, authentication and auditing (docs/security.md).
 public sealed partial class QuorateOptions
 {
     private static readonly string[] s_tlsClients = ["none", "want", "need"];
     private string _tlsClients = "";
 
     /// <summary>
-    /// HOST:PORT for clients that speak TLS, or a port alone: then on the host of <see cref="ZooKeeper"/>. ZooKeeper's and typed clients
-    /// use it. Empty: there is none.
+    /// Gets or sets the listen address for ZooKeeper and .NET clients that use TLS: HOST:PORT, or a port on the host of
+    /// <see cref="ZooKeeper"/>. If it is empty, there is no TLS port.
     /// </summary>
     public string SecureClientPort { get; set; } = "";
 
-    /// <summary>The file of this member's certificate: PEM, with what stands between it and its authority behind it, or PKCS12.</summary>
+    /// <summary>Gets or sets the path of this member's certificate: PEM, followed by any intermediate certificates, or PKCS#12.</summary>
     public string TlsCertificate { get; set; } = "";
 
-    /// <summary>The PEM file of its private key; empty: the key stands in <see cref="TlsCertificate"/>.</summary>
+    /// <summary>
+    /// Gets or sets the path of the private key (PEM). If it is empty, the key is read from <see cref="TlsCertificate"/>.
+    /// </summary>
     public string TlsKey { get; set; } = "";
 
-    /// <summary>The password of the key, or of the PKCS12 file.</summary>
+    /// <summary>Gets or sets the password of the private key or PKCS#12 file.</summary>
     public string TlsPassword { get; set; } = "";
 
     /// <summary>
-    /// The certificates of the authorities whose clients and members are believed, PEM or PKCS12; empty: those that the system knows.
+    /// Gets or sets the path of the trusted CA certificates (PEM or PKCS#12). If it is empty, the system trust store is used.
     /// </summary>
     public string TlsAuthority { get; set; } = "";
 
-    /// <summary>The password of a PKCS12 file of authorities.</summary>
+    /// <summary>Gets or sets the password of <see cref="TlsAuthority"/>, if that is a PKCS#12 file.</summary>
     public string TlsAuthorityPassword { get; set; } = "";
 
     /// <summary>
-    /// Whether clients show a certificate: none, want or need. Empty: need when <see cref="TlsAuthority"/> is given, else none.
+    /// Gets or sets whether clients must present a certificate: <c>none</c>, <c>want</c> or <c>need</c>. The default is <c>need</c> if
+    /// <see cref="TlsAuthority"/> is set, and <c>none</c> otherwise.
     /// </summary>
     public string TlsClients
     {
@@ -43,12 +46,12 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// false, or members speak TLS with each other, and each shows a certificate. true: of <see cref="TlsAuthority"/>. A file: of the
-    /// authority in it, so that no client's certificate makes a member.
+    /// Gets or sets whether members use mutual TLS with each other: <c>false</c> (the default), <c>true</c> to trust
+    /// <see cref="TlsAuthority"/>, or the path of a separate CA file, so that a client certificate is not accepted as a member's.
     /// </summary>
     public string TlsMembers { get; set; } = "false";
 
-    /// <summary>By what members know each other; null: they speak plainly.</summary>
+    /// <summary>The TLS files for connections between members, or null if those are not encrypted.</summary>
     internal TlsFiles? TlsFilesOfMembers => !SecuresMembers || TlsFiles is not { } files ? null
         : SettingValues.Flag(TlsMembers, out _) is null ? files : files with { Authority = TlsMembers };
 
@@ -58,14 +61,17 @@ public sealed partial class QuorateOptions
     internal bool HasClientPort => Protocol != RegisterMember.Protocol && !IsRingAlone;
 
     /// <summary>
-    /// The file of who may use typed primitives, and what (`quorate user add`); the same at every member. Empty: everybody, everything.
+    /// Gets or sets the path of the users file (see <c>quorate user add</c>), which controls access to typed primitives and must be the
+    /// same at every member. If it is empty, every client has all permissions.
     /// </summary>
     public string Users { get; set; } = "";
 
-    /// <summary>A file that gets a line of JSON for each change: who, what, name, outcome. Empty: nobody keeps it.</summary>
+    /// <summary>
+    /// Gets or sets the path of the audit log, which gets one JSON line per change. If it is empty, no audit log is kept.
+    /// </summary>
     public string AuditLog { get; set; } = "";
 
-    /// <summary>What the certificate is read from; null: there is none.</summary>
+    /// <summary>The TLS files, or null if no certificate is configured.</summary>
     internal TlsFiles? TlsFiles => TlsCertificate.Length == 0 ? null
         : new TlsFiles(TlsCertificate, TlsKey, TlsPassword, TlsAuthority, TlsAuthorityPassword);
 
@@ -76,7 +82,7 @@ public sealed partial class QuorateOptions
         _ => AskedCertificate.None,
     };
 
-    /// <summary>Where clients connect with TLS; null: nowhere.</summary>
+    /// <summary>Returns the listen address for TLS clients, or null if there is none.</summary>
     internal Address? SecureAddress()
     {
         if (SecureClientPort.Length == 0 || TlsCertificate.Length == 0) return null;
@@ -90,7 +96,8 @@ public sealed partial class QuorateOptions
         bool isPort = ushort.TryParse(SecureClientPort, NumberStyles.None, CultureInfo.InvariantCulture, out _);
         if (SecureClientPort.Length > 0 && !isPort && Address.Parse(SecureClientPort, out string reason) is null)
             return NoAddress("secureClientPort", SecureClientPort, "a port or HOST:PORT", reason);
-        if (Users.Length > 0 && Record.Length > 0) return Wrong("record", Record, "empty beside users: the flight recorder knows none");
+        if (Users.Length > 0 && Record.Length > 0)
+            return Wrong("record", Record, "empty when users is set: the flight recorder does not support users");
         if (!HasClientPort && Users.Length + AuditLog.Length > 0)
         {
             string kind = IsRingAlone ? $"totem={Totem}" : $"the protocol {Protocol}";
@@ -98,11 +105,11 @@ public sealed partial class QuorateOptions
                 : $"auditLog: not supported with {kind}: remove it";
         }
         bool membersToo = SecuresMembers;
-        if (membersToo && TlsCertificate.Length == 0) return "tlsMembers: members need a certificate each: name it with tlsCertificate";
+        if (membersToo && TlsCertificate.Length == 0) return "tlsMembers: each member needs a certificate: set tlsCertificate";
         if (membersToo && TlsFilesOfMembers is { Authority: "" })
-            return "tlsMembers: name the authority whose certificates are members' ones: with tlsAuthority, or here in the place of true";
+            return "tlsMembers: specify the CA of the members' certificates: set tlsAuthority, or set tlsMembers to the CA file";
         if (membersToo && Keys.Length > 0)
-            return $"tlsMembers: not with the protocol {Protocol}: its members seal their links with their own keys";
-        return TlsKey.Length > 0 && TlsCertificate.Length == 0 ? "tlsKey: a key needs its certificate: name it with tlsCertificate" : null;
+            return $"tlsMembers: not supported with the protocol {Protocol}, whose members authenticate links with their own keys";
+        return TlsKey.Length > 0 && TlsCertificate.Length == 0 ? "tlsKey: a key needs its certificate: set tlsCertificate" : null;
     }
 }

@@ -6,41 +6,49 @@ using Quorate.Runtime.Registers;
 namespace Quorate;
 
 /// <summary>
-/// Everything that a member may be told. Each property is a setting in a file, in the environment and on the command line, too (<see
-/// cref="Settings"/>).
+/// Configures a member. Every settable property can also be set in a file, in the environment or on the command line (see
+/// <see cref="Settings"/>).
 /// </summary>
 public sealed partial class QuorateOptions
 {
     private string _protocol = "raft", _httpChanges = "operator", _quorums = "majority", _election = "fast", _totem = "log",
         _storage = "disk", _fourLetterWords = "", _logLevel = "info", _logFormat = "text";
 
-    /// <summary>This member's number in its cluster, 1 to 254.</summary>
+    /// <summary>Gets or sets this member's ID in its cluster, from 1 to 254. The default is 1.</summary>
     public int Id { get; set; } = 1;
 
     /// <summary>
-    /// 1=HOST:PORT,2=HOST:PORT,...: every member of the cluster with the address where the others reach it. Empty: a cluster of one that
-    /// listens to nobody.
+    /// Gets or sets the ID and peer address of every member, as <c>1=HOST:PORT,2=HOST:PORT</c>. If it is empty, this member forms a
+    /// single-member cluster and does not listen for peers.
     /// </summary>
     public string Members { get; set; } = "";
 
-    /// <summary>HOST:PORT on which this member listens to the others; empty: what <see cref="Members"/> says of it.</summary>
+    /// <summary>
+    /// Gets or sets the HOST:PORT on which this member listens for other members. The default is its address in <see cref="Members"/>.
+    /// </summary>
     public string Peer { get; set; } = "";
 
-    /// <summary>The data directory: log, snapshots and identity.</summary>
+    /// <summary>Gets or sets the directory for the log, snapshots and member identity. The default is <c>quorate-data</c>.</summary>
     public string Data { get; set; } = "quorate-data";
 
-    /// <summary>HOST:PORT for ZooKeeper's clients; port 0 picks a free one.</summary>
+    /// <summary>
+    /// Gets or sets the HOST:PORT for ZooKeeper and .NET clients. Port 0 picks a free port. The default is <c>127.0.0.1:2181</c>.
+    /// </summary>
     public string ZooKeeper { get; set; } = "127.0.0.1:2181";
 
     /// <summary>
-    /// HOST:PORT where operators ask this member; the other members are told. `quorate serve` listens there (127.0.0.1:8080 unless told
-    /// otherwise). An application that embeds a member listens by itself. Empty or none: nowhere.
+    /// Gets or sets the HOST:PORT of this member's HTTP API, which is advertised to the other members. Empty or <c>none</c> means no
+    /// address.
     /// </summary>
+    /// <remarks>
+    /// <c>quorate serve</c> listens on this address, by default 127.0.0.1:8080. An application that embeds a member runs its own HTTP
+    /// server.
+    /// </remarks>
     public string Http { get; set; } = "";
 
     /// <summary>
-    /// Who may change the cluster over HTTP. anyone: who reaches the port, as with `quorate serve`, whose port is the operators' own.
-    /// operator: who shows the content of operator.key in the data directory, or was authorized by the application (app.MapQuorate()).
+    /// Gets or sets who may make changes over HTTP. <c>operator</c> (the default) requires the content of operator.key from the data
+    /// directory, or authorization by the application. <c>anyone</c> allows every caller that can reach the port.
     /// </summary>
     public string HttpChanges
     {
@@ -49,9 +57,12 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// How decisions are made: one of <see cref="Protocols"/> (docs/protocols/compare.md helps to choose). All keep the same tree for the
-    /// same clients, but for caspaxos: registers over HTTP. A directory keeps to the one that it was formed with.
+    /// Gets or sets the replication protocol, one of <see cref="Protocols"/>. The default is <c>raft</c>. It is fixed once the data
+    /// directory is initialized.
     /// </summary>
+    /// <remarks>
+    /// All protocols serve the same clients, except <c>caspaxos</c>, which serves registers over HTTP. See docs/protocols/compare.md.
+    /// </remarks>
     public string Protocol
     {
         get => _protocol;
@@ -59,19 +70,25 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// The common keys file of a group in which members may lie (<see cref="KeysFile"/>): it names the members too. Needed by pbft, empty
-    /// with every other protocol.
+    /// Gets or sets the path of the shared keys file (<see cref="KeysFile"/>), which also lists the members. It is required for <c>pbft</c>
+    /// and must be empty for other protocols.
     /// </summary>
     public string Keys { get; set; } = "";
 
-    /// <summary>Whose votes decide, said when a cluster is formed: majority · weights:1=2,2=1,3=1 · zones:1=a,2=a,3=b · flexible:4/3 (so many elect, so many decide).</summary>
+    /// <summary>
+    /// Gets or sets the quorum rule, which is fixed when the cluster is created: <c>majority</c> (the default), <c>weights:1=2,2=1,3=1</c>,
+    /// <c>zones:1=a,2=a,3=b</c>, or <c>flexible:4/3</c> (the sizes of the election and write quorums).
+    /// </summary>
     public string Quorums
     {
         get => _quorums;
         set => _quorums = string.Join(',', SettingValues.Parts(value));
     }
 
-    /// <summary>How zab finds its leader: fast, leader or auth; the same at every member.</summary>
+    /// <summary>
+    /// Gets or sets ZAB's leader election algorithm: <c>fast</c> (the default), <c>leader</c> or <c>auth</c>. All members must use the same
+    /// one.
+    /// </summary>
     public string Election
     {
         get => _election;
@@ -79,29 +96,40 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// Milliseconds of silence after which a leader is replaced (raft, multi-paxos, zab); the same at every member. It must be several
-    /// times what a message
-    /// takes there and back: members in different regions need more than the default. Heartbeats come six times as often.
+    /// Gets or sets the milliseconds without contact after which the leader is replaced (raft, multi-paxos and zab). All members must use
+    /// the same value.
     /// </summary>
+    /// <remarks>
+    /// It must be several times the round-trip time, so members in different regions need more than the default. The leader sends six
+    /// heartbeats per timeout.
+    /// </remarks>
     public int ElectionTimeoutMs { get; set; } = (int)(Limits.ElectionTimeoutMicros / Instant.MicrosPerMilli);
 
-    /// <summary>Milliseconds that a quorum's proposal of a leader must stay the best before zab decides it.</summary>
+    /// <summary>
+    /// Gets or sets the milliseconds that ZAB waits for a better candidate after a quorum agrees on one. The default is 2.
+    /// </summary>
     public int ElectionWaitMs { get; set; } = 2;
 
     /// <summary>
-    /// What totem's ring carries: log (a durable one, with the tree on it), or nothing but messages: agreed delivers them in one order,
-    /// safe only when every member has them (docs/protocols/totem.md). Without a log the storage must be memory.
+    /// Gets or sets the Totem mode: <c>log</c> (the default) replicates a durable log with the znode tree, <c>agreed</c> only delivers
+    /// messages in a total order, and <c>safe</c> also waits until every member has a message.
     /// </summary>
+    /// <remarks>Without a log, <see cref="Storage"/> must be <c>memory</c>. See docs/protocols/totem.md.</remarks>
     public string Totem
     {
         get => _totem;
         set => _totem = SettingValues.Word(value, s_totems);
     }
 
-    /// <summary>Totem's ring alone: messages and configurations, and no ZooKeeper port.</summary>
+    /// <summary>
+    /// Gets a value indicating whether <see cref="Totem"/> selects a ring without a log, which delivers messages and has no client port.
+    /// </summary>
     public bool IsRingAlone => Totem != "log";
 
-    /// <summary>memory, mapped (survives the process, not the machine) or disk.</summary>
+    /// <summary>
+    /// Gets or sets the durability level: <c>disk</c> (the default) survives a machine crash, <c>mapped</c> survives a process crash, and
+    /// <c>memory</c> survives neither.
+    /// </summary>
     public string Storage
     {
         get => _storage;
@@ -109,26 +137,26 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// Form a new cluster when only a majority of the listed members is there (storage.md §6.2). It risks a second cluster of the others,
-    /// should they ever form without these. Only first formation asks it.
+    /// Gets or sets a value indicating whether a new cluster may bootstrap with only a majority of its members (storage.md §6.2). If the
+    /// remaining members ever bootstrap separately, there are two clusters. It has no effect on an existing cluster.
     /// </summary>
     public bool FormWithQuorum { get; set; }
 
-    /// <summary>Milliseconds: the unit of session time-outs.</summary>
+    /// <summary>Gets or sets the length of a tick in milliseconds, the base unit of session timeouts. The default is 2000.</summary>
     public int TickTime { get; set; } = 2000;
 
-    /// <summary>Milliseconds; -1: two ticks.</summary>
+    /// <summary>Gets or sets the minimum session timeout in milliseconds. The default, -1, means 2 ticks.</summary>
     public int MinSessionTimeout { get; set; } = -1;
 
-    /// <summary>Milliseconds; -1: twenty ticks.</summary>
+    /// <summary>Gets or sets the maximum session timeout in milliseconds. The default, -1, means 20 ticks.</summary>
     public int MaxSessionTimeout { get; set; } = -1;
 
-    /// <summary>Connections that one address may have; 0 or less: any number.</summary>
+    /// <summary>Gets or sets the maximum number of connections per client IP address. Zero (the default) or less means no limit.</summary>
     public int MaxClientCnxns { get; set; }
 
     /// <summary>
-    /// Four-letter words that are answered, separated by commas; * for all. Empty: all, but without wchc, wchp, crst and srst when other
-    /// machines reach the client port.
+    /// Gets or sets the enabled four-letter words, separated by commas, or <c>*</c> for all. By default all are enabled, except wchc, wchp,
+    /// crst and srst if other machines can reach the client port.
     /// </summary>
     public string FourLetterWords
     {
@@ -137,77 +165,87 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// Bytes of the largest request: 1048575 as in ZooKeeper, and up to 4186112. Clients need the same value to read such a node.
+    /// Gets or sets the maximum request size in bytes, up to 4186112. The default is 1048575, as in ZooKeeper. Clients need the same value
+    /// to read larger nodes.
     /// </summary>
     public int JuteMaxBuffer { get; set; } = Limits.MaxRequestBytes;
 
-    /// <summary>user:BASE64 of the digest identity that no access list binds; empty: there is none.</summary>
+    /// <summary>
+    /// Gets or sets the digest identity (<c>user:BASE64</c>) of the superuser, which bypasses all ACLs. By default there is none.
+    /// </summary>
     public string SuperDigest { get; set; } = "";
 
-    /// <summary>Whether container and TTL nodes may be made.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether clients may create container and TTL nodes. The default is <see langword="true"/>.
+    /// </summary>
     public bool ExtendedTypesEnabled { get; set; } = true;
 
-    /// <summary>Milliseconds between two looks for container and TTL nodes that are due.</summary>
+    /// <summary>Gets or sets the milliseconds between checks for expired container and TTL nodes. The default is 60000.</summary>
     public int ContainerCheckIntervalMs { get; set; } = 60_000;
 
-    /// <summary>Container and TTL nodes that go in a minute at most.</summary>
+    /// <summary>Gets or sets the maximum number of container and TTL nodes deleted per minute. The default is 10000.</summary>
     public int ContainerMaxPerMinute { get; set; } = 10_000;
 
-    /// <summary>Milliseconds after its last change in which a container has to get a child, or it goes; 0: it stays.</summary>
+    /// <summary>
+    /// Gets or sets the milliseconds after its last change until a container that never had a child is deleted. The default, 0, means
+    /// never.
+    /// </summary>
     public long ContainerMaxNeverUsedIntervalMs { get; set; }
 
-    /// <summary>Refuses writes that would exceed the hard limit of a quota. Without it quotas are counted only.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether writes that exceed a quota's hard limit are rejected. By default usage is only counted.
+    /// </summary>
     public bool EnforceQuota { get; set; }
 
-    /// <summary>Bytes of one file of the log; at least four times the largest entry and a checkpoint record.</summary>
+    /// <summary>
+    /// Gets or sets the size of each log segment file in bytes. It must hold four entries of the maximum size and a checkpoint record.
+    /// </summary>
     public int SegmentBytes { get; set; } = Limits.SegmentBytes;
 
-    /// <summary>Bytes of log after which a snapshot is made.</summary>
+    /// <summary>Gets or sets the number of bytes written to the log before a snapshot is taken.</summary>
     public long SnapshotDueBytes { get; set; } = Limits.SnapshotDueBytes;
 
-    /// <summary>Where the flight recorder keeps what this member hears, so that an incident can be run again; empty: nowhere.</summary>
+    /// <summary>
+    /// Gets or sets the directory in which the flight recorder stores this member's inputs for replay. If it is empty, nothing is recorded.
+    /// </summary>
     public string Record { get; set; } = "";
 
-    /// <summary>Bytes that a record takes at most: the oldest segments go.</summary>
+    /// <summary>Gets or sets the maximum size of the recording in bytes. Older segments are deleted. The default is 1 GiB.</summary>
     public long RecordSize { get; set; } = 1024L * 1024 * 1024;
 
-    /// <summary>
-    /// The file of the key that seals a record; empty: record.key in <see cref="Data"/>, beside the secrets that it protects.
-    /// </summary>
+    /// <summary>Gets or sets the path of the key that encrypts the recording. The default is record.key in <see cref="Data"/>.</summary>
     public string RecordKey { get; set; } = "";
 
-    /// <summary>
-    /// Of `quorate serve`: the least important lines that its log has. An embedded member logs through the application's ILogger, which has
-    /// levels of its own.
-    /// </summary>
+    /// <summary>The minimum log level of <c>quorate serve</c>. An embedded member uses the levels of the application's logger.</summary>
     internal string LogLevel
     {
         get => _logLevel;
         set => _logLevel = SettingValues.Level(value, s_logLevels);
     }
 
-    /// <summary>Of `quorate serve`: text or json.</summary>
+    /// <summary>The log format of <c>quorate serve</c>: text or json.</summary>
     internal string LogFormat
     {
         get => _logFormat;
         set => _logFormat = SettingValues.Word(value, s_logFormats);
     }
 
-    /// <summary>Of `quorate serve`: the file that gets the process's id; empty: none.</summary>
+    /// <summary>The file to which <c>quorate serve</c> writes its process ID; empty for none.</summary>
     internal string PidFile { get; set; } = "";
 
-    /// <summary>What is to be said about how these options were given; the member logs it when it starts.</summary>
+    /// <summary>Notices about how these options were specified. The member logs them at startup.</summary>
     internal IReadOnlyList<SettingNotice> Notices { get; set; } = [];
 
-    /// <summary>Every protocol that a member can be given.</summary>
+    /// <summary>Gets the names of all supported protocols.</summary>
     public static IReadOnlyList<string> Protocols { get; } = [.. GroupProtocol.Names, RegisterMember.Protocol];
 
-    /// <summary>
-    /// The members, sorted by id; a cluster of one without an address when none are listed. Call after <see cref="Check"/>.
-    /// </summary>
+    /// <summary>Parses <see cref="Members"/>. Call <see cref="Check"/> first.</summary>
+    /// <returns>
+    /// The members in ID order; this member alone, without an address, if none are listed; or an empty list if the setting is invalid.
+    /// </returns>
     public IReadOnlyList<(byte Id, string Address)> ParseMembers() => TryParseMembers(Members, out var members) is null ? members : [];
 
-    /// <summary>What the protocol is told.</summary>
+    /// <summary>Returns the options for the protocol core.</summary>
     internal AgreementOptions Agreement() => new()
     {
         Election = Enum.TryParse<ElectionKind>(Election, ignoreCase: true, out var kind) ? kind : ElectionKind.Fast,
@@ -231,11 +269,11 @@ public sealed partial class QuorateOptions
                 return $"'{part}' is not ID=HOST:PORT with an id from 1 to 254";
             string address = part[(equals + 1)..];
             if (Address.Parse(address, out string reason) is not { } parsed) return $"'{part}': {reason}";
-            if (parsed.Port == 0) return $"'{part}': a member needs a port of its own";
+            if (parsed.Port == 0) return $"'{part}': a member needs a fixed port, not 0";
             foreach (var other in members)
             {
-                if (other.Id == id) return $"id {id.ToString(CultureInfo.InvariantCulture)} is there twice in {text}";
-                if (other.Address == address) return $"the address {address} is there twice in {text}";
+                if (other.Id == id) return $"id {id.ToString(CultureInfo.InvariantCulture)} appears twice in {text}";
+                if (other.Address == address) return $"the address {address} appears twice in {text}";
             }
             members.Add((id, address));
         }

@@ -14,7 +14,7 @@ internal static class SecuritySettings
         "auditLog" => "no audit log is kept",
         "secureClientPort" => "there is no port for clients with TLS",
         "tlsCertificate" => "this member does not use TLS",
-        "tlsAuthority" => "clients need no certificate of your own authority",
+        "tlsAuthority" => "clients do not need a certificate from your own CA",
         "tlsClients" => "clients need a certificate only if tlsAuthority is set",
         "tlsMembers" => "links between members are not encrypted",
         _ => null,
@@ -29,8 +29,8 @@ internal static class SecuritySettings
         bool securesMembers = options.TlsFilesOfMembers is not null;
         if (options.SecureClientPort.Length > 0 && !hasSecurePort)
         {
-            yield return "secureClientPort: there is no port with TLS, since " + (options.HasClientPort
-                ? "no certificate is named: name one with tlsCertificate" : "this kind of member serves clients only over HTTP");
+            yield return "secureClientPort: no TLS port is opened, because " + (options.HasClientPort
+                ? "no certificate is configured: set tlsCertificate" : "this kind of member serves clients only over HTTP");
         }
         if (hasCertificate && !hasSecurePort && !hasHttps && !securesMembers)
             yield return "tlsCertificate: nothing is encrypted, because no port uses it: set secureClientPort, tlsMembers or HTTPS";

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate;
 
-/// <summary>What a setting's number counts, and so which units people write behind it.</summary>
+/// <summary>The dimension of a numeric setting, which determines the unit suffixes that it accepts.</summary>
 internal enum SettingUnit : byte
 {
     None,
@@ -13,12 +13,12 @@ internal enum SettingUnit : byte
 }
 
 /// <summary>
-/// Values as people type them: blanks and quotes around them, True and yes, 2s and 64MiB. What could mean two things is refused with what
-/// to write instead. Each method returns why the text is no such value, or null.
+/// Parses setting values leniently: surrounding spaces and quotes, True and yes, 2s and 64MiB. Ambiguous values are rejected with a
+/// suggestion. Methods with an out parameter return an error, or null on success.
 /// </summary>
 internal static partial class SettingValues
 {
-    /// <summary>Without blanks around it, and without the quotes that `docker run --env-file` and cmd.exe leave in place.</summary>
+    /// <summary>Removes surrounding spaces, and the quotes that <c>docker run --env-file</c> and cmd.exe leave in place.</summary>
     public static string Plain(string text)
     {
         text = text.Trim();
@@ -33,8 +33,7 @@ internal static partial class SettingValues
     }
 
     /// <summary>
-    /// The one of these that has the same letters and digits, whatever their case and what stands between them; else the text as it is, for
-    /// a check to refuse.
+    /// Returns the allowed value that matches, ignoring case and punctuation. Otherwise returns the text, which validation rejects later.
     /// </summary>
     public static string Word(string text, IEnumerable<string> allowed)
     {
@@ -42,7 +41,7 @@ internal static partial class SettingValues
         return allowed.FirstOrDefault(a => Letters(a) == letters) ?? plain;
     }
 
-    /// <summary>A level of the log, also by the names that .NET has for it.</summary>
+    /// <summary>Normalizes a log level, also accepting the .NET names.</summary>
     public static string Level(string text, IEnumerable<string> allowed) => Letters(Plain(text)) switch
     {
         "trace" or "verbose" => "debug",
@@ -52,7 +51,9 @@ internal static partial class SettingValues
         _ => Word(text, allowed),
     };
 
-    /// <summary>Letters and digits in lower case: jute.maxbuffer, JuteMaxBuffer and JUTE_MAXBUFFER are one name.</summary>
+    /// <summary>
+    /// Keeps only letters and digits, in lowercase, so that jute.maxbuffer, JuteMaxBuffer and JUTE_MAXBUFFER compare equal.
+    /// </summary>
     public static string Letters(string text)
     {
         var letters = new StringBuilder(text.Length);
@@ -61,7 +62,7 @@ internal static partial class SettingValues
         return letters.ToString();
     }
 
-    /// <summary>A list without blanks, empty parts and what people put between parts beside a comma: semicolons and new lines.</summary>
+    /// <summary>Splits a list at commas, semicolons and white space, and drops empty items.</summary>
     public static string[] Parts(string text) =>
         AroundEquals().Replace(Plain(text), "=").Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
@@ -100,7 +101,7 @@ internal static partial class SettingValues
         if (unit == SettingUnit.Millis)
         {
             factor = Durations.MillisOf(name) ?? 0;
-            return factor > 0 ? null : "has a unit that is none of ms, s, m, min, h and d";
+            return factor > 0 ? null : "has an unknown unit: use ms, s, m, min, h or d";
         }
         if (unit == SettingUnit.None) return "is not a number";
         factor = lower switch
@@ -115,16 +116,17 @@ internal static partial class SettingValues
         if (factor > 0) return null;
         int power = "kmgt".IndexOf(lower[0], StringComparison.Ordinal) + 1;
         if (power == 0 || lower.Length > 2 || (lower.Length == 2 && lower[1] != 'b'))
-            return "has a unit that is none of B, KiB, MiB and GiB";
+            return "has an unknown unit: use B, KiB, MiB or GiB";
         string zeros = string.Concat(Enumerable.Repeat("000", power));
-        return $"may count in steps of 1000 or of 1024: write {digits}{char.ToUpperInvariant(lower[0])}iB or {digits}{zeros}";
+        return $"has an ambiguous unit (1000 or 1024): write {digits}{char.ToUpperInvariant(lower[0])}iB or {digits}{zeros}";
     }
 
     [GeneratedRegex(@"\s*=\s*")]
     private static partial Regex AroundEquals();
 
     /// <summary>
-    /// .0 is what spreadsheets and scripts put behind whole numbers. 2.000 is not read: it is two to some and two thousand to others.
+    /// Accepts the ".0" that spreadsheets and scripts append to integers. Rejects 2.000, which means two or two thousand depending on
+    /// locale.
     /// </summary>
     [GeneratedRegex(@"^(?<digits>[+-]?[0-9]+(_[0-9]+)*)(\.0)?\s*(?<unit>[A-Za-z]*)$")]
     private static partial Regex WithUnit();

@@ -2,153 +2,166 @@ using System.Globalization;
 
 namespace Quorate;
 
-/// <summary>A setting: its name everywhere, what it is for, and how a text becomes its value.</summary>
-/// <param name="Name">The key in a file, after --set, and (upper case, QUORATE_ before it) in the environment. Where ZooKeeper has the setting, the name is ZooKeeper's.</param>
-/// <param name="Value">What to write for its value.</param>
-/// <param name="About">One line.</param>
-/// <param name="Put">Sets it; returns why it cannot, or null.</param>
-/// <param name="Get">Its present value as text.</param>
+/// <summary>Describes a member setting and converts its value to and from text.</summary>
+/// <param name="Name">The key in a file or after <c>--set</c>. Settings that ZooKeeper also has use ZooKeeper's name.</param>
+/// <param name="Value">The syntax of the value, as shown in help.</param>
+/// <param name="About">A one-line description.</param>
+/// <param name="Put">Parses and assigns a value. Returns an error, or <see langword="null"/> on success.</param>
+/// <param name="Get">Returns the current value as text.</param>
 public sealed record Setting(string Name, string Value, string About, Func<QuorateOptions, string, string?> Put, Func<QuorateOptions, string> Get)
 {
-    /// <summary>QUORATE_TICKTIME for tickTime, QUORATE_JUTE_MAXBUFFER for jute.maxbuffer.</summary>
+    /// <summary>Gets the name of the environment variable, such as QUORATE_JUTE_MAXBUFFER for jute.maxbuffer.</summary>
     public string EnvironmentName => EnvironmentNameOf(Name);
 
-    /// <summary>Another name for it: that of the property in .NET, or ZooKeeper's, where it has other letters.</summary>
+    /// <summary>An alternative name: the .NET property's or ZooKeeper's, if it differs by more than case and punctuation.</summary>
     internal string Alias { get; init; } = "";
 
-    /// <summary>It is about the process of `quorate serve`; an application that embeds a member has its own way.</summary>
+    /// <summary>Whether the setting applies only to <c>quorate serve</c>, and not to embedded members.</summary>
     internal bool OfServe { get; init; }
 
-    /// <summary>Its value is nobody's business on a screen.</summary>
+    /// <summary>Whether the value must never be displayed.</summary>
     internal bool IsSecret { get; init; }
 
     /// <summary>Returns the value for a message or a listing; a secret is only reported as given.</summary>
     internal string Show(QuorateOptions options) => IsSecret && Get(options).Length > 0 ? "(given)" : Get(options);
 
+    /// <summary>Returns the name of the environment variable for the specified setting name.</summary>
     public static string EnvironmentNameOf(string name) => "QUORATE_" + name.ToUpperInvariant().Replace('.', '_').Replace('-', '_');
 }
 
-/// <summary>Every setting of a member. Flags, environment, files, --set and .NET's configuration all read this table.</summary>
+/// <summary>
+/// Lists every member setting. Flags, environment variables, files, <c>--set</c> and .NET configuration all use this table.
+/// </summary>
 public static class Settings
 {
     private const string Members = "ID=HOST:PORT,...";
 
+    /// <summary>Gets all settings, in the order in which they are documented.</summary>
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Number("id", "N", "this member's number in its cluster, 1 to 254", (o, v) => o.Id = v, o => o.Id),
-        Text("members", Members, "every member with the address where the others reach it; none: a cluster of one",
+        Number("id", "N", "this member's ID in its cluster, 1 to 254", (o, v) => o.Id = v, o => o.Id),
+        Text("members", Members, "the ID and peer address of every member; empty: a single-member cluster",
             (o, v) => o.Members = v, o => o.Members),
-        Text("peer", "HOST:PORT", "where this member listens to the others; default: its own address in members",
+        Text("peer", "HOST:PORT", "the listen address for other members; default: this member's address in members",
             (o, v) => o.Peer = v, o => o.Peer),
-        Text("data", "DIR", "the data directory: log, snapshots and identity",
+        Text("data", "DIR", "the directory for the log, snapshots and member identity",
             (o, v) => o.Data = v, o => o.Data) with { Alias = "dataDir" },
-        Text("zookeeper", "HOST:PORT", "where ZooKeeper's clients connect; port 0 picks a free one",
+        Text("zookeeper", "HOST:PORT", "the listen address for ZooKeeper and .NET clients; port 0 picks a free port",
             (o, v) => o.ZooKeeper = v, o => o.ZooKeeper),
-        Text("secureClientPort", "PORT|HOST:PORT", "where clients connect with TLS; a port alone: on the host of zookeeper",
+        Text("secureClientPort", "PORT|HOST:PORT", "the listen address for TLS clients; a bare port uses the host of zookeeper",
             (o, v) => o.SecureClientPort = v, o => o.SecureClientPort),
-        Text("tlsCertificate", "FILE", "this member's certificate, PEM or PKCS12",
+        Text("tlsCertificate", "FILE", "this member's certificate (PEM or PKCS#12)",
             (o, v) => o.TlsCertificate = v, o => o.TlsCertificate) with { Alias = "ssl.keyStore.location" },
-        Text("tlsKey", "FILE", "its private key, PEM; default: it stands in tlsCertificate", (o, v) => o.TlsKey = v, o => o.TlsKey),
-        Text("tlsPassword", "PASSWORD", "the password of the key, or of the PKCS12 file",
+        Text("tlsKey", "FILE", "the certificate's private key (PEM); default: read from tlsCertificate",
+            (o, v) => o.TlsKey = v, o => o.TlsKey),
+        Text("tlsPassword", "PASSWORD", "the password of the private key or PKCS#12 file",
             (o, v) => o.TlsPassword = v, o => o.TlsPassword) with { Alias = "ssl.keyStore.password", IsSecret = true },
-        Text("tlsAuthority", "FILE", "whose certificates are believed, PEM or PKCS12; default: those that the system knows",
+        Text("tlsAuthority", "FILE", "trusted CA certificates (PEM or PKCS#12); default: the system trust store",
             (o, v) => o.TlsAuthority = v, o => o.TlsAuthority) with { Alias = "ssl.trustStore.location" },
-        Text("tlsAuthorityPassword", "PASSWORD", "the password of a PKCS12 file of authorities",
+        Text("tlsAuthorityPassword", "PASSWORD", "the password of tlsAuthority, if it is a PKCS#12 file",
             (o, v) => o.TlsAuthorityPassword = v, o => o.TlsAuthorityPassword) with { Alias = "ssl.trustStore.password", IsSecret = true },
-        Text("tlsClients", "none|want|need", "whether clients show a certificate; default: need when tlsAuthority is given, else none",
+        Text("tlsClients", "none|want|need",
+            "whether clients must present a certificate; default: need if tlsAuthority is set, otherwise none",
             (o, v) => o.TlsClients = v, o => o.TlsClients) with { Alias = "ssl.clientAuth" },
         Text("tlsMembers", "false|true|FILE",
-            "members speak TLS with each other, too; FILE: the authority of their certificates, when it is another one",
+            "use mutual TLS between members; true: trust tlsAuthority; FILE: trust a separate CA for members",
             (o, v) => o.TlsMembers = v, o => o.TlsMembers) with { Alias = "sslQuorum" },
-        Text("users", "FILE", "who may use typed primitives, and which: lines of `quorate user add`; default: everybody, all",
+        Text("users", "FILE", "users and their permissions on typed primitives, from `quorate user add`; default: no access control",
             (o, v) => o.Users = v, o => o.Users),
-        Text("auditLog", "FILE", "a line of JSON for each change: who, what, name, outcome", (o, v) => o.AuditLog = v, o => o.AuditLog),
-        Text("http", "HOST:PORT|https://HOST:PORT|none", "where /health, /metrics and the commands are answered; none: nowhere",
+        Text("auditLog", "FILE", "the audit log: one JSON line per change, with user, operation, name and outcome",
+            (o, v) => o.AuditLog = v, o => o.AuditLog),
+        Text("http", "HOST:PORT|https://HOST:PORT|none", "the listen address for the HTTP API, /health and /metrics; none: disabled",
             (o, v) => o.Http = v, o => o.Http),
         Text("httpChanges", "anyone|operator",
-            "who may change the cluster over HTTP: anyone who reaches the port, or who shows operator.key of the data directory; " +
-            "with users it is operator, unless it is set",
+            "who may make changes over HTTP: any caller, or only callers that send operator.key from the data directory; " +
+            "defaults to operator if users is set",
             (o, v) => o.HttpChanges = v, o => o.HttpChanges),
-        Text("protocol", string.Join('|', QuorateOptions.Protocols), "how decisions are made", (o, v) => o.Protocol = v, o => o.Protocol),
-        Text("keys", "FILE", "pbft: the common keys file, with a line of `quorate keys new` for each member",
+        Text("protocol", string.Join('|', QuorateOptions.Protocols), "the replication protocol; fixed when the cluster is created",
+            (o, v) => o.Protocol = v, o => o.Protocol),
+        Text("keys", "FILE", "pbft: the shared keys file, with one line from `quorate keys new` per member",
             (o, v) => o.Keys = v, o => o.Keys),
         Text("quorums", "majority|...",
-            "whose votes decide, when a cluster is formed: weights:1=2,2=1,3=1 · zones:1=a,2=a,3=b · flexible:ELECT/DECIDE",
+            "the quorum rule, fixed when the cluster is created: weights:1=2,2=1,3=1 · zones:1=a,2=a,3=b · flexible:ELECT/DECIDE",
             (o, v) => o.Quorums = v, o => o.Quorums),
-        Millis("electionTimeoutMs", "silence after which a leader is replaced; more for members in different regions",
+        Millis("electionTimeoutMs", "milliseconds without contact before the leader is replaced; increase it across regions",
             (o, v) => o.ElectionTimeoutMs = v, o => o.ElectionTimeoutMs),
-        Text("election", "fast|leader|auth", "zab: how it finds its leader", (o, v) => o.Election = v, o => o.Election),
-        Millis("electionWaitMs", "zab: how long a quorum's proposal of a leader must stay the best",
+        Text("election", "fast|leader|auth", "zab: the leader election algorithm", (o, v) => o.Election = v, o => o.Election),
+        Millis("electionWaitMs", "zab: milliseconds to wait for a better candidate after a quorum agrees on one",
             (o, v) => o.ElectionWaitMs = v, o => o.ElectionWaitMs),
-        Text("totem", "log|agreed|safe", "totem: a log with the tree, or messages for everybody in one order and no log",
+        Text("totem", "log|agreed|safe", "totem: a replicated log with the znode tree, or ordered messages only (agreed or safe delivery)",
             (o, v) => o.Totem = v, o => o.Totem),
         Text("labels", "KEY=VALUE,...",
-            "what there is to say of this member: zone=a,rack=r3; replicas of partition groups stand in different zones, racks and hosts",
+            "this member's labels, such as zone=a,rack=r3; replicas of partition groups are spread across zones, racks and hosts",
             (o, v) => o.Labels = v, o => o.Labels) with { Alias = "label" },
-        Text("groups", "NAME=PARTITIONS[:PROTOCOL],...", "partition groups that are to exist: whoever leads makes those that are missing",
+        Text("groups", "NAME=PARTITIONS[:PROTOCOL],...", "partition groups that the leader creates if they do not exist",
             (o, v) => o.Groups = v, o => o.Groups),
-        Text("storage", "disk|mapped|memory", "what a write survives: the machine, the process, nothing",
+        Text("storage", "disk|mapped|memory", "durability: disk survives a machine crash, mapped a process crash, memory neither",
             (o, v) => o.Storage = v, o => o.Storage),
         Flag("formWithQuorum",
-            "form a new cluster when only a majority of members is there; should the others ever form without these, there are two",
+            "bootstrap a new cluster with only a majority of its members; risks a second cluster if the others bootstrap separately",
             (o, v) => o.FormWithQuorum = v, o => o.FormWithQuorum),
-        Millis("tickTime", "the unit of session time-outs", (o, v) => o.TickTime = v, o => o.TickTime),
-        Millis("minSessionTimeout", "the shortest session time-out; -1: two ticks",
+        Millis("tickTime", "the length of a tick in milliseconds, the base unit of session timeouts",
+            (o, v) => o.TickTime = v, o => o.TickTime),
+        Millis("minSessionTimeout", "the minimum session timeout in milliseconds; -1: 2 ticks",
             (o, v) => o.MinSessionTimeout = v, o => o.MinSessionTimeout),
-        Millis("maxSessionTimeout", "the longest session time-out; -1: twenty ticks",
+        Millis("maxSessionTimeout", "the maximum session timeout in milliseconds; -1: 20 ticks",
             (o, v) => o.MaxSessionTimeout = v, o => o.MaxSessionTimeout),
-        Number("maxClientCnxns", "N", "connections that one address may have; 0: any number",
+        Number("maxClientCnxns", "N", "the maximum number of connections per client IP address; 0: unlimited",
             (o, v) => o.MaxClientCnxns = v, o => o.MaxClientCnxns),
         Text("4lw.commands.whitelist", "WORDS|*",
-            "four-letter words that are answered; empty: all, but without wchc, wchp, crst and srst for other machines",
+            "the enabled four-letter words; empty: all, except wchc, wchp, crst and srst if other machines can reach the port",
             (o, v) => o.FourLetterWords = v, o => o.FourLetterWords) with { Alias = nameof(QuorateOptions.FourLetterWords) },
-        Bytes("jute.maxbuffer", "the largest request, up to 4186112; clients need the same value for nodes above 1 MiB",
+        Bytes("jute.maxbuffer", "the maximum request size in bytes, up to 4186112; clients need the same value for nodes above 1 MiB",
             (o, v) => o.JuteMaxBuffer = (int)v, o => o.JuteMaxBuffer),
-        Text("DigestAuthenticationProvider.superDigest", "USER:BASE64", "the digest identity that no access list binds",
+        Text("DigestAuthenticationProvider.superDigest", "USER:BASE64", "the superuser's digest identity, which bypasses all ACLs",
             (o, v) => o.SuperDigest = v, o => o.SuperDigest) with { Alias = nameof(QuorateOptions.SuperDigest), IsSecret = true },
-        Flag("extendedTypesEnabled", "container and TTL nodes may be made",
+        Flag("extendedTypesEnabled", "allow clients to create container and TTL nodes",
             (o, v) => o.ExtendedTypesEnabled = v, o => o.ExtendedTypesEnabled),
-        Millis("znode.container.checkIntervalMs", "how often container and TTL nodes that are due are looked for",
+        Millis("znode.container.checkIntervalMs", "milliseconds between checks for expired container and TTL nodes",
             (o, v) => o.ContainerCheckIntervalMs = v, o => o.ContainerCheckIntervalMs)
                 with { Alias = nameof(QuorateOptions.ContainerCheckIntervalMs) },
-        Number("znode.container.maxPerMinute", "N", "how many of them go in a minute",
+        Number("znode.container.maxPerMinute", "N", "the maximum number of container and TTL nodes deleted per minute",
             (o, v) => o.ContainerMaxPerMinute = v, o => o.ContainerMaxPerMinute)
                 with { Alias = nameof(QuorateOptions.ContainerMaxPerMinute) },
         Whole("znode.container.maxNeverUsedIntervalMs", "MS",
-            "a container that never had a child goes so long after its last change; 0: it stays",
+            "milliseconds after its last change until a container that never had a child is deleted; 0: never",
             SettingUnit.Millis, long.MaxValue, (o, v) => o.ContainerMaxNeverUsedIntervalMs = v, o => o.ContainerMaxNeverUsedIntervalMs)
                 with { Alias = nameof(QuorateOptions.ContainerMaxNeverUsedIntervalMs) },
-        Flag("enforceQuota", "refuse writes that would exceed a quota's hard limit", (o, v) => o.EnforceQuota = v, o => o.EnforceQuota),
-        Bytes("segmentBytes", "the size of one file of the log", (o, v) => o.SegmentBytes = (int)v, o => o.SegmentBytes),
-        Bytes("snapshotDueBytes", "how much log makes a snapshot due",
+        Flag("enforceQuota", "reject writes that would exceed a quota's hard limit", (o, v) => o.EnforceQuota = v, o => o.EnforceQuota),
+        Bytes("segmentBytes", "the size of each log segment file in bytes", (o, v) => o.SegmentBytes = (int)v, o => o.SegmentBytes),
+        Bytes("snapshotDueBytes", "bytes written to the log before a snapshot is taken",
             (o, v) => o.SnapshotDueBytes = v, o => o.SnapshotDueBytes, long.MaxValue),
-        Bytes("memoryBudget", "memory for data; above it, writes that add data are refused; 0: about 40% of what the process may use",
+        Bytes("memoryBudget", "bytes of memory for data; above it, writes that add data are rejected; 0: about 40% of the heap limit",
             (o, v) => o.MemoryBudget = v, o => o.MemoryBudget, long.MaxValue),
         Bytes("clientMemoryBudget",
-            "memory for watches, subscriptions, HTTP streams and client buffers; 0: 25% of what the process may use",
+            "bytes of memory for watches, subscriptions, HTTP streams and client buffers; 0: 25% of the heap limit",
             (o, v) => o.ClientMemoryBudget = v, o => o.ClientMemoryBudget, long.MaxValue),
-        Text("record", "DIR", "keep everything that this member hears, for `quorate replay`", (o, v) => o.Record = v, o => o.Record),
-        Bytes("recordSize", "how much of it is kept", (o, v) => o.RecordSize = v, o => o.RecordSize, long.MaxValue),
-        Text("recordKey", "FILE", "the key that seals it; default: record.key in the data directory",
+        Text("record", "DIR", "record all of this member's inputs in this directory, for `quorate replay`",
+            (o, v) => o.Record = v, o => o.Record),
+        Bytes("recordSize", "the maximum size of the recording in bytes; older segments are deleted",
+            (o, v) => o.RecordSize = v, o => o.RecordSize, long.MaxValue),
+        Text("recordKey", "FILE", "the key that encrypts the recording; default: record.key in the data directory",
             (o, v) => o.RecordKey = v, o => o.RecordKey),
-        Text("logLevel", "debug|info|warn|error", "the least important lines that the log has",
+        Text("logLevel", "debug|info|warn|error", "the minimum level of messages to log",
             (o, v) => o.LogLevel = v, o => o.LogLevel) with { OfServe = true },
-        Text("logFormat", "text|json", "json: one object a line, for programs that collect logs",
+        Text("logFormat", "text|json", "the log format; json writes one object per line, for log collectors",
             (o, v) => o.LogFormat = v, o => o.LogFormat) with { OfServe = true },
-        Text("pidFile", "FILE", "a file that gets this process's own id", (o, v) => o.PidFile = v, o => o.PidFile) with { OfServe = true },
+        Text("pidFile", "FILE", "the file to which the process ID is written",
+            (o, v) => o.PidFile = v, o => o.PidFile) with { OfServe = true },
     ];
 
-    /// <summary>
-    /// Null when there is none of that name. Case does not count, nor what stands between the letters: tickTime, TickTime and TICKTIME are
-    /// one name.
-    /// </summary>
+    /// <summary>Finds a setting by name, ignoring case, punctuation and the prefix <c>zookeeper.</c>.</summary>
+    /// <returns>The setting, or <see langword="null"/> if there is none with that name.</returns>
     public static Setting? Find(string name)
     {
         string letters = SettingValues.Letters(name), plain = SettingValues.Letters(ZooKeeperSettings.WithoutPrefix(name));
         return letters.Length == 0 ? null : All.FirstOrDefault(s => Is(s, letters)) ?? All.FirstOrDefault(s => Is(s, plain));
     }
 
-    /// <summary>The known name that looks most like this one, when one does.</summary>
+    /// <summary>Finds the known name that is most similar to a misspelled one.</summary>
+    /// <param name="name">The name as it was typed.</param>
+    /// <param name="known">The valid names.</param>
+    /// <returns>The closest name, or <see langword="null"/> if none is close enough.</returns>
     public static string? Nearest(string name, IEnumerable<string> known)
     {
         var (nearest, distance) = known.Select(k => (k, Distance(k.ToUpperInvariant(), name.ToUpperInvariant())))
@@ -195,7 +208,7 @@ public static class Settings
             return null;
         }, o => get(o) ? "true" : "false");
 
-    /// <summary>Levenshtein's.</summary>
+    /// <summary>Computes the Levenshtein distance.</summary>
     private static int Distance(string a, string b)
     {
         int[] row = [.. Enumerable.Range(0, b.Length + 1)];

@@ -2,37 +2,38 @@ using System.Globalization;
 
 namespace Quorate;
 
-/// <summary>A setting as somebody wrote it.</summary>
-/// <param name="Name">Its name, without what only the place needs (QUORATE_).</param>
-/// <param name="Value">Its value.</param>
-/// <param name="Source">The place, as a message names it: `--set`, `the environment`, `c.json line 3`.</param>
-/// <param name="Written">The name as it is written there, where that is another one.</param>
+/// <summary>A setting as the user wrote it.</summary>
+/// <param name="Name">The name, without a source-specific prefix such as QUORATE_.</param>
+/// <param name="Value">The unparsed value.</param>
+/// <param name="Source">The source, for messages: <c>--set</c>, <c>the environment</c>, <c>c.json line 3</c>.</param>
+/// <param name="Written">The name as written in the source, if it differs.</param>
 internal readonly record struct GivenSetting(string Name, string Value, string Source, string Written = "")
 {
     public string Shown => Written.Length > 0 ? Written : Name;
 }
 
-/// <summary>Something that is to be said about the settings, and does not keep a member from starting.</summary>
-/// <param name="Level">Of the log: 1 information, 2 warning.</param>
-/// <param name="Text">One line.</param>
+/// <summary>A message about the settings that does not prevent the member from starting.</summary>
+/// <param name="Level">The log level: 1 for information, 2 for a warning.</param>
+/// <param name="Text">The one-line message.</param>
 internal readonly record struct SettingNotice(int Level, string Text);
 
 /// <summary>
-/// The one way in for settings: puts what files, the environment, flags and .NET's configuration say into options. Layer by layer, and a
-/// later layer wins. Throws <see cref="QuorateConfigurationException"/> with one line that names the setting, its value and its place.
+/// Applies settings from files, the environment, flags and .NET configuration to options, in layers; a later layer wins. Errors are thrown
+/// as a <see cref="QuorateConfigurationException"/> that names the setting, its value and its source.
 /// </summary>
-/// <param name="options">What is filled.</param>
-/// <param name="embedded">The member lives in an application, and settings of `quorate serve` mean nothing.</param>
+/// <param name="options">The options to fill.</param>
+/// <param name="embedded">Whether the member is embedded, so that settings of <c>quorate serve</c> do not apply.</param>
 internal sealed class SettingsReader(QuorateOptions options, bool embedded = false)
 {
     private readonly List<(Setting Setting, GivenSetting Given)> _taken = [];
     private readonly List<SettingNotice> _notices = [];
     private readonly List<string> _needless = [], _encryption = [], _login = [], _revocation = [], _audit = [], _ofServe = [];
 
-    /// <summary>Settings of one rank: one of them given twice with two values is an error, since nobody could say which counts.</summary>
-    /// <param name="layer">They.</param>
-    /// <param name="isOurs">Everything in this layer is meant for us, so an unknown name is an error. In the environment it is a warning:
-    /// images and orchestrators put names there.</param>
+    /// <summary>Applies one layer. Two different values for a setting within a layer are an error.</summary>
+    /// <param name="layer">The settings.</param>
+    /// <param name="isOurs">
+    /// Whether an unknown name is an error. In the environment it is only a warning, because images and orchestrators add variables.
+    /// </param>
     public void Take(IEnumerable<GivenSetting> layer, bool isOurs = true)
     {
         int before = _taken.Count;
@@ -52,10 +53,10 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         }
     }
 
-    /// <summary>Somebody has set it, in any layer.</summary>
+    /// <summary>Returns whether any layer has specified the setting.</summary>
     public bool IsGiven(string name) => _taken.Exists(taken => taken.Setting.Name == name);
 
-    /// <summary>Something else that the member is to log about its settings.</summary>
+    /// <summary>Adds a warning for the member to log at startup.</summary>
     public void Add(string notice) => Say(2, notice);
 
     /// <summary>Warns of known settings that were written beside the section Quorate, where they have no effect.</summary>
@@ -65,24 +66,24 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             Say(2, $"{given.Shown} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
     }
 
-    /// <summary>Checks the whole. A refusal says where the value was written.</summary>
+    /// <summary>Validates the combined options. An error names the source of the invalid value.</summary>
     public void Check()
     {
         if (options.Check() is { } wrong) throw new QuorateConfigurationException(wrong + PlaceOf(wrong));
     }
 
-    /// <summary>Leaves in the options what is to be said about them: the member logs it.</summary>
+    /// <summary>Stores the notices in the options, for the member to log.</summary>
     public void Finish()
     {
         var members = _taken.LastOrDefault(t => t.Setting.Name == "members");
         if (members.Setting is not null && options.Members.Length + options.Keys.Length == 0)
-            Say(2, $"members is empty ({members.Given.Source}): this member is a cluster of its own");
+            Say(2, $"members is empty ({members.Given.Source}): this member forms a single-member cluster");
         Say(1, _needless, "of ZooKeeper: no effect here");
-        Say(2, _encryption, "of ZooKeeper: no effect here, and nothing is encrypted by it: docs/security.md says what is");
-        Say(2, _login, "of ZooKeeper: no effect here: clients log in by address or password only, and are served without either");
+        Say(2, _encryption, "of ZooKeeper: no effect here, and no encryption is enabled: see docs/security.md");
+        Say(2, _login, "of ZooKeeper: no effect here: only the ip and digest schemes are supported, and neither is required");
         Say(2, _revocation, "of ZooKeeper: no effect here: a revoked certificate is accepted until it expires (docs/security.md)");
         Say(2, _audit, "of ZooKeeper: no effect here: set auditLog=FILE to keep an audit log");
-        Say(1, _ofServe, "of `quorate serve`: no effect in an application, which has its own logging and its own way to start");
+        Say(1, _ofServe, "of `quorate serve`: no effect in an application, which controls its own logging and startup");
         options.Notices = [.. options.Notices, .. _notices];
     }
 
@@ -112,8 +113,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     }
 
     /// <summary>
-    /// members may be a list of ID=HOST:PORT, or an object of ID: HOST:PORT, and labels the same of KEY=VALUE. Both arrive here as names
-    /// behind a dot or a colon.
+    /// Combines dotted keys into one setting. Members may be a list of ID=HOST:PORT or an object of ID: HOST:PORT, and labels likewise.
     /// </summary>
     private static IEnumerable<GivenSetting> Join(string name, IEnumerable<GivenSetting> layer)
     {
@@ -135,8 +135,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             && (name != "members" || char.IsAsciiDigit(given[^1]));
 
     /// <summary>
-    /// `QUORATE_STORAGE=` is what a script or a template writes when it has no value. A flag that is empty was typed, and is judged as it
-    /// is. Otherwise an empty value replaces neither a default nor a security setting.
+    /// Returns whether an empty value is ignored. Scripts and templates write <c>QUORATE_STORAGE=</c> when they have no value, so it
+    /// replaces neither a default nor a security setting. An empty flag was typed deliberately and is applied.
     /// </summary>
     private bool IsLeftEmpty(Setting setting, in GivenSetting given)
     {
@@ -159,10 +159,10 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         var (first, second) = setting.IsSecret ? ("one value", "another") : ($"'{before.Value}'", $"'{given.Value}'");
         throw new QuorateConfigurationException(
             $"{given.Shown} is given twice: {first} ({before.Shown}, {before.Source}) "
-            + $"and {second} ({given.Shown}, {given.Source}); leave one of them");
+            + $"and {second} ({given.Shown}, {given.Source}); remove one of them");
     }
 
-    /// <summary>Where the value was written that a check refuses; nothing for flags, which the caller has before the eyes.</summary>
+    /// <summary>Returns the source of a rejected value, or an empty string for a flag, which the user has just typed.</summary>
     private string PlaceOf(string wrong)
     {
         string name = wrong.Split(':')[0];

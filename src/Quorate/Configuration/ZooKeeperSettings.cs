@@ -2,22 +2,22 @@ using System.Text.RegularExpressions;
 
 namespace Quorate;
 
-/// <summary>What a name that is ZooKeeper's means here.</summary>
+/// <summary>Classifies a ZooKeeper setting that has no effect in Quorate.</summary>
 internal enum ZooKeeperSetting : byte
 {
-    /// <summary>It is none of ZooKeeper's: a typo, perhaps.</summary>
+    /// <summary>Not a ZooKeeper setting; possibly a typo.</summary>
     Unknown,
 
-    /// <summary>It tunes a part that Quorate does not have, or that tunes itself.</summary>
+    /// <summary>Tunes a component that Quorate does not have, or that tunes itself.</summary>
     Needless,
 
-    /// <summary>It asks for encryption in a way that there is not.</summary>
+    /// <summary>Requests an unsupported form of encryption.</summary>
     Encryption,
 
-    /// <summary>It asks for a way of logging in that there is not.</summary>
+    /// <summary>Requests an unsupported form of authentication.</summary>
     Login,
 
-    /// <summary>It asks for a check of revoked certificates, which is not made.</summary>
+    /// <summary>Requests certificate revocation checks, which are not supported.</summary>
     Revocation,
 
     /// <summary>It asks for ZooKeeper's audit log; the setting here is auditLog.</summary>
@@ -25,9 +25,8 @@ internal enum ZooKeeperSetting : byte
 }
 
 /// <summary>
-/// Settings of ZooKeeper 3.9 that have no effect here: those of its administrator's guide, of its sample files and of its start scripts,
-/// with or without the prefix `zookeeper.`. They are accepted with a line that says so. The few that have another name here are refused
-/// with that name.
+/// Lists the ZooKeeper 3.9 settings that have no effect in Quorate, from its administrator's guide, sample files and start scripts. They
+/// are accepted, with or without the prefix <c>zookeeper.</c>, and logged. The few that have an equivalent are rejected with its name.
 /// </summary>
 internal static partial class ZooKeeperSettings
 {
@@ -96,7 +95,7 @@ internal static partial class ZooKeeperSettings
         quorum.auth.server.loginContext quorum.auth.kerberos.servicePrincipal
         """);
 
-    /// <summary>All of them, for who looks for the nearest one to a typo.</summary>
+    /// <summary>All names, for suggesting corrections of typos.</summary>
     public static IEnumerable<string> All => s_needless.Concat(s_encryption).Concat(s_login);
 
     public static ZooKeeperSetting Find(string name)
@@ -111,7 +110,7 @@ internal static partial class ZooKeeperSettings
             : ZooKeeperSetting.Unknown;
     }
 
-    /// <summary>What to write in the place of a setting that is another one here; null for every other name.</summary>
+    /// <summary>Returns advice if the setting has an equivalent in Quorate; otherwise null.</summary>
     public static string? Instead(string name)
     {
         string plain = WithoutPrefix(name);
@@ -126,7 +125,7 @@ internal static partial class ZooKeeperSettings
         };
     }
 
-    /// <summary>Java's system properties have it, the file has not.</summary>
+    /// <summary>Removes the prefix <c>zookeeper.</c>, which Java system properties have and zoo.cfg does not.</summary>
     public static string WithoutPrefix(string name)
     {
         const string prefix = "zookeeper";

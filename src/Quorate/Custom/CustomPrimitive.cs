@@ -3,33 +3,44 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate;
 
 /// <summary>
-/// Your own primitive, registered at embedded members by services.AddQuoratePrimitive(kind, ...). It runs at the leader only: what it
-/// writes is replicated, and not its code. So a new build of it can be rolled out one member at a time.
+/// The base class for application-defined primitives. Register one at embedded members with <c>services.AddQuoratePrimitive(kind, ...)</c>.
 /// </summary>
+/// <typeparam name="TRequest">The request type.</typeparam>
+/// <typeparam name="TAnswer">The response type.</typeparam>
+/// <remarks>
+/// The code runs only at the leader, and only its writes are replicated, so a new version can be rolled out one member at a time.
+/// </remarks>
 [Experimental("QUORATE001")]
 public abstract class CustomPrimitive<TRequest, TAnswer>
 {
-    /// <summary>
-    /// Reads and writes rows, and answers. Everything that it wrote happens at once; when it throws, nothing does. The cluster waits for
-    /// it: it may take a tenth of a second, and calls nobody.
-    /// </summary>
+    /// <summary>Handles a request by reading and writing rows. The writes apply atomically, or not at all if the method throws.</summary>
+    /// <param name="request">The client's request.</param>
+    /// <param name="rows">The primitive's rows, which are valid only during this call.</param>
+    /// <returns>The response for the client.</returns>
+    /// <remarks>The cluster waits for this method. It must return within 100 ms and must not perform I/O.</remarks>
     public abstract TAnswer Answer(TRequest request, CustomRows rows);
 }
 
-/// <summary>The rows of one of your primitives, in the order of their keys. Values are JSON; byte[] stays as it is.</summary>
+/// <summary>
+/// Provides access to the rows of a custom primitive, ordered by key. Values are stored as JSON, except byte arrays, which are stored as
+/// is.
+/// </summary>
 [Experimental("QUORATE001")]
 public abstract class CustomRows
 {
-    /// <summary>The same for everything in one request, and never earlier than before.</summary>
+    /// <summary>Gets the time of the request. It is constant during a request and never decreases between requests.</summary>
     public virtual DateTimeOffset Now => throw new NotSupportedException();
 
-    /// <summary>Null, or a type's default: there is none.</summary>
+    /// <summary>Gets the value of the row with the specified key.</summary>
+    /// <returns>The value, or the default of <typeparamref name="T"/> if the row does not exist.</returns>
     public virtual T? Get<T>(string key) => throw new NotSupportedException();
 
+    /// <summary>Creates or replaces the row with the specified key.</summary>
     public virtual void Set<T>(string key, T value) => throw new NotSupportedException();
 
+    /// <summary>Removes the row with the specified key, if it exists.</summary>
     public virtual void Remove(string key) => throw new NotSupportedException();
 
-    /// <summary>All whose keys begin so, one after the other: rows may be changed meanwhile.</summary>
+    /// <summary>Enumerates the rows whose keys start with the prefix, in key order. Rows may be changed during the enumeration.</summary>
     public virtual IEnumerable<KeyValuePair<string, T>> Read<T>(string prefix) => throw new NotSupportedException();
 }

@@ -4,7 +4,7 @@ using Quorate.Primitives;
 
 namespace Quorate.Custom;
 
-/// <summary>A user's primitive as it is registered.</summary>
+/// <summary>The registration of a custom primitive under a kind name.</summary>
 internal abstract class OwnKind(string name)
 {
     public string Name => name;
@@ -14,24 +14,25 @@ internal abstract class OwnKind(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(kind);
         ArgumentNullException.ThrowIfNull(primitive);
-        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("a kind has no slash", nameof(kind));
+        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("The kind must not contain a slash.", nameof(kind));
         return new OwnKind<TRequest, TAnswer>(kind, primitive);
     }
 
-    /// <summary>For one member.</summary>
+    /// <summary>Creates the function for one member.</summary>
     public abstract OwnFunction Function();
 
-    /// <summary>Throws an <see cref="ArgumentException"/> when a kind is there twice.</summary>
+    /// <summary>Creates the functions by kind. Throws <see cref="ArgumentException"/> if a kind is registered twice.</summary>
     public static Dictionary<string, OwnFunction> Functions(IEnumerable<OwnKind> kinds)
     {
         var functions = new Dictionary<string, OwnFunction>(StringComparer.Ordinal);
         foreach (var kind in kinds)
             if (!functions.TryAdd(kind.Name, kind.Function()))
-                throw new ArgumentException($"the primitive \"{kind.Name}\" is registered twice");
+                throw new ArgumentException($"The primitive \"{kind.Name}\" is registered twice.");
         return functions;
     }
 }
 
+/// <summary>Adapts a typed custom primitive to the row store: serializes requests and responses, and enforces the time limit.</summary>
 [Experimental("QUORATE001")]
 internal sealed class OwnKind<TRequest, TAnswer>(string name, CustomPrimitive<TRequest, TAnswer> primitive) : OwnKind(name)
 {
@@ -55,7 +56,7 @@ internal sealed class OwnKind<TRequest, TAnswer>(string name, CustomPrimitive<TR
             }
             catch (Exception failed)
             {
-                failure = ExceptionDispatchInfo.Capture(failed); // thrown again where the member waits
+                failure = ExceptionDispatchInfo.Capture(failed); // rethrown on the event loop
             }
         });
         seen.End();

@@ -6,8 +6,7 @@ using Quorate.Primitives;
 namespace Quorate.Custom;
 
 /// <summary>
-/// The rows that a user's function sees. It runs on a thread of its own; when the member waits for it no longer, it reaches nothing any
-/// more.
+/// The rows that a custom primitive sees. The primitive runs on its own thread, and loses access when the member stops waiting for it.
 /// </summary>
 [Experimental("QUORATE001")]
 internal sealed class OwnRows(Rows rows) : CustomRows
@@ -46,7 +45,7 @@ internal sealed class OwnRows(Rows rows) : CustomRows
         }
     }
 
-    /// <summary>Returns when the function is in none of these rows, and none lets it in again.</summary>
+    /// <summary>Waits for a current row access to finish and blocks all later ones.</summary>
     public void End()
     {
         lock (_gate) _isOver = true;
@@ -62,10 +61,10 @@ internal sealed class OwnRows(Rows rows) : CustomRows
         }
     }
 
-    private Rows Reach() => _isOver ? throw new InvalidOperationException("the request is over, and its rows with it") : rows;
+    private Rows Reach() => _isOver ? throw new InvalidOperationException("The rows cannot be used after the request has ended.") : rows;
 }
 
-/// <summary>Values as the client for .NET has them by default.</summary>
+/// <summary>Serializes the values of custom primitives in the .NET client's default format.</summary>
 internal static class OwnValues
 {
     private static readonly JsonValues s_json = new(new(System.Text.Json.JsonSerializerDefaults.Web));

@@ -3,13 +3,13 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate.Custom;
 
 /// <summary>
-/// Runs a user's functions while the member's thread waits: for a tenth of a second. One that never ends so costs a thread and not the
-/// leader, and each next one in turn (primitives.md §11).
+/// Runs a custom primitive while the event loop waits for up to 100 ms. A function that never returns therefore costs one thread, instead
+/// of blocking the leader and then each of its successors (primitives.md §11).
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "Nobody asks these for a wait handle, and without one they hold nothing.")]
+[SuppressMessage("Design", "CA1001", Justification = "No wait handle is ever created, so there is nothing to dispose.")]
 internal sealed class OwnThread(string name)
 {
-    /// <summary>Waiting is counted in turns of this thread: on a machine that is busy both sides are late.</summary>
+    /// <summary>The wait is counted in slices, so that it stretches on a busy machine, where both threads are delayed.</summary>
     private const int Turns = 10, TurnMillis = 10, IdleMillis = 10_000;
 
     private readonly Lock _gate = new();
@@ -18,10 +18,10 @@ internal sealed class OwnThread(string name)
     private Action _work = static () => { };
     private Thread? _thread;
 
-    /// <summary>An earlier function has not ended yet, and nobody waits for it any more.</summary>
+    /// <summary>Whether an earlier function that timed out is still running.</summary>
     public bool IsBusy => !_done.IsSet;
 
-    /// <summary>False: it takes too long, and goes on alone.</summary>
+    /// <summary>Runs a function. Returns false if it times out, in which case it keeps running in the background.</summary>
     /// <param name="work">Must not throw.</param>
     public bool TryRun(Action work)
     {
@@ -49,7 +49,7 @@ internal sealed class OwnThread(string name)
             }
             lock (_gate)
             {
-                if (_asked.CurrentCount > 0) continue; // it came just now
+                if (_asked.CurrentCount > 0) continue; // work has just arrived
                 _thread = null;
                 return;
             }

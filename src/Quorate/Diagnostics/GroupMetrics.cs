@@ -3,36 +3,34 @@ using Quorate.Hosting;
 
 namespace Quorate.Shell;
 
-/// <summary>
-/// The figures of a member without ZooKeeper's face as the Prometheus text of /metrics; read from what its main loop publishes.
-/// </summary>
+/// <summary>Formats the metrics of register groups and rings for Prometheus, from the snapshot that the event loop publishes.</summary>
 public static class GroupMetrics
 {
     private static readonly Figure<RegisterFigures>[] s_registers =
     [
-        new("quorate.registers.serving", "", "1 while changes are taken", false, f => f.Serving ? 1 : 0),
-        new("quorate.registers", "{register}", "registers of which this member has a record", false, f => f.Registers),
-        new("quorate.registers.size", "By", "bytes of their records", false, f => f.Bytes),
+        new("quorate.registers.serving", "", "1 while this member accepts changes", false, f => f.Serving ? 1 : 0),
+        new("quorate.registers", "{register}", "registers stored at this member", false, f => f.Registers),
+        new("quorate.registers.size", "By", "total size of the stored registers", false, f => f.Bytes),
         new("quorate.registers.applied", "{record}", "records that this member has made durable", true, f => f.Applied),
-        new("quorate.registers.waiting", "{change}", "changes that wait for their answer here", false, f => f.Waiting),
-        new("quorate.registers.answered", "{change}", "changes answered here since the start", true, f => f.Answered),
-        new("quorate.journal.low_space", "", "1 while new changes are refused for lack of room", false, f => f.LowSpace ? 1 : 0),
+        new("quorate.registers.waiting", "{change}", "changes awaiting a response at this member", false, f => f.Waiting),
+        new("quorate.registers.answered", "{change}", "changes completed at this member since startup", true, f => f.Answered),
+        new("quorate.journal.low_space", "", "1 while changes are rejected for lack of disk space", false, f => f.LowSpace ? 1 : 0),
     ];
 
     private static readonly Figure<RingFigures>[] s_ring =
     [
         new("quorate.ring.serving", "", "1 while this member is on a ring", false, f => f.Serving ? 1 : 0),
-        new("quorate.ring.members", "{member}", "members on its ring", false, f => f.Members),
-        new("quorate.ring.messages", "{message}", "messages delivered since the start", true, f => f.Messages),
-        new("quorate.ring.configurations", "{configuration}", "configurations delivered since the start, transitional ones too", true,
+        new("quorate.ring.members", "{member}", "members on the current ring", false, f => f.Members),
+        new("quorate.ring.messages", "{message}", "messages delivered since startup", true, f => f.Messages),
+        new("quorate.ring.configurations", "{configuration}", "configurations delivered since startup, including transitional ones", true,
             f => f.Configurations),
-        new("quorate.ring.waiting", "{message}", "own messages that are not delivered yet", false, f => f.Waiting),
+        new("quorate.ring.waiting", "{message}", "messages sent by this member and not yet delivered", false, f => f.Waiting),
     ];
 
-    /// <summary>The text format that Prometheus scrapes.</summary>
+    /// <summary>Returns the metrics of a register group member in the Prometheus text format.</summary>
     public static string Prometheus(RegisterGroup group) => Text(s_registers, group.Figures, group);
 
-    /// <summary>The same of a ring alone.</summary>
+    /// <summary>Returns the metrics of a ring member in the Prometheus text format.</summary>
     public static string Prometheus(RingGroup ring) => Text(s_ring, ring.Figures, ring);
 
     private static string Text<T>(Figure<T>[] figures, T values, IServed member) where T : LoopFigures

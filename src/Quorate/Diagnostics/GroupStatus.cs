@@ -1,25 +1,30 @@
 namespace Quorate;
 
-/// <summary>A partition group as one member sees it: what the cluster has agreed on, and what this member does for it.</summary>
+/// <summary>The status of a partition group at one member: its replicated definition and this member's replicas.</summary>
 public sealed record GroupStatus
 {
+    /// <summary>Gets the name of the group.</summary>
     public required string Name { get; init; }
+
+    /// <summary>Gets the group's replication protocol.</summary>
     public required string Protocol { get; init; }
 
-    /// <summary>making, serving or deleting.</summary>
+    /// <summary>Gets the state of the group: <c>making</c> (being created), <c>serving</c> or <c>deleting</c>.</summary>
     public required string State { get; init; }
+
+    /// <summary>Gets the number of partitions.</summary>
     public required int Partitions { get; init; }
 
-    /// <summary>Partitions of which this member has a replica.</summary>
+    /// <summary>Gets the number of partitions that have a replica at this member.</summary>
     public int Held { get; init; }
 
-    /// <summary>Those that it leads.</summary>
+    /// <summary>Gets the number of partitions that this member leads.</summary>
     public int Led { get; init; }
 
-    /// <summary>Those that it holds, and of which no clients are served here.</summary>
+    /// <summary>Gets the number of partitions whose replica at this member is not serving clients.</summary>
     public int Silent { get; init; }
 
-    /// <summary>Partitions of which a replica moves from one member to another.</summary>
+    /// <summary>Gets the number of partitions with a replica that is moving to another member.</summary>
     public int Moving { get; init; }
 
     /// <summary>Gets what is wrong with the group at any member, such as a missing leader, voter or copy, or an empty string.</summary>

@@ -7,7 +7,7 @@ namespace Quorate.Hosting;
 /// <summary>The level of <see cref="MemberStatus"/> as a gauge, so that one alert can cover everything that the status reports.</summary>
 internal static class LevelMetric
 {
-    public const string Name = "quorate.status.level", About = "0 ok, 1 warning, 2 error: `quorate status` says why";
+    public const string Name = "quorate.status.level", About = "0 ok, 1 warning, 2 error: `quorate status` shows the reason";
 
     /// <summary>Gets the value. A main loop that has stalled publishes nothing and serves no client, so it counts as an error.</summary>
     public static int Of(IServed member) => (member.IsLive ? MemberRunner.Of(member).Figures?.Level : null) switch

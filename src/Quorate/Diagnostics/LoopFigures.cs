@@ -1,11 +1,13 @@
 namespace Quorate.Hosting;
 
-/// <summary>What the main loop lets everybody see without asking: made anew ten times a second at most, read from any thread.</summary>
+/// <summary>
+/// An immutable snapshot of metrics that the event loop publishes up to ten times per second, and that any thread can read.
+/// </summary>
 internal record LoopFigures
 {
     public static LoopFigures None { get; } = new();
 
-    /// <summary>Monotone micros of the turn that made it.</summary>
+    /// <summary>The monotonic time of the turn that published the snapshot, in microseconds.</summary>
     public long AtMicros { get; init; }
 
     public bool Serving { get; init; }
@@ -19,24 +21,24 @@ internal record LoopFigures
     public MemberLinks Links { get; init; } = MemberLinks.None;
 
     /// <summary>
-    /// Turns of the main loop that took longer than 50 ms since the start, and the longest one of the last minute or half.
+    /// The number of event loop turns longer than 50 ms since startup. The next property is the longest turn of the last 30 to 60 seconds.
     /// </summary>
     public long SlowTurns { get; init; }
     public long LongestTurnMicros { get; init; }
 
-    /// <summary>Bytes that the main loop's thread has allocated since it began: what a request costs is its difference.</summary>
+    /// <summary>The total bytes allocated by the event loop's thread. Differences give the cost per request.</summary>
     public long AllocatedBytes { get; init; }
 }
 
-/// <summary>Makes the figures of one kind of member, on the main loop.</summary>
+/// <summary>Collects the metrics of one kind of member on the event loop.</summary>
 internal interface IFigures
 {
-    /// <summary>Once a turn, for what comes and goes between two looks.</summary>
+    /// <summary>Called on every turn, to count events that could be missed between snapshots.</summary>
     void Watch()
     {
-        // Only some count such things.
+        // Optional.
     }
 
-    /// <summary>When they are to be published; what all kinds have is filled in by the caller.</summary>
+    /// <summary>Takes a snapshot. The caller fills in the properties that all kinds of member share.</summary>
     LoopFigures Look(Instant now);
 }

@@ -1,6 +1,6 @@
 namespace Quorate.Hosting;
 
-/// <summary>What a member that keeps ZooKeeper's tree lets everybody see without asking.</summary>
+/// <summary>The metrics snapshot of a member that serves ZooKeeper and typed clients.</summary>
 internal sealed record MemberFigures : LoopFigures
 {
     public static MemberFigures Nothing { get; } = new();
@@ -10,7 +10,7 @@ internal sealed record MemberFigures : LoopFigures
     /// <summary>The disk of this member is full.</summary>
     public bool LowSpace { get; init; }
 
-    /// <summary>Too many disks are, or the memory of a member is: new writes are refused.</summary>
+    /// <summary>Whether writes are rejected because too many disks are full, or a member's memory is.</summary>
     public bool WritesRefused { get; init; }
 
     public MemoryFigures Memory { get; init; }
@@ -20,7 +20,7 @@ internal sealed record MemberFigures : LoopFigures
     public int Damaged { get; init; }
     public long DamagedHighest { get; init; }
 
-    /// <summary>Damaged entries that left the mark since the start.</summary>
+    /// <summary>The number of damaged entries that were repaired or discarded since startup.</summary>
     public long Mended { get; init; }
     public int Role { get; init; }
     public ulong Term { get; init; }
@@ -39,22 +39,22 @@ internal sealed record MemberFigures : LoopFigures
     public long Rejected { get; init; }
     public long WindowBytes { get; init; }
 
-    /// <summary>Frames sent to peers, and batches written to the journal: each is one sync where the level says disk.</summary>
+    /// <summary>The number of frames sent to peers.</summary>
     public long Frames { get; init; }
 
-    /// <summary>Sent to say who is there.</summary>
+    /// <summary>The bytes sent for membership and failure detection.</summary>
     public long PeerBytes { get; init; }
     public long Messages { get; init; }
     public long MessagesLost { get; init; }
 
-    /// <summary>Links that were refused here, or closed because a seal did not hold.</summary>
+    /// <summary>The number of peer connections that were refused, or closed because authentication failed.</summary>
     public long Refusals { get; init; }
     public long Batches { get; init; }
 
-    /// <summary>What the core says of itself, in its protocol's words.</summary>
+    /// <summary>The protocol-specific status values.</summary>
     public IReadOnlyList<CoreWord> Words { get; init; } = [];
 
-    /// <summary>Partitions of groups that are held here; once a second.</summary>
+    /// <summary>The partitions that have a replica at this member; updated once per second.</summary>
     public IReadOnlyList<PartitionFigures> Partitions { get; init; } = [];
 
     /// <summary>Gets the number of groups whose status shows trouble; updated once a second.</summary>

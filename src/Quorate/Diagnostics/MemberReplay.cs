@@ -6,23 +6,20 @@ using Quorate.Runtime.Recorder.Doors;
 
 namespace Quorate.Shell;
 
-/// <summary>
-/// A recorded member, run again: the doors that <see cref="QuorateMember"/> named in its record stand here once more, and give what they
-/// gave.
-/// </summary>
+/// <summary>Replays a flight recording of a <see cref="QuorateMember"/>, with its I/O interfaces replaced by the recorded inputs.</summary>
 public static class MemberReplay
 {
-    /// <summary>
-    /// Runs the record in a directory. Throws <see cref="RecordException"/> with one clear line when it cannot even begin.
-    /// </summary>
-    /// <param name="directory">The record.</param>
-    /// <param name="keyFile">Its key; empty: where the record says that it stood.</param>
-    /// <param name="trace">A line an event; null for none.</param>
-    /// <param name="note">What the member noted, again; null for nobody.</param>
+    /// <summary>Replays the recording in a directory.</summary>
+    /// <param name="directory">The directory of the recording.</param>
+    /// <param name="keyFile">The path of its key, or an empty string for the path that the recording names.</param>
+    /// <param name="trace">An optional callback that receives one line per event.</param>
+    /// <param name="note">An optional callback that receives the level and text of each replayed log message.</param>
+    /// <returns>The outcome of the replay.</returns>
+    /// <exception cref="RecordException">The recording cannot be opened or restored.</exception>
     public static ReplayOutcome Run(string directory, string keyFile, Action<string>? trace = null, Action<int, string>? note = null)
     {
         string key = keyFile.Length > 0 ? keyFile : RecordKeys.PlaceOf(directory)
-            ?? throw new RecordException($"{directory} holds no record");
+            ?? throw new RecordException($"{directory} contains no recording");
         using var record = new RecordReader(directory, RecordKeys.Read(key));
         Func<string, string> digest = _ => Digest(record);
         var clock = new TurnClock();
@@ -44,7 +41,7 @@ public static class MemberReplay
         }
         catch (ImageException no)
         {
-            throw new RecordException($"{record.File}: the opening cannot be put together: {no.Message} " +
+            throw new RecordException($"{record.File}: cannot restore the checkpoint: {no.Message} " +
                 $"(written by {record.Version}, this is {QuorateVersion.Text})", no);
         }
         return replay.Run();
@@ -53,18 +50,18 @@ public static class MemberReplay
     private static string Digest(RecordReader record)
     {
         if (record.Take() is var found && found != RecordEvent.Digest)
-            throw new ReplayDifference($"a client shows an identity; the record says {found}");
+            throw new ReplayDifference($"a client presents an identity, but the recording has {found}");
         return record.Text();
     }
 
     private static long Figure(RecordReader record)
     {
         if (record.Take() is var found && found != RecordEvent.Figure)
-            throw new ReplayDifference($"a figure of the process is asked for; the record says {found}");
+            throw new ReplayDifference($"a process metric is requested, but the recording has {found}");
         return record.Int64();
     }
 
-    /// <summary>What was changed then is in the audit log already.</summary>
+    /// <summary>Discards audit events, which the original run has already written.</summary>
     private sealed class Unheard : IAudit
     {
         public void Changed(in AuditedChange change)

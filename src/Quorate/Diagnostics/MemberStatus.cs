@@ -1,42 +1,49 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Quorate.Http;
 
 namespace Quorate;
 
-/// <summary>A member's own view, taken in one turn. Numbers that only a leader knows are null elsewhere.</summary>
+/// <summary>
+/// A consistent snapshot of one member's view of itself and its cluster. Values that this member does not know are <see langword="null"/>.
+/// </summary>
 public sealed record MemberStatus
 {
     // Null when read from the JSON of an older release.
     private readonly string? _whyNotSafeToStop, _waitingFor;
     private readonly IReadOnlyList<int>? _withoutVote;
 
+    /// <summary>Gets the member's ID.</summary>
     public required int Id { get; init; }
 
-    /// <summary>How decisions are made.</summary>
+    /// <summary>Gets the name of the replication protocol.</summary>
     public string Protocol { get; init; } = "raft";
 
-    /// <summary>How many times the group of a protocol without a leader was changed.</summary>
+    /// <summary>Gets the number of membership changes of a leaderless group.</summary>
     public long Epoch { get; init; }
 
-    /// <summary>What such a group does about its members now; empty when nothing.</summary>
+    /// <summary>Gets a description of a leaderless group's membership change in progress, or an empty string.</summary>
     public string Change { get; init; } = "";
 
-    /// <summary>How the cluster is, as this member sees it, in one sentence.</summary>
+    /// <summary>Gets a one-sentence summary of the cluster's health, as this member sees it.</summary>
     public string Summary => ClusterSummary.Of(this).Text;
 
-    /// <summary>ok, warning or error: what <see cref="Summary"/> asks of an operator. error: no clients are served here.</summary>
+    /// <summary>
+    /// Gets the severity of <see cref="Summary"/>: <c>ok</c>, <c>warning</c>, or <c>error</c> if this member serves no clients.
+    /// </summary>
     public string Level => ClusterSummary.Of(this).Level;
 
-    /// <summary>When this was said, by the member's clock: 2026-12-03T18:15:37Z.</summary>
+    /// <summary>Gets the time of the snapshot by the member's clock, such as 2026-12-03T18:15:37Z.</summary>
     public string Time { get; init; } = "";
 
     /// <summary>
-    /// Voters that must be there to decide anything. Null where votes are not counted by heads, or a member of the first release was asked.
+    /// Gets the number of voters needed for a quorum. It is <see langword="null"/> for weighted and zone quorums, and for release 0.1.0.
     /// </summary>
     public int? VotersNeeded { get; init; }
 
     /// <summary>
-    /// How many more voters may fail, whichever they are, while decisions go on; -1: too few are there.
-    /// Null when a member of the first release was asked.
+    /// Gets how many more voters can fail, in any combination, without losing the quorum. It is -1 if there is no quorum, and
+    /// <see langword="null"/> for release 0.1.0.
     /// </summary>
     public int? MayFail { get; init; }
 
@@ -68,93 +75,153 @@ public sealed record MemberStatus
     public IReadOnlyList<int> WithoutVote { get => _withoutVote ?? []; init => _withoutVote = value; }
 
     /// <summary>
-    /// forming, standalone, leader, follower, candidate, learner or removed; peer where nobody leads, and aside while it is not in its group.
+    /// Gets the member's role: <c>forming</c>, <c>standalone</c>, <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> or
+    /// <c>removed</c>. In leaderless protocols it is <c>peer</c>, or <c>aside</c> while the member is excluded from its group.
     /// </summary>
     public required string Role { get; init; }
 
-    /// <summary>In a quorum, and caught up: clients are served.</summary>
+    /// <summary>Gets a value indicating whether the member is in a quorum, is caught up and serves clients.</summary>
     public required bool Serving { get; init; }
 
+    /// <summary>Gets the current term, or the protocol's equivalent, such as an epoch or a view.</summary>
     public required ulong Term { get; init; }
 
-    /// <summary>0: none is known.</summary>
+    /// <summary>Gets the leader's ID, or 0 if no leader is known.</summary>
     public required int Leader { get; init; }
 
+    /// <summary>Gets the index of the last committed log entry.</summary>
     public required long Commit { get; init; }
+
+    /// <summary>Gets the index of the last applied log entry.</summary>
     public required long Applied { get; init; }
+
+    /// <summary>Gets the last ZooKeeper transaction ID, in hexadecimal.</summary>
     public required string Zxid { get; init; }
+
+    /// <summary>Gets the number of sessions in the cluster.</summary>
     public required int Sessions { get; init; }
+
+    /// <summary>Gets the number of client connections to this member.</summary>
     public required int Connections { get; init; }
+
+    /// <summary>Gets the number of watches at this member.</summary>
     public required int Watches { get; init; }
+
+    /// <summary>Gets the number of znodes, as <c>mntr</c> counts them, or the number of registers in a register group.</summary>
     public required int Nodes { get; init; }
+
+    /// <summary>Gets the size of the znodes' paths and data, or of the registers, in bytes.</summary>
     public required long DataBytes { get; init; }
+
+    /// <summary>Gets the durability level: <c>disk</c>, <c>mapped</c> or <c>memory</c>.</summary>
     public required string Storage { get; init; }
 
-    /// <summary>The disk of this member is full (storage.md §3).</summary>
+    /// <summary>Gets a value indicating whether this member's disk is full (storage.md §3).</summary>
     public required bool LowSpace { get; init; }
 
-    /// <summary>New writes are refused everywhere, because too many disks are full; reads, deletes and the ends of sessions go
-    /// on.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the cluster rejects writes because too many disks are full. Reads, deletes and closing sessions
+    /// still work.
+    /// </summary>
     public bool WritesRefused { get; init; }
 
-    /// <summary>Entries of its log that are damaged and not repaired yet, and the highest of them: it neither votes for shorter logs nor stands (storage.md §2.4).</summary>
+    /// <summary>
+    /// Gets the number of damaged log entries that are not yet repaired. While there are any, the member does not become a candidate or
+    /// vote for a shorter log (storage.md §2.4).
+    /// </summary>
     public int Damaged { get; init; }
+
+    /// <summary>Gets the index of the highest damaged log entry, or 0 if there is none.</summary>
     public long DamagedHighest { get; init; }
 
-    /// <summary>What the protocol says of itself, in its own words: name and value.</summary>
+    /// <summary>Gets the same values as <see cref="ProtocolDetails"/>, under their original name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<ProtocolWord> Words { get; init; } = [];
 
+    /// <summary>Gets protocol-specific status values as name and value pairs. Its name in JSON is <c>words</c>.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<ProtocolWord> ProtocolDetails => Words;
+
+    /// <summary>Gets the cluster's ID, in hexadecimal.</summary>
     public required string Cluster { get; init; }
+
+    /// <summary>Gets the ID of the member's data directory, in hexadecimal.</summary>
     public required string Directory { get; init; }
+
+    /// <summary>Gets the number of times the member has started on its data directory.</summary>
     public required ulong Run { get; init; }
+
+    /// <summary>Gets the HOST:PORT of the client port, or <c>none</c> if the member has none.</summary>
     public required string ZooKeeper { get; init; }
+
+    /// <summary>Gets the HOST:PORT on which the member listens for other members.</summary>
     public required string Peer { get; init; }
+
+    /// <summary>Gets the time since the member started, in seconds.</summary>
     public required double UptimeSeconds { get; init; }
+
+    /// <summary>Gets the member's Quorate version.</summary>
     public required string Version { get; init; }
+
+    /// <summary>Gets the status of every member of the cluster, including this one.</summary>
     public required IReadOnlyList<MemberView> Members { get; init; }
 
-    /// <summary>The partition groups of the cluster, but for the one that every cluster has.</summary>
+    /// <summary>Gets the cluster's partition groups, excluding the default group.</summary>
     public IReadOnlyList<GroupStatus> Groups { get; init; } = [];
 }
 
-/// <summary>A word of the protocol about itself, as text.</summary>
+/// <summary>A protocol-specific status value.</summary>
+/// <param name="Name">The name of the value.</param>
+/// <param name="Value">The value as text.</param>
 public sealed record ProtocolWord(string Name, string Value);
 
-/// <summary>One line of the configuration as a member sees it.</summary>
-/// <param name="Id">Its number.</param>
-/// <param name="Address">Where the others reach it.</param>
-/// <param name="Voter">Counts in quorums; else a learner.</param>
-/// <param name="Linked">The member that was asked has a link to it (or is it).</param>
-/// <param name="Applied">What it last said that it has applied; null when it has said nothing yet.</param>
-/// <param name="Http">Where its operators ask it; empty when nowhere or not known yet.</param>
+/// <summary>The status of one cluster member, as seen by the reporting member.</summary>
+/// <param name="Id">The member's ID.</param>
+/// <param name="Address">The member's peer address.</param>
+/// <param name="Voter">Whether the member counts toward quorums. Otherwise it is a learner.</param>
+/// <param name="Linked">Whether the reporting member is connected to this member, or is this member.</param>
+/// <param name="Applied">The applied index that the member last reported, or <see langword="null"/> if it has not reported one.</param>
+/// <param name="Http">The member's HTTP address, or an empty string if it has none or it is unknown.</param>
 public sealed record MemberView(int Id, string Address, bool Voter, bool Linked, long? Applied, string Http)
 {
-    /// <summary>Why there is no link to it: connection refused, no such host. Empty when there is one, or that is not known.</summary>
+    /// <summary>Gets the same value as <see cref="DisconnectReason"/>, under its original name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public string Why { get; init; } = "";
 
-    /// <summary>Since when there is no link to it: 2026-12-03T18:15:37Z. Empty when there is one, or that is not known.</summary>
+    /// <summary>
+    /// Gets the reason why the member is not connected, such as "connection refused". It is empty if the member is connected or the reason
+    /// is unknown. Its name in JSON is <c>why</c>.
+    /// </summary>
+    [JsonIgnore]
+    public string DisconnectReason => Why;
+
+    /// <summary>
+    /// Gets the time at which the connection was lost, such as 2026-12-03T18:15:37Z. It is empty if the member is connected or the time is
+    /// unknown.
+    /// </summary>
     public string Since { get; init; } = "";
 
-    /// <summary>What its operator says of it: rack=r3,zone=a. Empty when nothing, or it was not heard yet.</summary>
+    /// <summary>Gets the member's labels, such as <c>rack=r3,zone=a</c>. It is empty if there are none or they are not yet known.</summary>
     public string Labels { get; init; } = "";
 
-    /// <summary>Committed entries that it has not applied.</summary>
+    /// <summary>Gets the number of committed entries that the member has not applied.</summary>
     public long? Behind { get; init; }
 
-    /// <summary>It has not applied what was committed a second ago.</summary>
+    /// <summary>Gets a value indicating whether the member has yet to apply entries that were committed a second ago.</summary>
     public bool? Lags { get; init; }
 
-    /// <summary>Its disk is full, as it said last.</summary>
+    /// <summary>Gets a value indicating whether the member last reported that its disk is full.</summary>
     public bool LowSpace { get; init; }
 
-    /// <summary>Room on the disk of its data directory.</summary>
+    /// <summary>Gets the free space on the disk of the member's data directory, in bytes.</summary>
     public long? FreeBytes { get; init; }
 
-    /// <summary>The size of that disk.</summary>
+    /// <summary>Gets the size of the disk of the member's data directory, in bytes.</summary>
     public long? DiskBytes { get; init; }
 
+    /// <summary>Gets the number of client requests that the member receives per second.</summary>
     public long? RequestsPerSecond { get; init; }
 
-    /// <summary>Connections of clients to it.</summary>
+    /// <summary>Gets the number of client connections to the member.</summary>
     public int? Connections { get; init; }
 }

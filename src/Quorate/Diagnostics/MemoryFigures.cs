@@ -10,7 +10,8 @@ internal readonly record struct MemoryFigures(
     [
         new("quorate.memory.used", "By", "memory of this member's data that counts against memoryBudget", false, f => f.Memory.Used),
         new("quorate.memory.limit", "By", "memoryBudget: above it, writes that add data are refused", false, f => f.Memory.Limit),
-        new("quorate.memory.level", "", "0 normal, 1 above 80% of the budget, 2 data is refused, 3 new locks are refused too", false,
+        new("quorate.memory.level", "", "0 normal, 1 above 80% of the budget, 2 data writes are rejected, 3 new locks are also rejected",
+            false,
             f => (int)f.Memory.Level),
         new("quorate.memory.refused", "{write}", "writes that this member refused because the memory of a replica was full", true,
             f => f.Memory.Refused),

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Hosting;
 
-/// <summary>What a logger is given of a line: the text, and for those that keep values, who says it and when.</summary>
+/// <summary>The state passed to a logger: the message text, plus the member and time for structured logging.</summary>
 internal readonly record struct LoggedNote(DateTimeOffset At, int Member, string Text) : IReadOnlyList<KeyValuePair<string, object?>>
 {
     public int Count => 2;
@@ -26,10 +26,10 @@ internal readonly record struct LoggedNote(DateTimeOffset At, int Member, string
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }
 
-/// <summary>Notes as log lines: the kind of a note is the event's id and name.</summary>
+/// <summary>Writes log events to an <see cref="ILogger"/>. The kind of event becomes the event ID and name.</summary>
 internal sealed class NoteLog(ILogger logger, int member)
 {
-    /// <summary>Writes what the main loop notes, until the notes end.</summary>
+    /// <summary>Writes queued events until the queue is completed.</summary>
     public async Task TellAsync(NotesRing notes)
     {
         await foreach (var note in notes.Reader.ReadAllAsync().ConfigureAwait(false)) Write(note);

@@ -2,10 +2,10 @@ using System.Threading.Channels;
 
 namespace Quorate.Hosting;
 
-/// <summary>A note, and when it was made.</summary>
+/// <summary>A log event with its timestamp.</summary>
 internal readonly record struct TimedNote(DateTimeOffset At, NoteKind Kind, int Level, string Text);
 
-/// <summary>Where the main loop puts its notes: bounded, never blocking. When nobody keeps up the newest are dropped and counted.</summary>
+/// <summary>A bounded queue for log events that never blocks the event loop. When it is full, new events are dropped and counted.</summary>
 internal sealed class NotesRing : INotes
 {
     public const int Capacity = 4096;

@@ -7,22 +7,24 @@ using Quorate.Storage;
 
 namespace Quorate.Hosting;
 
-/// <summary>A partition of a group that this member holds: 64 at most.</summary>
-/// <param name="Group">Its group.</param>
-/// <param name="Number">Its own, which no other partition ever has.</param>
-/// <param name="Serving">Its clients are served here.</param>
-/// <param name="Leader">Who leads it; 0: nobody is known to.</param>
-/// <param name="Applied">The newest position of its log that is applied here.</param>
+/// <summary>The metrics of one partition replica at this member, which has at most 64.</summary>
+/// <param name="Group">The group's name.</param>
+/// <param name="Number">The partition's ID, which is never reused.</param>
+/// <param name="Serving">Whether the replica serves clients.</param>
+/// <param name="Leader">The leader's ID, or 0 if it is unknown.</param>
+/// <param name="Applied">The last applied log index.</param>
 internal sealed record PartitionFigures(string Group, int Number, bool Serving, int Leader, long Applied)
 {
     private static readonly (string Name, string About, Func<PartitionFigures, double> Read)[] s_figures =
     [
-        ("quorate.partition.serving", "1 while clients of this partition are served here", p => p.Serving ? 1 : 0),
-        ("quorate.partition.leader", "the id of who leads this partition, 0 for none", p => p.Leader),
-        ("quorate.partition.applied", "the newest applied position of this partition", p => p.Applied),
+        ("quorate.partition.serving", "1 while this member serves clients of the partition", p => p.Serving ? 1 : 0),
+        ("quorate.partition.leader", "the ID of the partition's leader, 0 for none", p => p.Leader),
+        ("quorate.partition.applied", "the last applied log index of the partition", p => p.Applied),
     ];
 
-    /// <summary>On the main loop. One that is written down here and does not run, because its records are damaged, is among them.</summary>
+    /// <summary>
+    /// Collects the metrics on the event loop. Includes assigned replicas that are not running because their records are damaged.
+    /// </summary>
     public static IReadOnlyList<PartitionFigures> Of(Member member)
     {
         if (member.Groups is not { } groups) return [];
@@ -37,7 +39,7 @@ internal sealed record PartitionFigures(string Group, int Number, bool Serving, 
         return all;
     }
 
-    /// <summary>The lines of Prometheus' text.</summary>
+    /// <summary>Appends the metrics in the Prometheus text format.</summary>
     public static void AddTo(StringBuilder text, int id, IReadOnlyList<PartitionFigures> partitions)
     {
         if (partitions.Count == 0) return;

@@ -1,14 +1,14 @@
 namespace Quorate.Hosting;
 
-/// <summary>What clients may ask of the process itself: it comes through a door, so that a record can hold it.</summary>
-/// <param name="through">What the door does with a figure on its way in.</param>
-/// <param name="isReplay">The door alone knows the figures.</param>
+/// <summary>Provides process metrics to clients through an I/O interface, so that the flight recorder can capture them.</summary>
+/// <param name="through">Records a value, or substitutes the recorded one.</param>
+/// <param name="isReplay">Whether values come only from a recording.</param>
 internal sealed class ProcessFigures(Func<long, long>? through = null, bool isReplay = false)
 {
-    /// <summary>Files that are open; -1 where the system does not tell.</summary>
+    /// <summary>The number of open files, or -1 if it is unknown.</summary>
     public long Open => Through(isReplay ? -1 : OpenFiles.Count() ?? -1);
 
-    /// <summary>Files that may be open; -1 where the system does not tell.</summary>
+    /// <summary>The limit on open files, or -1 if it is unknown.</summary>
     public long Limit => Through(isReplay ? -1 : OpenFiles.Limit() ?? -1);
 
     private long Through(long figure) => through is null ? figure : through(figure);

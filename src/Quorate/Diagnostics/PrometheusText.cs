@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Quorate.Hosting;
 
-/// <summary>One figure of a kind of member: an instrument of the meter, and a line of /metrics.</summary>
+/// <summary>Defines a metric, which is exposed both as an instrument of the meter and in /metrics.</summary>
 internal sealed record Figure<T>(string Name, string Unit, string About, bool Counts, Func<T, double> Read);
 
-/// <summary>The text format that Prometheus scrapes: dots become underscores, counters end in _total, bytes in _bytes.</summary>
+/// <summary>Writes the Prometheus text format. Dots become underscores, counters end in _total, and sizes end in _bytes.</summary>
 internal static class PrometheusText
 {
     public static void Add<T>(StringBuilder text, IEnumerable<Figure<T>> figures, T values, int id)

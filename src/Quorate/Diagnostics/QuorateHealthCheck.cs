@@ -4,8 +4,8 @@ using Quorate.Shell;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// live: the main loop turns. ready: in a quorum and caught up in all groups; a follower is healthy.
-/// Reads fields, never asks the cluster.
+/// Checks liveness (the event loop is running) or readiness (the member is in a quorum and caught up in all groups, as leader or follower).
+/// It reads local state and never queries the cluster.
 /// </summary>
 internal sealed class QuorateHealthCheck(QuorateMember member, bool ready) : IHealthCheck
 {
@@ -13,8 +13,8 @@ internal sealed class QuorateHealthCheck(QuorateMember member, bool ready) : IHe
         Task.FromResult(Check());
 
     private HealthCheckResult Check() =>
-        !member.IsLive ? HealthCheckResult.Unhealthy("the main loop of the member stands still")
+        !member.IsLive ? HealthCheckResult.Unhealthy("the member's event loop is stalled or stopped")
         : ready && !member.IsServing ? HealthCheckResult.Unhealthy("not in a quorum, or not caught up")
-        : ready && !member.IsReady ? HealthCheckResult.Unhealthy("still catching up after its start")
+        : ready && !member.IsReady ? HealthCheckResult.Unhealthy("still catching up after startup")
         : HealthCheckResult.Healthy();
 }

@@ -6,29 +6,32 @@ using Quorate.Hosting;
 namespace Quorate.Shell;
 
 /// <summary>
-/// The meter "Quorate": observable instruments over the figures that the main loop publishes; nothing is recorded on the path of a request.
-/// Names and units by OpenTelemetry's rules. The same table makes the Prometheus text of /metrics.
+/// Publishes a member's metrics through the "Quorate" meter, following OpenTelemetry conventions. All instruments are observable, so they
+/// add no cost to requests.
 /// </summary>
 public sealed class QuorateMetrics : IDisposable
 {
+    /// <summary>The name of the meter, for use with <c>AddMeter</c>.</summary>
     public const string MeterName = "Quorate";
 
     private static readonly Figure<MemberFigures>[] s_figures =
     [
         new("quorate.replica.serving", "", "1 while clients are served", false, f => f.Serving ? 1 : 0),
-        new("quorate.replica.role", "", "0 follower, 1 pre-candidate, 2 candidate, 3 leader, 4 learner, 5 peer (nobody leads)", false,
+        new("quorate.replica.role", "", "0 follower, 1 pre-candidate, 2 candidate, 3 leader, 4 learner, 5 peer (leaderless)", false,
             f => f.Role),
-        new("quorate.replica.term", "", "the present term", false, f => (double)f.Term),
+        new("quorate.replica.term", "", "the current term", false, f => (double)f.Term),
         new("quorate.replica.leader", "", "the leader's id, 0 for none", false, f => f.Leader),
-        new("quorate.replica.commit", "{entry}", "the newest committed position", false, f => f.Commit),
-        new("quorate.replica.applied", "{entry}", "the newest applied position", false, f => f.Applied),
-        new("quorate.replica.applied.size", "By", "payloads of the entries applied since the start", true, f => f.AppliedBytes),
+        new("quorate.replica.commit", "{entry}", "the last committed log index", false, f => f.Commit),
+        new("quorate.replica.applied", "{entry}", "the last applied log index", false, f => f.Applied),
+        new("quorate.replica.applied.size", "By", "payload bytes of the entries applied since startup", true, f => f.AppliedBytes),
         new("quorate.elections", "{election}", "elections in which this member was a candidate", true, f => f.Elections),
-        new("quorate.mesh.refusals", "{link}", "links that were refused, or closed because of what came on them", true, f => f.Refusals),
+        new("quorate.mesh.refusals", "{link}", "peer connections that were refused, or closed because of invalid data",
+            true, f => f.Refusals),
         new("quorate.mesh.frames", "{frame}", "frames sent to the other members", true, f => f.Frames),
-        new("quorate.peers.sent", "By", "bytes sent to the other members to find out and tell who is there", true, f => f.PeerBytes),
-        new("quorate.messages", "{message}", "messages between clients that this member passed on", true, f => f.Messages),
-        new("quorate.messages.lost", "{message}", "messages that subscribers at this member read too slowly", true, f => f.MessagesLost),
+        new("quorate.peers.sent", "By", "bytes sent to other members for membership and failure detection", true, f => f.PeerBytes),
+        new("quorate.messages", "{message}", "client messages forwarded by this member", true, f => f.Messages),
+        new("quorate.messages.lost", "{message}", "messages dropped because subscribers at this member read too slowly",
+            true, f => f.MessagesLost),
         new("quorate.journal.batches", "{batch}", "batches written to the journal; with storage disk each is one sync", true,
             f => f.Batches),
         new("quorate.journal.low_space", "", "1 while the disk of this member is full", false, f => f.LowSpace ? 1 : 0),
@@ -36,37 +39,40 @@ public sealed class QuorateMetrics : IDisposable
             f => f.WritesRefused ? 1 : 0),
         .. MemoryFigures.Table,
         new("quorate.journal.damaged", "{entry}", "damaged entries of this member's log that are not repaired yet", false, f => f.Damaged),
-        new("quorate.journal.damaged.highest", "{entry}", "the highest of them, 0 for none", false, f => f.DamagedHighest),
+        new("quorate.journal.damaged.highest", "{entry}", "the highest damaged log index, 0 for none", false, f => f.DamagedHighest),
         new("quorate.journal.mended", "{entry}",
-            "damaged entries that this member got back from a leader, or that turned out to be nobody's, since the start", true,
+            "damaged entries that were repaired from a leader or discarded as uncommitted since startup", true,
             f => f.Mended),
-        new("quorate.stream.window", "By", "writes that this member took from its clients and has not applied yet", false,
+        new("quorate.stream.window", "By", "size of the client writes that this member has accepted but not yet applied", false,
             f => f.WindowBytes),
         new("quorate.sessions", "{session}", "sessions of the cluster", false, f => f.Sessions),
         new("quorate.connections", "{connection}", "client connections of this member", false, f => f.Connections),
-        new("quorate.connections.rejected", "{connection}", "connections refused: one too many of an address", true, f => f.Rejected),
+        new("quorate.connections.rejected", "{connection}", "connections rejected by the per-address limit", true, f => f.Rejected),
         new("quorate.watches", "{watch}", "watches of this member's connections", false, f => f.Watches),
         new("quorate.tree.nodes", "{node}", "znodes, as `mntr` counts them", false,
             f => f.Nodes == 0 ? 0 : f.Nodes + QuorateMember.RootTwice),
         new("quorate.tree.size", "By", "bytes of paths and data", false, f => f.DataBytes),
         new("quorate.requests", "{request}", "requests read from clients", true, f => f.Received),
-        new("quorate.groups.troubled", "{group}", "groups that lack a leader, a voter or a copy, or are stuck: `quorate status` says why",
+        new("quorate.groups.troubled", "{group}",
+            "groups that lack a leader, a voter or a copy, or are stuck: `quorate status` shows the reason",
             false, f => f.TroubledGroups),
-        new("quorate.cluster.may_fail", "{member}", "members that may fail while every partition keeps serving; -1: one does not serve",
+        new("quorate.cluster.may_fail", "{member}",
+            "members that may fail while every partition keeps serving; -1: a partition is unavailable",
             false, f => f.ClusterMayFail),
-        new("quorate.member.safe_to_stop", "", "1 while every group can do without this member", false, f => f.SafeToStop ? 1 : 0),
+        new("quorate.member.safe_to_stop", "", "1 while this member can stop without making any group unavailable", false, f => f.SafeToStop
+            ? 1 : 0),
         new("quorate.member.caught_up", "", "1 once this member has caught up after its start", false, f => f.CaughtUp ? 1 : 0),
         new("quorate.partitions.emptied", "{partition}", "partitions in memory or mapped files that lost their data, since the start", true,
             f => f.EmptiedPartitions),
-        new("quorate.partitions.moving", "{partition}", "partitions of which a replica moves to another member", false,
+        new("quorate.partitions.moving", "{partition}", "partitions with a replica that is moving to another member", false,
             f => f.MovingPartitions),
-        new("quorate.strand.allocated", "By", "bytes allocated by the main loop since the start", true, f => f.AllocatedBytes),
-        new("quorate.loop.slow_turns", "{turn}", "turns of the main loop over 50 ms; the log says what they did", true, f => f.SlowTurns),
-        new("quorate.loop.longest_turn", "s", "the main loop's longest turn of the last minute", false, f => f.LongestTurnMicros / 1e6),
-        new("quorate.record.written", "By", "bytes of record written by the flight recorder", true, f => f.RecordedBytes),
-        new("quorate.record.gaps", "{gap}", "segments of the record that ended early because the disk did not keep up", true,
+        new("quorate.strand.allocated", "By", "bytes allocated by the event loop since startup", true, f => f.AllocatedBytes),
+        new("quorate.loop.slow_turns", "{turn}", "event loop turns longer than 50 ms; the log has details", true, f => f.SlowTurns),
+        new("quorate.loop.longest_turn", "s", "the longest event loop turn in the last minute", false, f => f.LongestTurnMicros / 1e6),
+        new("quorate.record.written", "By", "bytes written by the flight recorder", true, f => f.RecordedBytes),
+        new("quorate.record.gaps", "{gap}", "recording segments that ended early because the disk was too slow", true,
             f => f.RecordGaps),
-        new("quorate.record.opening", "us", "how long the last checkpoint record of the flight recorder kept the main loop", false,
+        new("quorate.record.opening", "us", "how long the flight recorder's last checkpoint blocked the event loop", false,
             f => f.RecordOpeningMicros),
         new("quorate.record.opening.duration", "s", "quorate.record.opening in seconds", false, f => f.RecordOpeningMicros / 1e6),
         new("quorate.replies", "{reply}", "replies and events written to clients", true, f => f.Sent),
@@ -74,6 +80,9 @@ public sealed class QuorateMetrics : IDisposable
 
     private readonly Meter _meter;
 
+    /// <summary>Creates the instruments for a member.</summary>
+    /// <param name="member">The member to observe.</param>
+    /// <param name="factory">The factory for the meter, or <see langword="null"/> to create the meter directly.</param>
     public QuorateMetrics(QuorateMember member, IMeterFactory? factory = null)
     {
         _meter = factory?.Create(new MeterOptions(MeterName)) ?? new Meter(MeterName, QuorateVersion.Text);
@@ -90,26 +99,30 @@ public sealed class QuorateMetrics : IDisposable
         PartitionFigures.AddTo(_meter, member, tag);
         _meter.CreateObservableGauge("quorate.protocol", () => member.Figures.Words.Where(w => w.Text is null)
             .Select(w => new Measurement<double>(w.Value, tag, new("quorate.protocol.name", member.Options.Protocol),
-                new("quorate.protocol.figure", w.Name))), description: "what the protocol says of itself, a figure by its name");
+                new("quorate.protocol.figure", w.Name))), description: "protocol-specific metrics, identified by name");
     }
 
-    /// <summary>What has a value for each other member, or is of several members.</summary>
+    /// <summary>Adds the instruments for connections to other members.</summary>
     private void AddLinks(QuorateMember member, KeyValuePair<string, object?> tag)
     {
         _meter.CreateObservableGauge("quorate.members.voting", () => new Measurement<int>(member.Figures.Links.Voting, tag), "{member}",
-            "voters of the cluster");
+            "voting members of the cluster");
         _meter.CreateObservableGauge("quorate.members.linked", () => new Measurement<int>(member.Figures.Links.VotingLinked, tag),
             "{member}",
-            "voters that this member has a link to, itself among them");
+            "voting members connected to this member, including itself");
         _meter.CreateObservableGauge("quorate.member.linked",
             () => member.Figures.Links.Others.Select(o => new Measurement<int>(o.Linked ? 1 : 0, tag,
                 new("quorate.member.id", (int)o.Id))), null,
-            "1 while this member has a link to that one");
+            "1 while this member is connected to the other member");
     }
 
+    /// <summary>Disposes of the meter.</summary>
     public void Dispose() => _meter.Dispose();
 
-    /// <summary>The text format that Prometheus scrapes: dots become underscores, counters end in _total, bytes in _bytes.</summary>
+    /// <summary>
+    /// Returns the member's metrics in the Prometheus text format. Dots become underscores, counters end in _total, and sizes end in
+    /// _bytes.
+    /// </summary>
     public static string Prometheus(QuorateMember member)
     {
         var text = new StringBuilder(4096);

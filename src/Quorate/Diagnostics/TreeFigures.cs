@@ -5,7 +5,7 @@ using Quorate.Runtime.Recorder.Capture;
 
 namespace Quorate.Hosting;
 
-/// <summary>Makes the figures of a member that keeps ZooKeeper's tree.</summary>
+/// <summary>Collects the metrics of a member that serves ZooKeeper and typed clients.</summary>
 internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tree, Recording? recording) : IFigures
 {
     private const long WordsMicros = 1_000_000;
@@ -49,7 +49,7 @@ internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tre
         });
     }
 
-    // Once a second, too: there may be many.
+    // Refreshed only once per second, because there may be many groups.
     private MemberFigures WithGroups(Instant now, MemberFigures figures)
     {
         if (now.Micros < _nextGroups && figures.TakesClients == _last.TakesClients)
@@ -68,7 +68,7 @@ internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tre
         };
     }
 
-    // Once a second: it makes texts.
+    // Refreshed only once per second, because it allocates strings.
     private IReadOnlyList<CoreWord> Told(Instant now)
     {
         if (now.Micros < _nextWords || member.Host is not { Begun: true } host) return _last.Words;

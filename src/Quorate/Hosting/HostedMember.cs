@@ -5,8 +5,8 @@ using Quorate.Shell;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// Starts the member before the application's own services and stops it after them. That the member ends by itself ends the host: what
-/// depends on it could not go on. After a failure the process exits with code 1, so that a supervisor restarts it.
+/// Starts the member before the application's services and stops it after them. If the member stops by itself, the host stops too. After a
+/// failure the process exits with code 1, so that a supervisor restarts it.
 /// </summary>
 internal sealed class HostedMember(
     QuorateMember member, QuorateMetrics metrics, IHostApplicationLifetime lifetime, HostedClients? clients = null)

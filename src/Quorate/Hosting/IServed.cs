@@ -1,42 +1,49 @@
 namespace Quorate.Shell;
 
-/// <summary>What `serve` runs: a member with ZooKeeper's face, or one of a group of registers.</summary>
+/// <summary>
+/// Represents a member that runs in this process: a <see cref="QuorateMember"/>, a <see cref="RegisterGroup"/> or a
+/// <see cref="RingGroup"/>.
+/// </summary>
 public interface IServed : IAsyncDisposable
 {
-    /// <summary>Completes when clients are served for the first time.</summary>
+    /// <summary>Gets a task that completes when the member first serves clients.</summary>
     Task Serving { get; }
 
     /// <summary>Gets a task that completes when the member serves and has caught up in all of its groups.</summary>
     Task Ready => Serving;
 
-    /// <summary>Completes when the member has stopped; with what stopped it, or null when it was asked to.</summary>
+    /// <summary>
+    /// Gets a task that completes when the member has stopped. Its result is the failure that stopped it, or <see langword="null"/> after a
+    /// requested stop.
+    /// </summary>
     Task<Exception?> Ended { get; }
 
     /// <summary>
-    /// HOST:PORT where this member is asked over HTTP; the other members are told. Set it before <see cref="Start"/>; empty: nowhere.
+    /// Gets or sets the HOST:PORT of the member's HTTP API, which is advertised to the other members; empty for none. Set it before
+    /// <see cref="Start"/>.
     /// </summary>
     string Http { get; set; }
 
-    /// <summary>HOST:PORT of the port for ZooKeeper's clients as bound; none when there is none.</summary>
+    /// <summary>Gets the bound HOST:PORT of the client port, or <c>none</c> if this kind of member has no client port.</summary>
     string ZooKeeper { get; }
 
-    /// <summary>Its strand turns.</summary>
+    /// <summary>Gets a value indicating whether the member's event loop is running and has not stalled.</summary>
     bool IsLive { get; }
 
-    /// <summary>In a quorum, and caught up.</summary>
+    /// <summary>Gets a value indicating whether the member is in a quorum, is caught up and accepts clients.</summary>
     bool IsServing { get; }
 
     /// <summary>Gets a value indicating whether the member serves now and has caught up since it started.</summary>
     bool IsReady => IsServing;
 
-    /// <summary>
-    /// Opens everything and begins. Throws <see cref="QuorateConfigurationException"/> with one clear line; then nothing is left open.
-    /// </summary>
+    /// <summary>Opens the data directory and the ports, and starts the member. If it fails, nothing is left open.</summary>
+    /// <exception cref="QuorateConfigurationException">An option is invalid, or a file or port cannot be used.</exception>
     void Start();
 
-    /// <summary>The member's own view.</summary>
+    /// <summary>Gets the member's view of itself and its cluster.</summary>
+    /// <exception cref="QuorateException">The member is not running or did not respond in time.</exception>
     Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Flushes and ends. Safe to call again.</summary>
+    /// <summary>Flushes pending writes and stops the member. It is safe to call this method more than once.</summary>
     Task StopAsync();
 }

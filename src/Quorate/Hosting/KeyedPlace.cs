@@ -6,11 +6,11 @@ using Quorate.Runtime.Signatures.Cryptography;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// A member's place in a group with keys: the group as the common file says it, and the own key, which that file must name.
+/// A member's identity in a group with keys: the group from the shared keys file, and the member's own key, which that file must list.
 /// </summary>
 internal sealed record KeyedPlace(KeyedGroup Group, MemberKey Key, Signer Self)
 {
-    /// <summary>Throws <see cref="QuorateConfigurationException"/> or a StorageRefusal with one clear line.</summary>
+    /// <summary>Loads and cross-checks the keys. Throws <see cref="QuorateConfigurationException"/> or a StorageRefusal.</summary>
     public static KeyedPlace Open(QuorateOptions options)
     {
         var group = ReadGroup(options);
@@ -20,7 +20,7 @@ internal sealed record KeyedPlace(KeyedGroup Group, MemberKey Key, Signer Self)
         var key = MemberKey.Read(options.Data);
         return key.Public == self.Key ? new KeyedPlace(group, key, new Signer(self.Id, self.Directory))
             : throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                $"keys: {options.Keys} has another key for member {options.Id} than {MemberKey.PathIn(options.Data)}"));
+                $"keys: {options.Keys} has a key for member {options.Id} that does not match {MemberKey.PathIn(options.Data)}"));
     }
 
     /// <summary>Reads the keys file. Throws <see cref="QuorateConfigurationException"/> if it cannot be used.</summary>

@@ -1,16 +1,24 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 
 namespace Quorate.Doors;
 
 /// <summary>
-/// Looks whether an address can be listened on, before anything is touched (DESIGN §8). Between this look and the real listening another
-/// process may take it; then the real one says so.
+/// Checks that an address is available before a member changes anything on disk (DESIGN §8). Another process can still take the address
+/// afterward, in which case the real listener reports the error.
 /// </summary>
 public static class Listening
 {
-    /// <summary>Null when it can; else one line that names the setting and what to do.</summary>
-    public static string? Refusal(string setting, Address address)
+    /// <summary>Does the same as <see cref="Validate"/>, under its original name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static string? Refusal(string setting, Address address) => Validate(setting, address);
+
+    /// <summary>Checks whether this process can listen on an address.</summary>
+    /// <param name="setting">The name of the setting that the address came from, for the error message.</param>
+    /// <param name="address">The address to check.</param>
+    /// <returns>A one-line error, or <see langword="null"/> if the address is available.</returns>
+    public static string? Validate(string setting, Address address)
     {
         try
         {
@@ -42,7 +50,7 @@ public static class Listening
             {
                 SocketError.AddressAlreadyInUse => $"{setting}: {address} is in use by another process",
                 SocketError.AddressNotAvailable =>
-                    $"{setting}: {address} is no address of this machine; take one of its own, or 0.0.0.0:{endPoint.Port} for all",
+                    $"{setting}: {address} is not an address of this machine; use a local address, or 0.0.0.0:{endPoint.Port} for all",
                 SocketError.AccessDenied => $"{setting}: this user may not listen on {address}; ports from 1024 on are open to all users",
                 _ => $"{setting}: cannot listen on {address}: {error.Message}",
             };

@@ -14,8 +14,7 @@ using Quorate.ZooKeeper;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// Puts the client port in front of a partition: ZooKeeper's face, which tells of the member behind in its four-letter words, and the one
-/// for typed clients beside it.
+/// Creates a member's state machines and client frontends: the ZooKeeper frontend with its four-letter words, and the typed frontend.
 /// </summary>
 internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INotes notes, TurnClock clock, ProcessFigures process,
     IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, OwnFunction>? own = null)
@@ -26,7 +25,7 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
 
     public ZooKeeperFace Face { get; private set; } = null!;
 
-    /// <summary>Of all clients of this member; `mntr` tells of ZooKeeper's alone.</summary>
+    /// <summary>Counts all clients of this member, whereas <c>mntr</c> reports only ZooKeeper clients.</summary>
     public int ConnectionCount => Face.ConnectionCount + _typed.Connections;
 
     public int WatchCount => Face.WatchCount + _typed.Watches;
@@ -68,8 +67,8 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
     }
 
     /// <summary>
-    /// What monitors read of a member. ZooKeeper's tools look for one leader and its followers, so the member that the others take for
-    /// their leader says that it leads, whatever the protocol.
+    /// Provides the member's values for four-letter words. ZooKeeper's tools expect one leader and its followers, so the member that the
+    /// others treat as their leader reports itself as the leader in every protocol.
     /// </summary>
     internal sealed class Words(Member member, ISessions sessions, FaceOptions face, TurnClock clock, ProcessFigures process)
         : IMemberFigures
@@ -109,7 +108,7 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
             void Add(string key, long value) => lines.Add(new(key, value.ToString(s_plain)));
             Add("commit_index", member.Standing.Commit);
             Add("applied_index", member.Sessions.AppliedIndex);
-            // Of the whole replicated state: members that have applied the same index have the same.
+            // Covers the whole replicated state, so members at the same applied index have the same digest.
             lines.Add(new("state_digest", StateSnapshots.DigestOf(member.Sessions).ToString("x16", s_plain)));
             Add("stale_sessions_expired", member.Sessions.Expired);
             if (process.Open is >= 0 and var open) Add("open_file_descriptor_count", open);

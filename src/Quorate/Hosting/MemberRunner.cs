@@ -11,39 +11,41 @@ using Quorate.Transport.Sockets;
 
 namespace Quorate.Hosting;
 
-/// <summary>What one kind of member adds to what <see cref="MemberRunner"/> does for all.</summary>
+/// <summary>The lifecycle hooks that each kind of member provides to <see cref="MemberRunner"/>.</summary>
 internal interface IRunnable
 {
     MemberRunner Runner { get; }
 
-    /// <summary>Network and disk are open: makes the member, and what stands beside it. The runner starts it.</summary>
+    /// <summary>Creates the member and its services, once the network and disk are open. The runner starts it.</summary>
     MemberTurn Open();
 
-    /// <summary>The member has started, and its main loop turns soon.</summary>
+    /// <summary>Called after the member has started, before the event loop's first turn.</summary>
     void Started()
     {
-        // Only some have more to make ready.
+        // Optional.
     }
 
-    /// <summary>Once a second, not on the main loop. It posts something there, which shows that the loop turns.</summary>
+    /// <summary>
+    /// Called once per second, off the event loop. It must post to the loop, so that an idle loop still proves that it is live.
+    /// </summary>
     void Look() => Runner.Post(static _ => { }, static _ => { });
 
-    /// <summary>The member ends, and is not disposed of yet.</summary>
+    /// <summary>Called when the member stops, before it is disposed.</summary>
     void Ending(string why)
     {
-        // Only some tell anybody.
+        // Optional.
     }
 
-    /// <summary>It was disposed of: what stood beside it goes.</summary>
+    /// <summary>Releases the member's services, after the member has been disposed.</summary>
     void Close()
     {
-        // Only some have anything.
+        // Optional.
     }
 }
 
 /// <summary>
-/// Runs a member of any kind in this process: opens its I/O boundary, gives it a main loop, and is the only way to it for everybody else: a
-/// question is posted to the loop and answered inside a turn (DESIGN §2). Safe from any thread.
+/// Runs a member of any kind in this process: opens its I/O and starts its event loop. Other threads reach the member only by posting
+/// queries, which the loop answers within a turn (DESIGN §2). Thread-safe.
 /// </summary>
 internal sealed class MemberRunner : IAsyncDisposable
 {
@@ -70,16 +72,16 @@ internal sealed class MemberRunner : IAsyncDisposable
         Http = options.Http == "none" ? "" : options.Http;
     }
 
-    /// <summary>Below that of whoever asks over HTTP.</summary>
+    /// <summary>The timeout for queries. It is shorter than the timeout of HTTP callers.</summary>
     public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(10);
 
     public QuorateOptions Options { get; }
     public NotesRing Notes { get; } = new();
 
-    /// <summary>Its first line, its last one, and why it stops.</summary>
+    /// <summary>Logs startup and shutdown.</summary>
     public LifeLog Life { get; }
 
-    /// <summary>Where operators ask this member; the others are told. Empty: nowhere.</summary>
+    /// <summary>The HTTP address that is advertised to other members; empty for none.</summary>
     public string Http { get; set; }
 
     /// <summary>Completes when clients are served for the first time.</summary>
@@ -88,7 +90,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <summary>Gets a task that completes when the member serves and has caught up.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Completes when the member has stopped; with what stopped it, or null when it was asked to.</summary>
+    /// <summary>Completes when the member has stopped, with the failure, or with null after a requested stop.</summary>
     public Task<Exception?> Ended => _ended.Task;
 
     public SocketNetwork Network => _network!;
@@ -100,7 +102,7 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     public LoopFigures? Figures => _turn?.Figures;
 
-    /// <summary>The main loop has turned within so long: it is alive.</summary>
+    /// <summary>Whether the event loop has run within the last ten seconds.</summary>
     public bool IsLive => !_ended.Task.IsCompleted && _turn is { Ended: false } turn
         && BootClock.Micros() - turn.Figures.AtMicros < LiveMicros;
 
@@ -108,11 +110,11 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     public double UptimeSeconds => Math.Round((BootClock.Micros() - _began) / 1e6, 1);
 
-    /// <summary>What runs a member.</summary>
+    /// <summary>Returns the runner of a member.</summary>
     public static MemberRunner Of(IServed member) => member is IRunnable run ? run.Runner
-        : throw new ArgumentException($"{member.GetType().Name} is no member with an HTTP side", nameof(member));
+        : throw new ArgumentException($"{member.GetType().Name} is not a supported member type.", nameof(member));
 
-    /// <summary>Where a member listens for the others: as its settings say, or as the list of members has it. Null: nowhere.</summary>
+    /// <summary>Returns the peer listen address, from the peer setting or the member list, or null if there is none.</summary>
     public string? PeerOf(IReadOnlyList<(byte Id, string Address)> members)
     {
         string place = Options.Peer.Length > 0 ? Options.Peer : members.First(m => m.Id == Options.Id).Address;
@@ -121,25 +123,26 @@ internal sealed class MemberRunner : IAsyncDisposable
         return place;
     }
 
-    /// <summary>Throws <see cref="QuorateConfigurationException"/> when nobody can listen there.</summary>
+    /// <summary>Throws <see cref="QuorateConfigurationException"/> if the address is not available for listening.</summary>
     public static void Refuse(string setting, string address)
     {
-        if (Listening.Refusal(setting, Address.Parse(address, out _)!.Value) is { } reason) throw new QuorateConfigurationException(reason);
+        if (Listening.Validate(setting, Address.Parse(address, out _)!.Value) is { } reason)
+            throw new QuorateConfigurationException(reason);
     }
 
     /// <summary>
-    /// Opens everything and begins. Throws <see cref="QuorateConfigurationException"/> with one clear line; then nothing is left open.
+    /// Opens all resources and starts the member. On failure it throws <see cref="QuorateConfigurationException"/> and leaves nothing open.
     /// </summary>
-    /// <param name="members">How many there are.</param>
-    /// <param name="peer">Where it listens for them; null: nowhere.</param>
-    /// <param name="hasClientPort">It has ZooKeeper's clients.</param>
+    /// <param name="members">The number of members.</param>
+    /// <param name="peer">The peer listen address, or null for none.</param>
+    /// <param name="hasClientPort">Whether the member has a client port.</param>
     public void Start(int members, string? peer, bool hasClientPort)
     {
         Tls = MemberTls.Open(Options, Notes);
         var directory = new NewDirectory(Options.Data, Options.Storage);
         if (directory.Refusal(Options.SegmentBytes) is { } small) throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
-        _telling = Task.Run(() => _log.TellAsync(Notes)); // a long recovery is seen while it lasts
+        _telling = Task.Run(() => _log.TellAsync(Notes)); // started early, so that a long recovery logs its progress
         Life.Begin(members);
         if (OpenPorts.Warning(Options, peer, hasClientPort) is { } open) Notes.Note(NoteKind.OpenPort, 2, open);
         try
@@ -178,7 +181,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.Look();
     }
 
-    /// <summary>Flushes and ends. Safe to call again.</summary>
+    /// <summary>Flushes pending writes and stops the member. Idempotent.</summary>
     public async Task StopAsync()
     {
         if (_strand is null)
@@ -198,8 +201,10 @@ internal sealed class MemberRunner : IAsyncDisposable
         if (_watch is not null) await _watch.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Asks on the main loop; what the question throws is given to who asked, and breaks no loop.</summary>
-    /// <exception cref="QuorateException">The member does not run.</exception>
+    /// <summary>
+    /// Runs a query on the event loop. A <see cref="QuorateException"/> from the query goes to the callback and does not stop the loop.
+    /// </summary>
+    /// <exception cref="QuorateException">The member is not running.</exception>
     public void Post(Action<Member> question, Action<Exception> failed)
     {
         if (_strand is null || _turn is null) throw new QuorateException("the member does not run");
@@ -218,14 +223,14 @@ internal sealed class MemberRunner : IAsyncDisposable
         });
     }
 
-    /// <summary>From any thread: done on the main loop at the beginning of its next turn, be the member there or not.</summary>
+    /// <summary>Runs an action at the start of the event loop's next turn, even if the member has stopped. Thread-safe.</summary>
     public void Post(Action action) => _strand!.Post(action);
 
     /// <summary>
-    /// Asks on the main loop, whose answer may come in a later turn. Not answered: the member ended, or the patience did; what was asked
-    /// may happen all the same.
+    /// Runs a query on the event loop, which may answer in a later turn. If the member stops or the timeout expires first, the result is
+    /// unanswered, and the operation may still take effect.
     /// </summary>
-    /// <exception cref="QuorateException">The member does not run.</exception>
+    /// <exception cref="QuorateException">The member is not running.</exception>
     public async Task<(bool Answered, T? Answer)> AskAsync<T>(Action<Member, Action<T>> question, TimeSpan patience,
         CancellationToken cancellationToken)
     {
@@ -237,7 +242,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         return (false, default);
     }
 
-    /// <summary>The same, for questions without whose answer the caller cannot go on.</summary>
+    /// <summary>Runs a query on the event loop, and throws if it is not answered.</summary>
     public async Task<T> AskAsync<T>(Action<Member, Action<T>> question, CancellationToken cancellationToken)
     {
         var (answered, answer) = await AskAsync(question, Patience, cancellationToken).ConfigureAwait(false);
@@ -246,7 +251,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             : string.Create(CultureInfo.InvariantCulture, $"no answer within {Patience.TotalSeconds} s")) + ChangeOutcome.MayHappen);
     }
 
-    /// <summary>On the main loop's thread, its last act.</summary>
+    /// <summary>Runs on the event loop's thread as its last action.</summary>
     private void OnEnded(Exception? failure)
     {
         _kind.Ending(failure?.Message ?? "asked to");
@@ -268,6 +273,6 @@ internal sealed class MemberRunner : IAsyncDisposable
         _network?.Dispose();
         _strand = null;
         Notes.End();
-        _telling.GetAwaiter().GetResult(); // what was found stands in the log before the refusal
+        _telling.GetAwaiter().GetResult(); // flushes the log before the error is reported
     }
 }

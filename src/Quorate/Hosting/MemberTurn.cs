@@ -6,9 +6,9 @@ using Quorate.Transport.Sockets;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// What the main loop turns in production: a member of any kind, its figures, and its end.
-/// Stopping is (1) Retire, until another member leads or <see cref="HandOverMicros"/> have passed; (2) the member hangs up and writes what
-/// it gathered and the empty batch behind it, for <see cref="CloseMicros"/> at most; (3) the loop makes its last turn.
+/// Drives a member on the production event loop, publishes its metrics, and stops it in three steps: (1) retire, until another member leads
+/// or <see cref="HandOverMicros"/> have passed; (2) disconnect and write the pending batch and an empty batch after it, for at most
+/// <see cref="CloseMicros"/>; (3) run the last turn.
 /// </summary>
 internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figures, Func<Member, MemberStatus> describe) : IPumped
 {
@@ -28,11 +28,11 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
         }
     }
 
-    /// <summary>Null: always on the journal's thread.</summary>
+    /// <summary>Chooses where to sync. If it is null, syncs always run on the journal's thread.</summary>
     public SyncPlace? Syncs { get; init; }
 
 #if MUTANTS
-    /// <summary>It lies to everybody.</summary>
+    /// <summary>Whether the member behaves as a Byzantine one.</summary>
     public bool Lies { get; init; }
 #endif
 
@@ -45,14 +45,14 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
     /// <summary>Raised on the main loop, once, when the member serves and has caught up.</summary>
     public Action? BecameReady { get; set; }
 
-    /// <summary>The disk said no to a journal write: the member stopped itself.</summary>
+    /// <summary>The journal write failure that stopped the member, if any.</summary>
     public DiskException? Failed { get; private set; }
 
     public bool Ended { get; private set; }
 
     public LoopFigures Figures => Volatile.Read(ref _figures);
 
-    /// <summary>On the main loop.</summary>
+    /// <summary>Begins a graceful stop. Called on the event loop.</summary>
     public void Retire()
     {
         if (_retiringUntil != 0 || Ended) return;
@@ -101,7 +101,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
     {
         Failed = failed;
         Ended = true;
-        Recording?.End(failed?.Message ?? "asked to"); // what follows is the process's end, and no part of the member's life
+        Recording?.End(failed?.Message ?? "asked to"); // the shutdown that follows is not recorded
         member.Dispose();
         Volatile.Write(ref _figures, _figures with { Serving = false });
         Strand!.Stop();

@@ -4,8 +4,8 @@ using Quorate.Storage.FileSystem;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// A data directory before a member begins in it: whether there is room, and, when the member is refused after all, that nothing of it is
-/// left behind. A directory in which a member was before is never touched here.
+/// Checks that a new data directory has enough disk space, and removes it if startup fails. A directory that a member has used is never
+/// removed.
 /// </summary>
 internal sealed class NewDirectory
 {
@@ -15,7 +15,7 @@ internal sealed class NewDirectory
 
     /// <param name="data">The data directory.</param>
     /// <param name="storage">disk, mapped or memory.</param>
-    /// <param name="freeIn">Bytes that are free where a directory is; null: the system is asked.</param>
+    /// <param name="freeIn">Returns the free bytes at a path; null to query the operating system.</param>
     public NewDirectory(string data, string storage, Func<string, long>? freeIn = null)
     {
         _freeIn = freeIn ?? (static at => new DriveInfo(at).AvailableFreeSpace);
@@ -26,15 +26,12 @@ internal sealed class NewDirectory
     }
 
     /// <summary>
-    /// What an empty member takes: the log's file in use and two ahead, and the reserve for a snapshot (storage.md §3). With less it would
-    /// start and refuse every write.
+    /// The disk space that an empty member needs: the active log segment, two preallocated ones, and the snapshot reserve (storage.md §3).
+    /// With less, it would start but reject every write.
     /// </summary>
     public static long StartBytes(int segmentBytes) => (3L * segmentBytes) + (Math.Min(64L * 1024 * 1024, segmentBytes) / 4 * 5);
 
-    /// <summary>
-    /// One line when a new member could not begin here: a file is in the way, or it would not find the room that it needs.
-    /// Null when it can, or was here before.
-    /// </summary>
+    /// <summary>Returns an error if a file is in the way of a new directory or disk space is insufficient; otherwise null.</summary>
     public string? Refusal(int segmentBytes)
     {
         if (!_isNew) return null;
@@ -58,7 +55,7 @@ internal sealed class NewDirectory
         }
     }
 
-    /// <summary>Why the disk said no, in one line that names the setting.</summary>
+    /// <summary>Describes a disk failure in one line that names the setting.</summary>
     public string Describe(DiskException no, int segmentBytes) => no.Failure switch
     {
         DiskFailure.Full when FreeBytes() is { } free => TooSmall(free, segmentBytes),
@@ -67,8 +64,8 @@ internal sealed class NewDirectory
     };
 
     /// <summary>
-    /// Removes what a refused start made. The lock keeps a member out that another process is starting here at the same moment; when that
-    /// one has it already, everything here is its own.
+    /// Removes what a failed start created. The lock excludes another process that is starting here at the same time; if that process
+    /// already holds it, nothing is removed.
     /// </summary>
     public void Undo(FileDisk? disk)
     {
@@ -86,7 +83,7 @@ internal sealed class NewDirectory
         }
         catch (Exception no) when (no is DiskException or IOException or UnauthorizedAccessException)
         {
-            return; // somebody else's by now, or a disk that takes nothing any more: an empty member is left, and the next start uses it
+            return; // another process owns it now, or the disk has failed; the next start reuses the empty member
         }
     }
 
@@ -95,7 +92,7 @@ internal sealed class NewDirectory
 
     private static long Megabytes(long bytes) => (bytes + 999_999) / 1_000_000;
 
-    /// <summary>Of the file system that the directory is in, or will be.</summary>
+    /// <summary>Returns the free space of the file system that contains, or will contain, the directory.</summary>
     private long? FreeBytes()
     {
         string? at = _data;
@@ -106,7 +103,7 @@ internal sealed class NewDirectory
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return null; // it cannot be told; the disk will say it when it is written to
+            return null; // unknown; a write will report a full disk
         }
     }
 }

@@ -5,17 +5,16 @@ using Quorate.Storage.FileSystem;
 
 namespace Quorate.Shell;
 
-/// <summary>Makes what the others will know a member by, before its first start: an identity with a directory's id, and a key.</summary>
+/// <summary>Creates the identity of a PBFT member before its first start: a data directory ID and a key pair.</summary>
 public static class NewMember
 {
-    /// <summary>
-    /// Throws <see cref="QuorateConfigurationException"/> with one clear line when the directory is somebody's already: neither is ever
-    /// replaced.
-    /// </summary>
-    /// <param name="id">The member's number.</param>
-    /// <param name="data">Its data directory.</param>
-    /// <param name="storage">disk or mapped, as it will be served.</param>
-    /// <param name="peer">Where the others will reach it.</param>
+    /// <summary>Initializes a data directory and creates the member's key. An existing identity or key is never replaced.</summary>
+    /// <param name="id">The member's ID.</param>
+    /// <param name="data">The data directory.</param>
+    /// <param name="storage">The durability level that the member will use: <c>disk</c> or <c>mapped</c>.</param>
+    /// <param name="peer">The address at which other members will reach it.</param>
+    /// <returns>The member's entry for the shared keys file.</returns>
+    /// <exception cref="QuorateConfigurationException">The directory already belongs to a member, or cannot be written.</exception>
     public static ConfiguredMember Create(byte id, string data, string storage, Address peer)
     {
         var self = new ReplicaId(id);

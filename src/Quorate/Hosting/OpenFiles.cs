@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Quorate.Hosting;
 
-/// <summary>How many files this process has open, and how many it may: what monitors of ZooKeeper ask `mntr` for. Known on Linux only.</summary>
+/// <summary>Reads the process's open file count and limit for <c>mntr</c>. Available only on Linux.</summary>
 internal static class OpenFiles
 {
-    /// <summary>Null where the system does not tell.</summary>
+    /// <summary>Returns the number of open files, or null if it is unknown.</summary>
     public static int? Count() => Directory.Exists("/proc/self/fd") ? Directory.EnumerateFileSystemEntries("/proc/self/fd").Count() : null;
 
-    /// <summary>The soft limit, which is the one that an accept runs into; null where the system does not tell or there is none.</summary>
+    /// <summary>Returns the soft limit, which is the one that makes accept fail, or null if it is unknown or unlimited.</summary>
     public static long? Limit()
     {
         if (!File.Exists("/proc/self/limits")) return null;

@@ -6,8 +6,10 @@ using Quorate.Storage;
 
 namespace Quorate.Shell;
 
-/// <summary>A member without ZooKeeper's face in this process: of a group of registers, or of a ring alone. Safe from any thread.</summary>
-/// <typeparam name="TMember">Its kind.</typeparam>
+/// <summary>
+/// The base class for members without a client port: <see cref="RegisterGroup"/> and <see cref="RingGroup"/>. This type is thread-safe.
+/// </summary>
+/// <typeparam name="TMember">The implementation of this kind of member.</typeparam>
 public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where TMember : class
 {
     private readonly MemberRunner _runner;
@@ -18,31 +20,41 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
         _runner = new MemberRunner(this, options, logger);
     }
 
+    /// <inheritdoc/>
     public Task Serving => _runner.Serving;
+
+    /// <inheritdoc/>
     public Task<Exception?> Ended => _runner.Ended;
+
+    /// <summary>Gets the member's options.</summary>
     public QuorateOptions Options => _runner.Options;
 
+    /// <inheritdoc/>
     public string Http
     {
         get => _runner.Http;
         set => _runner.Http = value;
     }
 
-    /// <summary>It has no port for ZooKeeper's clients.</summary>
+    /// <summary>Gets <c>none</c>, because this kind of member has no client port.</summary>
     public string ZooKeeper => "none";
 
+    /// <inheritdoc/>
     public bool IsLive => _runner.IsLive;
+
+    /// <inheritdoc/>
     public bool IsServing => _runner.IsServing;
 
     MemberRunner IRunnable.Runner => _runner;
 
-    /// <summary>What differs from other members. To be asked on the main loop.</summary>
+    /// <summary>The kind-specific part of the member. Use it only on the event loop.</summary>
     private protected TMember Kind { get; }
 
     private protected LoopFigures? Published => _runner.Figures;
 
     private protected abstract GroupProtocol Protocol { get; }
 
+    /// <inheritdoc/>
     public void Start()
     {
         if (Options.Check() is { } wrong) throw new QuorateConfigurationException(wrong);
@@ -50,12 +62,14 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
         _runner.Start(members.Count, _runner.PeerOf(members), hasClientPort: false);
     }
 
-    /// <summary>The member's own view.</summary>
+    /// <inheritdoc/>
     public Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default) =>
         _runner.AskAsync<MemberStatus>((member, answer) => answer(Describe(member)), cancellationToken);
 
+    /// <inheritdoc/>
     public Task StopAsync() => _runner.StopAsync();
 
+    /// <summary>Stops the member and releases its resources.</summary>
     public async ValueTask DisposeAsync()
     {
         await _runner.DisposeAsync().ConfigureAwait(false);
@@ -92,7 +106,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
 
     private protected abstract LoopFigures Look(Member member);
 
-    /// <summary>What every kind says of itself in the same way: nobody leads, and no client has a session.</summary>
+    /// <summary>Returns the status that register groups and rings have in common: no leader and no sessions.</summary>
     private protected MemberStatus StatusOf(Member member)
     {
         var identity = member.Store.Identity;
@@ -113,6 +127,6 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
         CancellationToken cancellationToken) =>
         _runner.AskAsync<T>((_, answer) => question(Kind, answer), patience, cancellationToken);
 
-    /// <summary>Tells the main loop something, and nobody waits for it. A member that has ended needs not hear it.</summary>
+    /// <summary>Posts an action to the event loop without waiting. It is dropped if the member has stopped.</summary>
     private protected void Post(Action<TMember> word) => _runner.Post(_ => word(Kind), static _ => { });
 }

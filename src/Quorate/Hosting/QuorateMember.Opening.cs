@@ -16,7 +16,6 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Shell;
 
-/// <summary>What stands beside the member: its clients' faces, users, audit log, keys, flight recorder.</summary>
 public sealed partial class QuorateMember : IRunnable
 {
     private readonly TurnClock _clock = new();
@@ -38,11 +37,11 @@ public sealed partial class QuorateMember : IRunnable
     /// <summary>The audit log; null if there is none, or the member has not started.</summary>
     internal AuditLog? Audit => _audit;
 
-    /// <summary>What stands between the member and its sockets: links that tests cut.</summary>
+    /// <summary>Wraps the member's network, so that tests can cut connections.</summary>
     internal Func<INetwork, Action<Action>, INetwork>? Through { get; init; }
 
 #if MUTANTS
-    /// <summary>A member that the others must bear (<see cref="Mutants.Lies"/>).</summary>
+    /// <summary>Gets a value indicating whether the member behaves as a Byzantine one (<see cref="Mutants.Lies"/>).</summary>
     public bool Lies { get; init; }
 #endif
 
@@ -95,11 +94,11 @@ public sealed partial class QuorateMember : IRunnable
 
     void IRunnable.Started() => _recording?.Prepare();
 
-    /// <summary>The member tells the others what it has to do.</summary>
+    /// <summary>Reloads the users file and reports the member's load to its peers.</summary>
     void IRunnable.Look()
     {
         _users?.Look();
-        if (!Monitor.TryEnter(_meter!)) // a disk that does not answer keeps the one before
+        if (!Monitor.TryEnter(_meter!)) // the previous measurement is blocked on a slow disk
         {
             _runner.Post(static () => { });
             return;
@@ -156,7 +155,7 @@ public sealed partial class QuorateMember : IRunnable
         var peers = _runner.Tls?.ForMembers(_runner.Network);
         if (secure is not null) _recording?.Name("secure clients", secure);
         if (peers is not null) _recording?.Name("secure members", peers);
-        // sessions.md §6.2: through an election, and always under half the smallest session time-out.
+        // sessions.md §6.2: long enough for an election, but always less than half of the minimum session timeout.
         long through = Limits.ServeWithoutLeaderMicros / Limits.ElectionTimeoutMicros * Options.ElectionTimeoutMs * Instant.MicrosPerMilli;
         long serve = Math.Min(through, (face.Negotiate(0) * Instant.MicrosPerMilli / 2) - 1000);
         var agreement = Options.Agreement() with { ServeWithoutLeaderMicros = serve };
@@ -181,19 +180,19 @@ public sealed partial class QuorateMember : IRunnable
             {
                 ServeWithoutLeaderMicros = serve, LongestTimeoutMillis = face.Negotiate(int.MaxValue),
                 SweepMicros = Options.ContainerCheckIntervalMs * Instant.MicrosPerMilli,
-                // What a minute may take, for one look; never none, or a short interval would remove nothing at all.
+                // The per-minute limit, scaled to one sweep. At least 1, or a short interval would never delete anything.
                 SweepCount = (int)Math.Clamp(
                     (long)Options.ContainerMaxPerMinute * Options.ContainerCheckIntervalMs / 60_000, 1, int.MaxValue),
             },
         };
     }
 
-    /// <summary>The flight recorder; null when none is asked for. Throws <see cref="RecordException"/> with one clear line.</summary>
+    /// <summary>Opens the flight recorder, or returns null if it is disabled. Throws <see cref="RecordException"/> on failure.</summary>
     private Recording? OpenRecording()
     {
         if (Options.Record.Length == 0) return null;
         if (Own.Count > 0) throw new RecordException(
-            "record: a member with primitives of your own cannot be recorded yet: leave one of the two out");
+            "record: a member with custom primitives cannot be recorded: remove the setting or the primitives");
         try
         {
             return new Recording(new RecordingOptions
@@ -210,7 +209,9 @@ public sealed partial class QuorateMember : IRunnable
         }
     }
 
-    /// <summary>How a password becomes an identity; with a recorder, the identity is what came in.</summary>
+    /// <summary>
+    /// Returns the function that hashes a password into an identity. A recorder captures the identity, never the password.
+    /// </summary>
     private static Func<string, string> DigestThrough(Recording? recording) => recording is null ? ZooKeeperConnection.DigestOf
         : recording.Name<Func<string, string>>("digest", shown => recording.Digest(ZooKeeperConnection.DigestOf(shown)));
 }

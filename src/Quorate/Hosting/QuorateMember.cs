@@ -13,8 +13,8 @@ using Quorate.Transport.Sockets;
 namespace Quorate.Shell;
 
 /// <summary>
-/// A member with ZooKeeper's face in this process. Two of them in one process do not know of each other. Safe from any thread.
-/// This part: what it can be asked. The other, .Opening: what it is made of.
+/// A cluster member that runs in this process and serves ZooKeeper and .NET clients. Members in the same process are independent of each
+/// other. This type is thread-safe.
 /// </summary>
 public sealed partial class QuorateMember : IServed
 {
@@ -24,13 +24,16 @@ public sealed partial class QuorateMember : IServed
     private List<OwnKind> _own = [];
     private volatile bool _isStarted;
 
+    /// <summary>Creates a member without starting it.</summary>
+    /// <param name="options">The member's options, which <see cref="Start"/> validates.</param>
+    /// <param name="logger">The logger for the member's events.</param>
     public QuorateMember(QuorateOptions options, ILogger logger)
     {
         _runner = new MemberRunner(this, options, logger);
         _starting = new(TryStart);
     }
 
-    /// <summary>Primitives that the application has written itself.</summary>
+    /// <summary>The application's custom primitives.</summary>
     internal IReadOnlyList<OwnKind> Own
     {
         get => _own;
@@ -50,21 +53,22 @@ public sealed partial class QuorateMember : IServed
     public Task Serving => StartFailure ?? _runner.Serving;
 
     /// <summary>
-    /// Gets a task that completes when the member serves and has caught up: no reachable member has data or a vote for it any more, in
-    /// any group. In a rolling restart, wait for this task before you stop the next member.
+    /// Gets a task that completes when the member serves and has caught up: it has regained its data and its vote in every group, as far as
+    /// reachable members allow. In a rolling restart, wait for this task before you stop the next member.
     /// </summary>
     public Task Ready => StartFailure ?? _runner.Ready;
 
     private Task? StartFailure => IsHosted && _starting.Value.IsFaulted ? _starting.Value : null;
 
-    /// <summary>Completes when the member has stopped; with what stopped it, or null when it was asked to.</summary>
+    /// <inheritdoc/>
     public Task<Exception?> Ended => _runner.Ended;
 
+    /// <summary>Gets the member's options.</summary>
     public QuorateOptions Options => _runner.Options;
 
     /// <summary>
-    /// HOST:PORT where operators may ask this member over HTTP, with the prefix under which an application has mapped it. The other members
-    /// are told. Empty: nowhere.
+    /// Gets or sets the HOST:PORT of the member's HTTP API, including the path prefix under which the application has mapped it. It is
+    /// advertised to the other members. An empty string means no address.
     /// </summary>
     public string Http
     {
@@ -72,43 +76,41 @@ public sealed partial class QuorateMember : IServed
         set => _runner.Http = value;
     }
 
-    /// <summary>Its first line, its last one, and why it stops.</summary>
+    /// <summary>Logs startup and shutdown.</summary>
     internal LifeLog Life => _runner.Life;
 
-    /// <summary>HOST:PORT of the client port as bound.</summary>
+    /// <summary>Gets the bound HOST:PORT of the client port, or an empty string before the member has started.</summary>
     public string ZooKeeper => _runner.Member?.ClientAddress ?? "";
 
-    /// <summary>The same of the port that speaks TLS; empty: there is none.</summary>
+    /// <summary>Gets the bound HOST:PORT of the TLS client port, or an empty string if there is none.</summary>
     public string SecureClients => _runner.Member?.SecureClientAddress ?? "";
 
-    /// <summary>By which this process is let in at its own client port, where only users are.</summary>
+    /// <summary>The password with which this process logs in to its own client port, if a users file is configured.</summary>
     internal string? OwnPassword => _users?.Password;
 
     internal MemberFigures Figures => _runner.Figures as MemberFigures ?? MemberFigures.Nothing;
 
-    /// <summary>The main loop has turned within so long: it is alive (a watcher asks it to every second).</summary>
+    /// <inheritdoc/>
     public bool IsLive => _runner.IsLive;
 
-    /// <summary>In a quorum, and caught up, and new clients can connect.</summary>
+    /// <inheritdoc/>
     public bool IsServing => _runner.IsServing && Figures.TakesClients;
 
     /// <summary>Gets a value indicating whether <see cref="IsServing"/> holds and the member has caught up since it started.</summary>
     public bool IsReady => IsServing && Figures.CaughtUp;
 
-    /// <summary>Who leads; 0 when that is not known here.</summary>
+    /// <summary>Gets the leader's ID, or 0 if this member knows of no leader.</summary>
     public int Leader => Figures.Leader;
 
-    /// <summary>
-    /// Opens everything and begins. Throws <see cref="QuorateConfigurationException"/> with one clear line; then nothing is left open.
-    /// </summary>
+    /// <inheritdoc/>
     public void Start()
     {
         if (Options.Check() is { } wrong) throw new QuorateConfigurationException(wrong);
         if (!GroupProtocol.Names.Contains(Options.Protocol)) throw new QuorateConfigurationException(
-            $"protocol: {Options.Protocol} is no protocol of a member with ZooKeeper's face; " +
-            $"`quorate serve --protocol {Options.Protocol}` runs its own");
+            $"protocol: {Options.Protocol} is not supported by QuorateMember; " +
+            $"use RegisterGroup or `quorate serve --protocol {Options.Protocol}`");
         if (Options.IsRingAlone) throw new QuorateConfigurationException(
-            $"totem: '{Options.Totem}' has no tree: {nameof(RingGroup)} runs it, and so does `quorate serve`");
+            $"totem: '{Options.Totem}' has no znode tree: use {nameof(RingGroup)} or `quorate serve`");
         _place = OpenPlace();
         var members = Members;
         MemberRunner.Refuse("zookeeper", Options.ZooKeeper);
@@ -126,7 +128,10 @@ public sealed partial class QuorateMember : IServed
         }
     }
 
-    /// <summary>Adds a primitive of your own before <see cref="Start"/>. All members need it, because any of them may lead.</summary>
+    /// <summary>Registers a custom primitive. Register it at every member, because any of them can become the leader.</summary>
+    /// <param name="kind">The name by which clients refer to this kind of primitive. It must not contain a slash.</param>
+    /// <param name="primitive">The implementation.</param>
+    /// <exception cref="InvalidOperationException">The member has already been started.</exception>
     [Experimental("QUORATE001")]
     public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
     {
@@ -150,11 +155,11 @@ public sealed partial class QuorateMember : IServed
         }
     }
 
-    /// <summary>Asks the member something; the answer is made inside a turn of the main loop.</summary>
+    /// <summary>Runs a query within a turn of the event loop.</summary>
     internal Task<T> AskAsync<T>(Func<Member, T> question, CancellationToken cancellationToken = default) =>
         _runner.AskAsync<T>((member, answer) => answer(question(member)), cancellationToken);
 
-    /// <summary>The member's own view.</summary>
+    /// <inheritdoc/>
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
         var (status, configuration) = await AskAsync(member => (Describe(member), member.Formed ? member.Sessions.Configuration : null),
@@ -162,10 +167,23 @@ public sealed partial class QuorateMember : IServed
         return configuration is null ? status : MemberViews.WithQuorum(status, configuration);
     }
 
-    /// <summary>Adds a learner at HOST:PORT of its mesh; it votes after <see cref="PromoteAsync"/>.</summary>
+    /// <summary>Adds a member to the cluster as a learner. Call <see cref="PromoteAsync"/> to make it a voter.</summary>
+    /// <param name="id">The new member's ID.</param>
+    /// <param name="address">The new member's peer address, as HOST:PORT.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
+    /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
     public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Add, id, address, cancellationToken);
 
+    /// <summary>
+    /// Removes a member from the cluster. A member that holds replicas of partition groups is drained first; repeat the call until it
+    /// succeeds.
+    /// </summary>
+    /// <param name="id">The ID of the member to remove.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
+    /// <exception cref="QuorateException">
+    /// This member is not the leader, the drain is still in progress, or the change was rejected or timed out.
+    /// </exception>
     public Task RemoveAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Remove, id, "", cancellationToken);
 
@@ -173,14 +191,19 @@ public sealed partial class QuorateMember : IServed
     public Task KeepAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Keep, id, "", cancellationToken);
 
-    /// <summary>Gives a learner that has caught up its vote.</summary>
+    /// <summary>Promotes a learner that has caught up to a voter.</summary>
+    /// <param name="id">The learner's ID.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
+    /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
     public Task PromoteAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Promote, id, "", cancellationToken);
 
     /// <summary>
-    /// Gives exactly these members a vote, in one step; whoever else had one stays as a learner. ZAB alone changes more than one voter at
-    /// once.
+    /// Replaces the set of voters in one step. Other voters become learners. Only ZAB can change more than one voter at a time.
     /// </summary>
+    /// <param name="ids">The IDs of the new voters.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
+    /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
     public Task SetVotersAsync(IReadOnlyList<byte> ids, CancellationToken cancellationToken = default) =>
         AuditLog.AroundAsync(_audit, "member voters", string.Join(',', ids), ChangeAsync((member, answer) =>
         {
@@ -189,10 +212,16 @@ public sealed partial class QuorateMember : IServed
         }, cancellationToken));
 
     /// <summary>
-    /// This member's approval of a change of the voters, in a group whose members have keys: f + 1 of them have to say the same (pbft.md
-    /// §17 H7). <paramref name="line"/> is the new member's line as `quorate keys new` prints it, in the place of whoever has its id; null:
-    /// the group without <paramref name="without"/>. Returns what came of it.
+    /// Approves a membership change of a PBFT group. It takes effect when f + 1 members have approved the same change (pbft.md §17 H7).
     /// </summary>
+    /// <param name="line">
+    /// The new member's line from <c>quorate keys new</c>, which replaces any member with the same ID; or <see langword="null"/> to remove
+    /// a member.
+    /// </param>
+    /// <param name="without">The ID of the member to remove, if <paramref name="line"/> is <see langword="null"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the approval.</param>
+    /// <returns>A description of the result.</returns>
+    /// <exception cref="QuorateException">The line is invalid, or the approval was rejected.</exception>
     public async Task<string> ApproveAsync(string? line, byte without = 0, CancellationToken cancellationToken = default)
     {
         ConfiguredMember? with = null;
@@ -203,12 +232,16 @@ public sealed partial class QuorateMember : IServed
         return counts ? said : throw new QuorateException(said);
     }
 
-    /// <summary>The keys file for a member that joins now, as this one knows the group.</summary>
+    /// <summary>Gets the content of the keys file that a member needs to join this PBFT group now.</summary>
+    /// <exception cref="QuorateException">The group does not use keys, or the member is not running.</exception>
     public async Task<string> KeysAsync(CancellationToken cancellationToken = default) =>
         await AskAsync(static member => member.DescribeGroup(), cancellationToken).ConfigureAwait(false) is { } group
             ? KeysFile.Write(group) : throw new QuorateException("the members of this group have no keys");
 
-    /// <summary>Hands leadership to a member, or to the best one when none is named (0).</summary>
+    /// <summary>Transfers leadership to another member.</summary>
+    /// <param name="to">The ID of the new leader, or 0 for the most up-to-date member.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the transfer.</param>
+    /// <exception cref="QuorateException">This member is not the leader, the protocol has no leader, or the transfer failed.</exception>
     public Task TransferAsync(byte to, CancellationToken cancellationToken = default) => DoAsync((member, answer) =>
     {
         if (member.Standing.OrdersRequests) answer($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over");
@@ -223,9 +256,11 @@ public sealed partial class QuorateMember : IServed
     }, cancellationToken);
 
     /// <summary>
-    /// Accepts that these damaged entries of this very member are lost, and with them everything of its log above the lowest (storage.md
-    /// §2.4).
+    /// Accepts the loss of damaged entries in this member's log. All entries after the lowest of them are lost too (storage.md §2.4).
     /// </summary>
+    /// <param name="indexes">The indexes of the damaged entries.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the operation.</param>
+    /// <exception cref="QuorateException">No entries are damaged, or the request was rejected.</exception>
     public Task AcceptLossAsync(long[] indexes, CancellationToken cancellationToken = default) => DoAsync((member, answer) =>
     {
         if (member.Host is null)
@@ -238,13 +273,14 @@ public sealed partial class QuorateMember : IServed
         member.Host.AcceptLoss(now, indexes, (kind, reason) => answer(ChangeOutcome.WhyNotDone(kind, reason)));
     }, cancellationToken);
 
-    /// <summary>Hands leadership over, flushes, ends. Safe to call again.</summary>
+    /// <summary>Transfers leadership, flushes pending writes and stops the member. It is safe to call this method more than once.</summary>
     public async Task StopAsync()
     {
         await _runner.StopAsync().ConfigureAwait(false);
         if (_audit is not null) await _audit.EndAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Stops the member and releases its resources.</summary>
     public async ValueTask DisposeAsync()
     {
         await StopAsync().ConfigureAwait(false);
@@ -275,13 +311,15 @@ public sealed partial class QuorateMember : IServed
         : Task.FromException(new QuorateException(
             "no single member changes a group in which some may lie: see `quorate members approve`"));
 
-    /// <summary>Has the member do something. The answer is null when it is done, or why it was not, which is thrown.</summary>
+    /// <summary>Runs an operation on the event loop. It answers null on success, or an error, which is thrown.</summary>
     private async Task DoAsync(Action<Member, Action<string?>> ask, CancellationToken cancellationToken)
     {
         if (await _runner.AskAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong) throw new QuorateException(wrong);
     }
 
-    /// <summary>ZooKeeper's `mntr` and `srvr` count the root twice; monitors compare these figures, so all of them do here.</summary>
+    /// <summary>
+    /// ZooKeeper's <c>mntr</c> and <c>srvr</c> count the root twice. Every node count here does the same, so that monitors agree.
+    /// </summary>
     internal const int RootTwice = 1;
 
     private MemberStatus Describe(Member member)
@@ -317,8 +355,8 @@ public sealed partial class QuorateMember : IServed
     }
 
     /// <summary>
-    /// Why nothing can be changed while nobody leads: who is missing, and where it was looked for. Null when somebody does, or the protocol
-    /// has no leader.
+    /// Returns an error that names the missing members and their addresses if there is no leader. Returns null if there is one, or if the
+    /// protocol does not need one.
     /// </summary>
     private static string? NoLeader(Member member)
     {

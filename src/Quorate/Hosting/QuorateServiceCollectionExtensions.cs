@@ -6,14 +6,17 @@ using Quorate.Shell;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>
-/// AddQuorate where it is found by typing. Programs with `using Quorate.Shell;` have <see cref="QuorateServices"/> too, with the same
-/// arguments.
-/// These methods are generic so that the compiler chooses those then: of two that fit alike it prefers the one without type parameters.
-/// </summary>
+/// <summary>Extension methods that add an embedded member and its health checks to an application.</summary>
+/// <remarks>
+/// <see cref="QuorateServices"/> has equivalent methods. These are generic so that calls are not ambiguous when both namespaces are
+/// imported.
+/// </remarks>
 public static class QuorateServiceCollectionExtensions
 {
-    /// <summary>Adds a member that starts and stops with the host. Calling it again only configures further.</summary>
+    /// <summary>Adds a member that starts and stops with the host. Further calls configure the same member.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">Sets the member's options.</param>
+    /// <returns>The service collection.</returns>
     public static TServices AddQuorate<TServices>(this TServices services, Action<QuorateOptions> configure)
         where TServices : IServiceCollection
     {
@@ -21,7 +24,13 @@ public static class QuorateServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>The same from a section whose keys are the settings' names (<see cref="Settings"/>); an unknown key is an error.</summary>
+    /// <summary>Adds a member that starts and stops with the host, with options from configuration.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="section">
+    /// The Quorate section, or the configuration that contains it. Its keys are the names in <see cref="Settings"/>; an unknown key is an
+    /// error.
+    /// </param>
+    /// <returns>The service collection.</returns>
     public static TServices AddQuorate<TServices>(this TServices services, IConfiguration section)
         where TServices : IServiceCollection
     {
@@ -42,15 +51,19 @@ public static class QuorateServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a primitive of your own to the member: clients reach it by GetCustom(kind, name). All members need it, since any of them may
-    /// lead.
+    /// Registers a custom primitive, which clients get with <c>GetCustom(kind, name)</c>. Register it at every member, because any of them
+    /// can become the leader.
     /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="kind">The name by which clients refer to this kind of primitive. It must not contain a slash.</param>
+    /// <param name="primitive">The implementation.</param>
+    /// <returns>The service collection.</returns>
     [Experimental("QUORATE001")]
     public static IServiceCollection AddQuoratePrimitive<TRequest, TAnswer>(
         this IServiceCollection services, string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
         services.AddSingleton(OwnKind.Of(kind, primitive));
 
-    /// <summary>Checks with the tags live and ready.</summary>
+    /// <summary>Adds the health checks <c>quorate-live</c> and <c>quorate-ready</c>, tagged <c>live</c> and <c>ready</c>.</summary>
     public static TBuilder AddQuorate<TBuilder>(this TBuilder builder)
         where TBuilder : IHealthChecksBuilder
     {

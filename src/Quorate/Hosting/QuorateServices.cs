@@ -11,10 +11,13 @@ using Quorate.Hosting;
 
 namespace Quorate.Shell;
 
-/// <summary>services.AddQuorate(o => ...): a member in the application's own process.</summary>
+/// <summary>Extension methods that add an embedded member and its health checks to an application.</summary>
 public static class QuorateServices
 {
-    /// <summary>Adds a member that starts and stops with the host. Calling it again only configures further.</summary>
+    /// <summary>Adds a member that starts and stops with the host. Further calls configure the same member.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">Sets the member's options.</param>
+    /// <returns>The service collection.</returns>
     public static IServiceCollection AddQuorate(this IServiceCollection services, Action<QuorateOptions> configure)
     {
         services.AddOptions<QuorateOptions>().Configure(configure).ValidateOnStart();
@@ -35,11 +38,13 @@ public static class QuorateServices
         return services;
     }
 
-    /// <summary>
-    /// The same from the section Quorate of the application's configuration, given as that section or as the whole. Its keys are the names
-    /// of <see cref="Settings"/> or of the properties of <see cref="QuorateOptions"/>; an unknown key is an error that names the nearest
-    /// one.
-    /// </summary>
+    /// <summary>Adds a member that starts and stops with the host, with options from configuration.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="section">
+    /// The Quorate section, or the configuration that contains it. Its keys are the names in <see cref="Settings"/> or the properties of
+    /// <see cref="QuorateOptions"/>; an unknown key is an error.
+    /// </param>
+    /// <returns>The service collection.</returns>
     public static IServiceCollection AddQuorate(this IServiceCollection services, IConfiguration section) => services.AddQuorate(options =>
     {
         var own = section.GetSection("Quorate") is { } inner && inner.Exists() ? inner : section;
@@ -50,7 +55,7 @@ public static class QuorateServices
                 .Select(pair => new GivenSetting(pair.Key.Replace(':', '.'), pair.Value ?? "", place)),
         ];
         var reader = new SettingsReader(options, embedded: true);
-        // The whole of an application's configuration has its environment, too; nothing in it may be meant for us.
+        // The root configuration includes environment variables, so it may contain no Quorate settings at all.
         if (own is IConfigurationSection || given.Any(g => Settings.Find(g.Name) is not null)) reader.Take(given);
         else reader.Add("the application's configuration has no section Quorate: this member has the default settings");
         // Only security settings are reported: the whole configuration also has the environment, with names such as ID and DATA.
@@ -63,11 +68,11 @@ public static class QuorateServices
         reader.Finish();
     });
 
-    /// <summary>"Groups": { "orders": {} }: nothing is said of it, and it is one all the same.</summary>
+    /// <summary>Detects a group declared as an empty object, as in "Groups": { "orders": {} }.</summary>
     private static bool IsPlainGroup(IConfiguration own, string key) =>
         key.StartsWith("Groups:", StringComparison.OrdinalIgnoreCase) && !own.GetSection(key).GetChildren().Any();
 
-    /// <summary>Checks with the tags live and ready.</summary>
+    /// <summary>Adds the health checks <c>quorate-live</c> and <c>quorate-ready</c>, tagged <c>live</c> and <c>ready</c>.</summary>
     public static IHealthChecksBuilder AddQuorate(this IHealthChecksBuilder builder) => builder
         .Add(new HealthCheckRegistration("quorate-live", p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: false), null, ["live"]))
         .Add(new HealthCheckRegistration("quorate-ready", p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: true), null, ["ready"]));

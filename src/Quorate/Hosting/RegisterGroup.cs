@@ -9,16 +9,22 @@ using Quorate.Storage;
 
 namespace Quorate.Shell;
 
-/// <summary>A member of a leaderless group of registers in this process (`protocol` caspaxos).</summary>
+/// <summary>A member of a leaderless group of registers (the <c>caspaxos</c> protocol) that runs in this process.</summary>
+/// <param name="options">The member's options.</param>
+/// <param name="logger">The logger for the member's events.</param>
 public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
     : PumpedGroup<RegisterMember>(options, logger, new RegisterMember())
 {
-    private static readonly TimeSpan s_changePatience = TimeSpan.FromSeconds(12); // below that of whoever asks over HTTP
+    private static readonly TimeSpan s_changePatience = TimeSpan.FromSeconds(12); // shorter than the timeout of HTTP callers
 
     internal RegisterFigures Figures => Published as RegisterFigures ?? RegisterFigures.Nothing;
 
-    /// <summary>Changes or reads one register. Unknown: it may or may not have happened; Busy: nothing happened.</summary>
-    /// <exception cref="QuorateException">The member does not run, or is not in its group.</exception>
+    /// <summary>Reads or changes one register.</summary>
+    /// <returns>
+    /// The kind of answer, and the result if there is one. After <see cref="AnswerKind.Unknown"/> the change may have been applied; after
+    /// <see cref="AnswerKind.Busy"/> it was not.
+    /// </returns>
+    /// <exception cref="QuorateException">The member is not running, or is not part of its group.</exception>
     public async Task<(AnswerKind Kind, RegisterResult? Result)> ChangeAsync(RegisterChange change,
         CancellationToken cancellationToken = default)
     {
@@ -26,22 +32,25 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
         var (answered, answer) = await AskAsync<(AnswerKind Kind, RegisterResult? Result)>((member, answer) =>
         {
             if (member.Group is not { } group) answer((AnswerKind.Busy, null));
-            else if (group.Aside is { } aside) throw new QuorateException($"ask another member, this one stands aside: {aside}");
+            else if (group.Aside is { } aside)
+                throw new QuorateException($"this member is not part of the group, so ask another member: {aside}");
             else member.Registers.Change(bytes, (kind, result) =>
                 answer((kind, kind == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null)));
         }, MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
-        // A change that was handed over and not answered in time has an open outcome; it is never said to have failed.
+        // A submitted change that times out may still be applied, so it is never reported as failed.
         return answered ? answer : (AnswerKind.Unknown, null);
     }
 
     /// <summary>
-    /// Adds a member to the group: it is started with the same list of members and its own address, catches up and takes its vote by
-    /// itself. Throws <see cref="QuorateException"/> with the reason when it is refused.
+    /// Adds a member to the group. Start the new member with the same member list and its own address; it catches up and becomes a voter
+    /// automatically.
     /// </summary>
+    /// <exception cref="QuorateException">The change was rejected, or is still in progress.</exception>
     public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>
         ChangeGroupAsync(MembershipChange.Add, id, address, cancellationToken);
 
     /// <summary>Removes a member from the group.</summary>
+    /// <exception cref="QuorateException">The change was rejected, or is still in progress.</exception>
     public Task RemoveAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeGroupAsync(MembershipChange.Remove, id, "", cancellationToken);
 
@@ -94,7 +103,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
     }
 }
 
-/// <summary>What a register group's member lets everybody see without asking.</summary>
+/// <summary>The metrics snapshot of a register group member.</summary>
 internal sealed record RegisterFigures : LoopFigures
 {
     public static RegisterFigures Nothing { get; } = new();

@@ -13,38 +13,39 @@ using Quorate.Storage;
 namespace Quorate.Shell;
 
 /// <summary>
-/// A member of a Totem ring alone in this process (`protocol` totem, `totem` agreed or safe): group communication, without a tree and
-/// without a quorum.
+/// A member of a Totem ring without a log (<c>totem</c> set to <c>agreed</c> or <c>safe</c>) that runs in this process. It provides totally
+/// ordered group communication, has no znode tree and needs no quorum.
 /// </summary>
+/// <param name="options">The member's options.</param>
+/// <param name="logger">The logger for the member's events.</param>
 public sealed class RingGroup(QuorateOptions options, ILogger logger)
     : PumpedGroup<RingMember>(options, logger, new RingMember())
 {
-    /// <summary>Bytes of messages that wait for one listener at most, and what a delivery costs beside them.</summary>
+    /// <summary>The limit on bytes queued for one listener, and the overhead counted per delivery.</summary>
     private const long MostWaitingBytes = 64 * 1024 * 1024, DeliveryBytes = 200;
 
     internal RingFigures Figures => Published as RingFigures ?? RingFigures.Nothing;
 
     /// <summary>
-    /// Has a message ordered, and returns when it was delivered here; then everybody who goes on with this member gets it at the same
-    /// place.
+    /// Sends a message and completes when it is delivered at this member. Every member that stays on the ring with this one receives it at
+    /// the same position in the order.
     /// </summary>
+    /// <exception cref="ArgumentException">The message is too large.</exception>
     /// <exception cref="QuorateException">
-    /// Too many messages wait (nothing happened), or the member ended (it may have been sent).
+    /// Too many messages are queued, and this one was not sent; or the member stopped or timed out, and it may have been sent.
     /// </exception>
     public async Task SendAsync(ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default)
     {
         if (message.Length > Limits.MaxRequestBytes)
-            throw new ArgumentException($"a message has at most {Limits.MaxRequestBytes} bytes", nameof(message));
+            throw new ArgumentException($"A message must not be larger than {Limits.MaxRequestBytes} bytes.", nameof(message));
         var (answered, delivered) = await AskAsync<bool>((member, answer) => member.Deliveries.Send(message.Span, answer),
             MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
         if (!answered) throw new QuorateException("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
         if (!delivered) throw new QuorateException("too many messages wait for the ring: this one was not sent");
     }
 
-    /// <summary>
-    /// Everything that is delivered from now on, behind the configuration that holds now. Nothing is left out: who reads too slowly is
-    /// ended with a <see cref="QuorateException"/>.
-    /// </summary>
+    /// <summary>Streams the current ring configuration, followed by every later delivery without gaps.</summary>
+    /// <exception cref="QuorateException">The caller reads too slowly, or the member does not respond.</exception>
     public async IAsyncEnumerable<RingDelivery> ListenAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var heard = Channel.CreateUnbounded<RingDelivery>(new UnboundedChannelOptions { SingleReader = true });
@@ -52,7 +53,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         void Hear(RingDelivery delivery)
         {
             if (Interlocked.Add(ref waiting, delivery.Message.Length + DeliveryBytes) > MostWaitingBytes)
-                heard.Writer.TryComplete(new QuorateException("this listener fell behind, and does not hear everything any more"));
+                heard.Writer.TryComplete(new QuorateException("The listener fell behind and has missed deliveries."));
             else heard.Writer.TryWrite(delivery);
         }
         var (begun, _) = await AskAsync<bool>((member, answer) =>
@@ -60,7 +61,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
             member.Deliveries.Listen(Hear);
             answer(true);
         }, MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
-        if (!begun) throw new QuorateException("the member does not answer");
+        if (!begun) throw new QuorateException("The member did not respond.");
         _ = Ended.ContinueWith(_ => heard.Writer.TryComplete(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
         try
@@ -79,7 +80,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
 
     private protected override GroupProtocol Protocol => GroupProtocol.Ring(new TotemOptions { Safe = Options.Totem == "safe" });
 
-    /// <summary>Nothing is kept.</summary>
+    /// <summary>A ring stores nothing.</summary>
     private protected override StorageOptions StorageOf(StorageOptions common) => common with { Level = StorageLevel.Memory };
 
     private protected override LoopFigures Look(Member member)
@@ -118,7 +119,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
     }
 }
 
-/// <summary>What a ring's member lets everybody see without asking.</summary>
+/// <summary>The metrics snapshot of a ring member.</summary>
 internal sealed record RingFigures : LoopFigures
 {
     public static RingFigures Nothing { get; } = new();

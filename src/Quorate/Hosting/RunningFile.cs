@@ -3,7 +3,7 @@ using Quorate.Storage.FileSystem;
 
 namespace Quorate.Hosting;
 
-/// <summary>A file that is there while a member runs on its directory. It decides nothing, so it need not be durable.</summary>
+/// <summary>A marker file that exists while a member runs. It is only used for diagnostics, so it does not need to be durable.</summary>
 internal sealed class RunningFile
 {
     private readonly string _path, _bootId;
@@ -15,10 +15,10 @@ internal sealed class RunningFile
         Before = Read();
     }
 
-    /// <summary>What is known of a run that left its file; null when the last one ended in order, or there was none.</summary>
+    /// <summary>Describes the previous run if it left its marker behind; otherwise null.</summary>
     public string? Before { get; }
 
-    /// <summary>Null, or why not.</summary>
+    /// <summary>Writes the marker. Returns an error, or null on success.</summary>
     public string? Write()
     {
         try
@@ -44,7 +44,7 @@ internal sealed class RunningFile
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            return; // the next start says that this run had no end, which is all that it is good for
+            return; // harmless: the next start only reports an unclean shutdown
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class RunningFile
             string[] lines = File.ReadAllLines(_path);
             string who = lines.Length > 1 ? lines[1] : "of an unknown process";
             return lines.Length > 0 && _bootId.Length > 0 && lines[0] != _bootId
-                ? $"the machine went down or was restarted under it ({who})"
+                ? $"the machine went down or was restarted ({who})"
                 : $"it was killed, or it crashed ({who})";
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)

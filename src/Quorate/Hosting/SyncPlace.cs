@@ -5,27 +5,27 @@ using Quorate.Storage.FileSystem;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// Where a batch is synced. A turn that brought a request or two syncs on the main loop, which saves a hop to a sleeping thread and back;
-/// under load the journal's thread syncs one batch while the next one gathers (DESIGN §4).
+/// Chooses the thread that syncs a batch. After a turn with one or two requests the event loop syncs, which avoids waking another thread.
+/// Under load the journal's thread syncs one batch while the next accumulates (DESIGN §4).
 /// </summary>
-/// <param name="member">Whose batches.</param>
-/// <param name="faces">Its clients.</param>
-/// <param name="disk">The real disk.</param>
-/// <param name="signatures">The real door of signatures, for which the same holds; null in groups without keys.</param>
+/// <param name="member">The member.</param>
+/// <param name="faces">The frontends, which count requests.</param>
+/// <param name="disk">The disk.</param>
+/// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
 internal sealed class SyncPlace(Member member, MemberFaces faces, FileDisk disk, SignatureThreads? signatures)
 {
     private const int SignaturesHere = 6, FewBytes = 1024;
     private long _requests, _frames;
 
-    /// <summary>Once a turn, before the member is pumped.</summary>
+    /// <summary>Called once per turn, before the member is polled.</summary>
     public void Choose()
     {
         long requests = faces.Received, frames = member.Mesh.FramesReceived;
         disk.MaySyncHere = requests - _requests <= 2 && frames - _frames <= 4;
         if (signatures is not null)
         {
-            // A decision takes several syncs in a row here: while more than a write or two wait, the main loop has better to do than to
-            // wait for each of them.
+            // PBFT needs several consecutive syncs per decision, so the event loop must not block on them while more than a few writes
+            // wait.
             disk.MaySyncHere &= member.Sessions.WindowBytes <= FewBytes;
             signatures.MayDoHere = disk.MaySyncHere ? SignaturesHere : 0;
         }

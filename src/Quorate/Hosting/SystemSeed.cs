@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace Quorate.Hosting;
 
-/// <summary>The door of chance in production.</summary>
+/// <summary>The production source of random seeds.</summary>
 internal sealed class SystemSeed : ISeed
 {
     public void Fill(Span<byte> bytes) => RandomNumberGenerator.Fill(bytes);

@@ -2,7 +2,7 @@ using Quorate.Transport.Sockets;
 
 namespace Quorate.Hosting;
 
-/// <summary>The door of time as the strand turns it: one instant a turn.</summary>
+/// <summary>The time as the member sees it: one instant per event loop turn.</summary>
 internal sealed class TurnClock
 {
     public Instant Now { get; set; } = BootClock.Now();

@@ -2,15 +2,14 @@ using System.Text.Json.Serialization;
 
 namespace Quorate.Http;
 
-/// <summary>What the HTTP side answers a request that was not done.</summary>
-/// <param name="Error">One line.</param>
-/// <param name="Leader">Who leads, 0 when unknown.</param>
-/// <param name="LeaderHttp">Where to ask the leader, when only it could do it; empty when that is not known.</param>
-/// <param name="KeyFile">The file on the member's machine whose content allows a change (<see cref="OperatorKey"/>); null when none is
-/// asked for.</param>
+/// <summary>The body of an HTTP error response.</summary>
+/// <param name="Error">A one-line message.</param>
+/// <param name="Leader">The leader's ID, or 0 if it is unknown.</param>
+/// <param name="LeaderHttp">The leader's HTTP address, if the request must go to the leader and the address is known.</param>
+/// <param name="KeyFile">The path of the <see cref="OperatorKey"/> on the member's machine, or null if no key is requested.</param>
 internal sealed record ApiError(string Error, int Leader, string LeaderHttp = "", string? KeyFile = null);
 
-/// <summary>The JSON of the HTTP side, made at compile time: `status` starts no reflection.</summary>
+/// <summary>Source-generated JSON serialization for the HTTP API, so that <c>quorate status</c> needs no reflection.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, DefaultIgnoreCondition = JsonIgnoreCondition.Never)]
 [JsonSerializable(typeof(MemberStatus))]

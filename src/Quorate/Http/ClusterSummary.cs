@@ -3,10 +3,14 @@ using Quorate.Runtime.Health;
 
 namespace Quorate.Http;
 
-/// <summary>How a cluster is, in one sentence, as one member sees it: for the page, `quorate status` and /api/status.</summary>
+/// <summary>
+/// Summarizes a member's view of its cluster in one sentence, for the status page, <c>quorate status</c> and /api/status.
+/// </summary>
 internal static class ClusterSummary
 {
-    /// <summary>ok: nothing to do. warning: it works, and somebody should look. error: no clients are served here.</summary>
+    /// <summary>
+    /// The levels. A warning means that the cluster works but needs attention; an error, that this member serves no clients.
+    /// </summary>
     public const string Fine = "ok", Warning = "warning", Error = "error";
 
     public static (string Level, string Text) Of(MemberStatus s)
@@ -32,7 +36,7 @@ internal static class ClusterSummary
 
     private static (string, string) RingAlone(MemberStatus s, MemberView[] missing)
     {
-        if (!s.Serving) return (Error, "the ring is being formed anew");
+        if (!s.Serving) return (Error, "the ring is being formed again");
         return missing.Length == 0 ? (Fine, $"all {Text(s.Members.Count)} members are on the ring") : (Warning, Missing(s, missing));
     }
 
@@ -47,7 +51,7 @@ internal static class ClusterSummary
         if (tooFew) return $"this member does not serve: {Needed(s)}{found}{damage}";
         return s.Commit > s.Applied
             ? $"this member does not serve yet: it is {Text(s.Commit - s.Applied)} entries behind{found}{damage}"
-            : $"this member does not serve: it hears no leader that a quorum follows{found}{damage}";
+            : $"this member does not serve: it has no contact with a leader that has a quorum{found}{damage}";
     }
 
     private static string Needed(MemberStatus s) => s.VotersNeeded is { } needed
@@ -65,7 +69,7 @@ internal static class ClusterSummary
         foreach (string warning in s.MemoryWarnings) yield return warning;
         foreach (var m in s.Members)
             if (m is { Linked: true, Lags: true, Behind: { } behind }) yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
-        if (s.Damaged > 0) yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being brought back";
+        if (s.Damaged > 0) yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being repaired";
         foreach (int id in s.WithoutVote) yield return $"member {Text(id)} has not regained its vote";
         if (s.WaitingFor.Length > 0) yield return $"this member is not ready: it is waiting for {s.WaitingFor}";
         string[] groups = [.. s.Groups.Select(TroubleOf).OfType<string>()];
@@ -83,7 +87,7 @@ internal static class ClusterSummary
     private static string Tolerance(MemberStatus s) => (s.ClusterMayFail ?? s.MayFail) switch
     {
         null or < 0 => "",
-        0 => "; one more may not fail",
+        0 => "; no further failure can be tolerated",
         1 => "; one more may fail",
         { } n => $"; {Text(n)} more may fail",
     };
@@ -95,7 +99,7 @@ internal static class ClusterSummary
             + (since is null ? "" : " since " + Clock(since, s.Time));
     }
 
-    /// <summary>18:15:37 UTC, with the day when it is not that of the status.</summary>
+    /// <summary>Formats a time as 18:15:37 UTC, with the date if it differs from that of the status.</summary>
     public static string Clock(string time, string today) =>
         time.Length < 19 ? time : (today.StartsWith(time[..10], StringComparison.Ordinal) ? "" : time[..10] + " ") + time[11..19] + " UTC";
 

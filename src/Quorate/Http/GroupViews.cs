@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Http;
 
 /// <summary>
-/// The partition groups as a member sees them: the catalogue, the health of all replicas, and its own. Made on its main loop.
+/// Builds the status of partition groups from the catalog, the health of all replicas and the local replicas. Runs on the event loop.
 /// </summary>
 internal static class GroupViews
 {

@@ -127,7 +127,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            return false; // where no key can be kept there is none
+            return false; // no key can be stored, so none is valid
         }
     }
 

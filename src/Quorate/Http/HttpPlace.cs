@@ -1,17 +1,14 @@
 namespace Quorate.Http;
 
-/// <summary>
-/// Where a member is asked over HTTP: HOST:PORT, with the prefix under which an application has mapped it.
-/// Written HOST:PORT/PREFIX, with https:// before it when the port speaks TLS.
-/// </summary>
-/// <param name="Tls">Its port speaks TLS.</param>
-/// <param name="Address">Host and port.</param>
+/// <summary>A member's HTTP address with its path prefix, written as HOST:PORT/PREFIX, preceded by https:// if the port uses TLS.</summary>
+/// <param name="Tls">Whether the port uses TLS.</param>
+/// <param name="Address">The host and port.</param>
 /// <param name="Prefix">Empty, or a path that begins with a slash and does not end with one.</param>
 internal readonly record struct HttpPlace(bool Tls, Address Address, string Prefix)
 {
     private const string Plain = "http://", Secure = "https://";
 
-    /// <summary>Null and a reason when the text names no place. What a browser shows is understood, too: http://HOST/.</summary>
+    /// <summary>Parses an address, or a URL such as http://HOST/. Returns null and a reason if the text is invalid.</summary>
     public static HttpPlace? Parse(string text, out string reason)
     {
         bool tls = text.StartsWith(Secure, StringComparison.OrdinalIgnoreCase);
@@ -23,15 +20,15 @@ internal readonly record struct HttpPlace(bool Tls, Address Address, string Pref
         if (Address.Parse(authority, out reason) is not { } address) return null;
         if (!prefix.All(IsPathLetter))
         {
-            reason = $"'{prefix}' is no path";
+            reason = $"'{prefix}' is not a valid path";
             return null;
         }
         return new HttpPlace(tls, address, prefix);
     }
 
     /// <summary>
-    /// The place of a member as others can reach it. One that listens on every address of its machine says 0.0.0.0 or [::], which leads
-    /// nowhere from elsewhere: the host of its peer address is put there.
+    /// Makes an advertised address reachable from other machines, by replacing the wildcard host 0.0.0.0 or [::] with the member's peer
+    /// host.
     /// </summary>
     public static string Reachable(string told, string peerAddress)
     {
@@ -42,7 +39,7 @@ internal readonly record struct HttpPlace(bool Tls, Address Address, string Pref
 
     public bool IsLoopback => Address.IsLoopback;
 
-    /// <summary>The address of something that the member answers, as /api/status.</summary>
+    /// <summary>Returns the URI of a route, such as /api/status.</summary>
     public Uri UriOf(string path) => new((Tls ? Secure : Plain) + Address + Prefix + path);
 
     public override string ToString() => (Tls ? Secure : "") + Address + Prefix;

@@ -3,9 +3,9 @@ using Quorate.Wire;
 
 namespace Quorate.Http;
 
-/// <summary>One thing that a member answers over HTTP, wherever it is mapped.</summary>
-/// <param name="Path">Below the place where the member is mapped. It may end with a catch-all, as in /registers/{**key}.</param>
-/// <param name="Answer">Answers it. Whatever is wrong with the request is an answer, too.</param>
+/// <summary>An HTTP route of a member, relative to the prefix under which the member is mapped.</summary>
+/// <param name="Path">The relative path. It may end with a catch-all, as in /registers/{**key}.</param>
+/// <param name="Answer">The handler, which also writes the response for an invalid request.</param>
 internal sealed record HttpRoute(string Path, RequestDelegate Answer)
 {
     public const string CatchAll = "{**key}";
@@ -16,10 +16,10 @@ internal sealed record HttpRoute(string Path, RequestDelegate Answer)
 
     public IEnumerable<string> Methods => Operations.Select(static row => row.Method);
 
-    /// <summary>What stands before the catch-all; null for a path without one.</summary>
+    /// <summary>The path before the catch-all, or null if there is no catch-all.</summary>
     public string? Folder => Path.EndsWith(CatchAll, StringComparison.Ordinal) ? Path[..^CatchAll.Length] : null;
 
-    /// <summary>What the catch-all stands for, when that is more than a key.</summary>
+    /// <summary>The path to display, if the catch-all represents more than a key.</summary>
     public string? Named { get; init; }
 
     /// <summary>The path as a user reads it.</summary>

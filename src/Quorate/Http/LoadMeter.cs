@@ -3,15 +3,15 @@ using Quorate.Runtime.Membership;
 
 namespace Quorate.Http;
 
-/// <summary>Measures what a member tells the others of its work and its disk. Called once a second, by one thread at a time.</summary>
+/// <summary>Measures the load and disk space that a member reports to its peers. Called once per second, by one thread at a time.</summary>
 internal sealed class LoadMeter(string directory)
 {
     private readonly string _directory = Path.GetFullPath(directory);
     private long _at, _requests;
     private TimeSpan _worked;
 
-    /// <param name="requests">Requests of clients since the start.</param>
-    /// <param name="http">Where operators ask the member.</param>
+    /// <param name="requests">The number of client requests since startup.</param>
+    /// <param name="http">The member's HTTP address.</param>
     public MeasuredLoad Measure(long requests, string http)
     {
         long now = Stopwatch.GetTimestamp();
@@ -24,9 +24,7 @@ internal sealed class LoadMeter(string directory)
         return new MeasuredLoad(free, size, rate, http) { BusyPercent = (int)Math.Clamp(Math.Round(busy * 100), 0, 100) };
     }
 
-    /// <summary>
-    /// -1 for what the system does not tell. A member that keeps nothing may have no directory: then it is the disk on which it would be.
-    /// </summary>
+    /// <summary>Returns -1 for unknown values. An in-memory member may have no directory, so the nearest existing parent is used.</summary>
     private (long Free, long Size) Disk()
     {
         try

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Quorate.Http;
 
-/// <summary>Log positions as an operator names them: 20,22-25.</summary>
+/// <summary>Parses lists of log indexes, such as 20,22-25.</summary>
 internal static class LogIndexes
 {
-    /// <summary>More than a question to the voters may name, and what one line may hold.</summary>
+    /// <summary>Bounds the size of one list. It exceeds what a query to the voters can contain.</summary>
     private const int Most = 100_000;
 
-    /// <summary>Null when they are none; then with the reason.</summary>
+    /// <summary>Returns the indexes, or null and a reason if the text is invalid.</summary>
     public static long[]? Parse(string text, out string reason)
     {
         var found = new List<long>();
@@ -22,7 +22,7 @@ internal static class LogIndexes
             }
             if (last - first >= Most - found.Count)
             {
-                reason = string.Create(CultureInfo.InvariantCulture, $"more than {Most} are named");
+                reason = string.Create(CultureInfo.InvariantCulture, $"at most {Most} indexes are allowed");
                 return null;
             }
             for (long i = first; i <= last; i++) found.Add(i);

@@ -5,10 +5,7 @@ using Quorate.Shell;
 
 namespace Quorate.Http;
 
-/// <summary>
-/// Everything that a member answers over HTTP, as routes: `quorate serve` and `app.MapQuorate()` map the same ones.
-/// Each answer is a question to the member, which its main loop answers.
-/// </summary>
+/// <summary>Builds a member's HTTP routes. <c>quorate serve</c> and <c>app.MapQuorate()</c> map the same routes.</summary>
 internal static class MemberHttp
 {
     /// <summary>The largest body that is read: a register's value.</summary>
@@ -52,7 +49,7 @@ internal static class MemberHttp
         return
         [
             new("/health", ready),
-            new("/health/live", context => Probe(context, member.IsLive, "live", "the main loop does not turn")),
+            new("/health/live", context => Probe(context, member.IsLive, "live", "the event loop is stalled or stopped")),
             new("/health/ready", ready),
             new("/metrics", context => Reply.TextAsync(context, 200, metrics(), PrometheusText)),
             new("/api/status", context => StatusAsync(context, member)),

@@ -7,7 +7,7 @@ using Quorate.Wire;
 
 namespace Quorate.Http;
 
-/// <summary>All members as one of them sees them. Made on its main loop.</summary>
+/// <summary>Builds one member's view of all cluster members. Runs on the event loop.</summary>
 internal static class MemberViews
 {
     public static IReadOnlyList<MemberView> Of(Member member, string ownHttp)
@@ -18,14 +18,14 @@ internal static class MemberViews
         return [.. configured.Select(m => m.Id == member.Options.Self ? Own(member, m, ownHttp) : Other(member, m))];
     }
 
-    /// <summary>Adds who must be there, and who may fail. It is counted outside the main loop, which has better to do.</summary>
+    /// <summary>Adds the quorum size and failure tolerance. This is computed off the event loop.</summary>
     public static MemberStatus WithQuorum(MemberStatus status, ClusterConfiguration configuration) => status with
     {
         VotersNeeded = VotersNeeded(configuration),
         MayFail = FailureTolerance.Of(configuration, id => status.Members.Any(m => m.Id == id.Value && m.Linked)),
     };
 
-    /// <summary>Voters that must be there to decide; null where votes are not counted by heads.</summary>
+    /// <summary>Returns the quorum size, or null for weighted and zone quorums.</summary>
     private static int? VotersNeeded(ClusterConfiguration configuration) => configuration.Rule.Kind switch
     {
         QuorumKind.Majority => Majorities.Of(configuration.VoterCount),
@@ -34,11 +34,11 @@ internal static class MemberViews
         _ => null,
     };
 
-    /// <summary>Wall milliseconds as JSON has times.</summary>
+    /// <summary>Formats Unix milliseconds as an ISO 8601 time.</summary>
     public static string TimeOf(long wallMillis) =>
         DateTimeOffset.FromUnixTimeMilliseconds(wallMillis).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>What this member is, in one word.</summary>
+    /// <summary>Returns the member's role as shown in its status.</summary>
     public static string RoleOf(Member member) =>
         !member.Formed ? "forming"
         : member.Removed ? "removed"
@@ -46,7 +46,7 @@ internal static class MemberViews
         : member.Standing.Role is Role.PreCandidate ? "candidate"
         : member.Standing.Role.ToString().ToLowerInvariant();
 
-    /// <summary>What a link alone tells of another member.</summary>
+    /// <summary>Builds the view of another member from the state of its connection alone.</summary>
     public static MemberView OfLink(Mesh mesh, ReplicaId id, string address, bool votes) =>
         new(id.Value, address, votes, mesh.IsUp(id), null, HttpPlace.Reachable(mesh.HttpOf(id), address)) { Why = mesh.WhyMissing(id) };
 

@@ -5,8 +5,8 @@ using Quorate.Storage.FileSystem;
 namespace Quorate.Http;
 
 /// <summary>
-/// A secret in the member's data directory, readable by its user alone. Who shows it can read that directory on that machine, and so can
-/// change the cluster anyway. The `quorate` command reads and shows it by itself when it runs there.
+/// The secret that authorizes changes over HTTP. It is stored in the data directory and readable only by the member's user, who could
+/// change the cluster anyway. The <c>quorate</c> command sends it automatically when it runs on the same machine.
 /// </summary>
 internal sealed class OperatorKey(string directory)
 {
@@ -16,10 +16,10 @@ internal sealed class OperatorKey(string directory)
 
     public string File { get; } = Path.Join(Path.GetFullPath(directory), FileName);
 
-    /// <summary>What a file of that name holds when it is one of ours: nothing else is ever shown to a server that asks for it.</summary>
+    /// <summary>Checks the format of a key, so that the content of any other file is never sent to a server that asks for it.</summary>
     public static bool IsKey(string text) => text.Length == Letters && text.All(char.IsAsciiHexDigitLower);
 
-    /// <summary>Makes the key of a started member while there is room for it: who needs it may have a full disk.</summary>
+    /// <summary>Creates the key at startup, because the disk may be full by the time an operator needs it.</summary>
     public static void Prepare(QuorateOptions options)
     {
         if (options.HttpChanges == "anyone" || options.Storage == "memory") return;
@@ -29,7 +29,7 @@ internal sealed class OperatorKey(string directory)
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            // Nobody has asked for it yet; whoever does is told why there is none.
+            // The error is reported when a request needs the key.
         }
     }
 

@@ -3,16 +3,16 @@ using Quorate.Wire;
 
 namespace Quorate.Http;
 
-/// <summary>What /api/members tells of a member or a client that is there.</summary>
-/// <param name="Id">A member's number; what a client drew when it started.</param>
+/// <summary>A member or client in the response of /api/members.</summary>
+/// <param name="Id">A member's ID, or the random ID that a client chose at startup.</param>
 /// <param name="Kind">member or client.</param>
-/// <param name="State">here, or silent: it does not answer and has a moment to come back.</param>
+/// <param name="State">here, or silent if it is unresponsive but still within its grace period.</param>
 /// <param name="Member">The member itself, or the one that the client is connected to.</param>
-/// <param name="Name">Of a client.</param>
-/// <param name="Address">Where clients reach a member; where a client comes from.</param>
-/// <param name="Version">Of Quorate there.</param>
-/// <param name="Labels">zone=a, and others.</param>
-/// <param name="Load">Percent of the machine's processors that a member's process uses; of a client what it says.</param>
+/// <param name="Name">A client's name.</param>
+/// <param name="Address">A member's client address, or a client's remote address.</param>
+/// <param name="Version">Its Quorate version.</param>
+/// <param name="Labels">Its labels, such as zone=a.</param>
+/// <param name="Load">A member's CPU usage in percent of the machine, or the load that a client reports.</param>
 internal sealed record PeerView(
     string Id, string Kind, string State, int Member, string Name, string Address, string Version, string Labels, int Load)
 {

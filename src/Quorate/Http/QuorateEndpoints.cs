@@ -8,28 +8,36 @@ using Quorate.Shell;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>app.MapQuorate(): an embedded member answers over HTTP what one of `quorate serve` does.</summary>
+/// <summary>Extension methods that expose an embedded member's HTTP API, with the same routes as <c>quorate serve</c>.</summary>
 public static class QuorateEndpoints
 {
-    /// <summary>Where the member is mapped unless told otherwise; the `quorate` command looks there by itself.</summary>
+    /// <summary>The default path prefix. The <c>quorate</c> command tries it automatically.</summary>
     public const string DefaultPrefix = "/quorate";
 
     /// <summary>
-    /// Maps the member of services.AddQuorate(...): the page, health, metrics, status and the changes of the cluster.
-    /// Reading is open to whoever reaches the port. Changes need the operator's key, which is a file in the member's data directory,
-    /// or an authorization: app.MapQuorate().RequireAuthorization("operators").
+    /// Maps the status page, health checks, metrics, data and administration routes of the member that <c>AddQuorate</c> registered.
     /// </summary>
-    /// <param name="endpoints">The application.</param>
-    /// <param name="prefix">Empty: the root of the application.</param>
+    /// <param name="endpoints">The application's route builder.</param>
+    /// <param name="prefix">The path prefix, or an empty string for the application's root.</param>
+    /// <returns>A builder for conventions that apply to all of the routes.</returns>
+    /// <exception cref="InvalidOperationException">No member is registered.</exception>
+    /// <remarks>
+    /// Any caller can read the status, health and metrics. By default, changes and access to data need the operator key from the member's
+    /// data directory, or authorization by the application, as in <c>app.MapQuorate().RequireAuthorization("operators")</c>.
+    /// </remarks>
     public static IEndpointConventionBuilder MapQuorate(this IEndpointRouteBuilder endpoints, string prefix = DefaultPrefix)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         var member = endpoints.ServiceProvider.GetService<QuorateMember>()
-            ?? throw new InvalidOperationException("there is no member in this application: call services.AddQuorate(...) first");
+            ?? throw new InvalidOperationException("No Quorate member is registered. Call services.AddQuorate(...) first.");
         return endpoints.MapQuorate(member, prefix);
     }
 
-    /// <summary>Maps one of several members, each with a prefix of its own.</summary>
+    /// <summary>Maps the routes of the specified member. Give each member in an application its own prefix.</summary>
+    /// <param name="endpoints">The application's route builder.</param>
+    /// <param name="member">The member.</param>
+    /// <param name="prefix">The path prefix, or an empty string for the application's root.</param>
+    /// <returns>A builder for conventions that apply to all of the routes.</returns>
     public static IEndpointConventionBuilder MapQuorate(this IEndpointRouteBuilder endpoints, IServed member, string prefix = DefaultPrefix)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
@@ -40,12 +48,12 @@ public static class QuorateEndpoints
         foreach (var route in MemberHttp.RoutesOf(member))
             group.MapMethods(route.Path, route.Methods, route.Answer).WithDisplayName("quorate " + route.Shown);
         TellWhere(endpoints, member, path);
-        // At the root the application may have a page or a /health of its own: then that one answers.
+        // At the root, the application's own routes, such as / or /health, take precedence.
         if (path.Length == 0) ((IEndpointConventionBuilder)group).Add(static endpoint => ((RouteEndpointBuilder)endpoint).Order = 1);
         return group;
     }
 
-    /// <summary>Once the server listens it is known where operators can ask this member, and the other members are told.</summary>
+    /// <summary>Advertises the HTTP address to the other members once the server is listening.</summary>
     private static void TellWhere(IEndpointRouteBuilder endpoints, IServed member, string path)
     {
         if (endpoints.ServiceProvider.GetService<IHostApplicationLifetime>() is not { } lifetime) return;
@@ -55,7 +63,7 @@ public static class QuorateEndpoints
             OperatorKey.Prepare(MemberHttp.OptionsOf(member));
             var urls = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
             var places = urls.Select(url => HttpPlace.Parse(url, out _)).OfType<HttpPlace>().ToArray();
-            if (places.Length == 0 || member.Http.Length > 0) return; // the application has said it
+            if (places.Length == 0 || member.Http.Length > 0) return; // the application has set the address
             var best = places.OrderBy(p => p.Tls).ThenBy(p => p.IsLoopback).First();
             member.Http = (best with { Prefix = path.Length == 0 ? "" : "/" + path }).ToString();
         });

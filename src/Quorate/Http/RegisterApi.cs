@@ -7,15 +7,14 @@ using Quorate.Shell;
 namespace Quorate.Http;
 
 /// <summary>
-/// What a member of a register group answers beside what every member does: GET, PUT and DELETE /registers/KEY,
-/// POST /api/members/add?id=N&amp;address=HOST:PORT and remove?id=N (docs/protocols/caspaxos.md).
-/// A register's version is its ETag. If-Match: "N" and If-None-Match: * are conditions on it.
+/// The HTTP routes of a register group (docs/protocols/caspaxos.md): GET, PUT and DELETE /registers/KEY, and POST /api/members/add and
+/// remove. A register's version is its ETag, which If-Match and If-None-Match: * test.
 /// </summary>
 internal sealed class RegisterApi(RegisterGroup group)
 {
     private const string ClientHeader = "Quorate-Client", SequenceHeader = "Quorate-Sequence",
-        NobodyPromotes = "nobody is promoted here: a member of a caspaxos group takes its vote by itself when it has caught up",
-        NothingToAccept = "a member of a caspaxos group whose records are damaged comes back by itself, under another directory: "
+        NobodyPromotes = "caspaxos does not use promotion: a member becomes a voter automatically when it has caught up",
+        NothingToAccept = "a caspaxos member with damaged records rejoins automatically under a new directory ID: "
             + "there is nothing to accept";
 
     public IReadOnlyList<HttpRoute> Routes =>
@@ -27,7 +26,7 @@ internal sealed class RegisterApi(RegisterGroup group)
         Refusal("/api/members/promote", NobodyPromotes),
         Refusal("/api/members/voters", NobodyPromotes),
         Refusal("/api/members/accept-loss", NothingToAccept),
-        Refusal("/api/transfer", "nobody leads a caspaxos group"),
+        Refusal("/api/transfer", "a caspaxos group has no leader"),
     ];
 
     private static byte IdOf(HttpContext context) => TreeApi.Id(context.Request.Query);
@@ -35,7 +34,7 @@ internal sealed class RegisterApi(RegisterGroup group)
     private static HttpRoute Refusal(string path, string reason) =>
         new(path, context => Reply.RefuseAsync(context, 409, reason));
 
-    /// <summary>Any member is asked; what it refuses it says why.</summary>
+    /// <summary>Creates a route for a membership change, which any member can handle.</summary>
     private HttpRoute Change(string path, Func<HttpContext, Task> change) =>
         new(path, context => Reply.AnswerAsync(context, 409, async () =>
         {
@@ -48,24 +47,25 @@ internal sealed class RegisterApi(RegisterGroup group)
         string key = context.Request.RouteValues["key"] as string ?? "";
         Data.DataPath.RefuseDotSegments(context);
         int bytes = Encoding.UTF8.GetByteCount(key);
-        if (bytes is 0 or > Limits.MaxRegisterKeyBytes) throw new FormatException($"a key has 1 to {Limits.MaxRegisterKeyBytes} bytes");
+        if (bytes is 0 or > Limits.MaxRegisterKeyBytes)
+            throw new FormatException($"a key must have 1 to {Limits.MaxRegisterKeyBytes} bytes");
         long? version = Condition(context);
         var change = context.Request.Method switch
         {
             "GET" or "HEAD" => new RegisterChange(ChangeKind.Read, key),
             "PUT" when await RequestBody.ReadAsync(context, MemberHttp.MaxBodyBytes).ConfigureAwait(false) is var body =>
                 new RegisterChange(version is null ? ChangeKind.Write : ChangeKind.WriteIf, key, Payload.Of(body), version ?? 0),
-            "DELETE" when version == 0 => throw new FormatException("If-None-Match: what is not there cannot be deleted"),
+            "DELETE" when version == 0 => throw new FormatException("If-None-Match: * cannot be used with DELETE"),
             "DELETE" => new RegisterChange(version is null ? ChangeKind.Delete : ChangeKind.DeleteIf, key, default, version ?? 0),
             _ => throw new InvalidOperationException("the route takes no " + context.Request.Method),
         };
-        // The change is not withdrawn when its caller goes away: it was handed over.
+        // A submitted change is not canceled when its caller disconnects.
         var (kind, result) = await group.ChangeAsync(Numbered(context, change)).ConfigureAwait(false);
         await (kind switch
         {
             AnswerKind.Value => ResultAsync(context, result!),
             AnswerKind.Refused => Reply.RefuseAsync(context, 400, "the change is not allowed"),
-            AnswerKind.Busy => Reply.RefuseAsync(context, 503, "not now: nothing happened; try again"),
+            AnswerKind.Busy => Reply.RefuseAsync(context, 503, "the member is busy: nothing happened; try again"),
             _ => Reply.RefuseAsync(context, 504, "the outcome is unknown: it may or may not have happened; "
                 + "read the register, or send the same Quorate-Client and Quorate-Sequence again"),
         }).ConfigureAwait(false);
@@ -89,29 +89,31 @@ internal sealed class RegisterApi(RegisterGroup group)
     private static Task VersionAsync(HttpContext context, int code, long version) =>
         Reply.TextAsync(context, code, string.Create(CultureInfo.InvariantCulture, $"{{\"version\":{version}}}\n"), "application/json");
 
-    /// <summary>null: none; 0: it must not be there; N: its version must be N.</summary>
+    /// <summary>Returns the required version, 0 if the register must not exist, or null if there is no condition.</summary>
     private static long? Condition(HttpContext context)
     {
         string match = context.Request.Headers.IfMatch.ToString(), none = context.Request.Headers.IfNoneMatch.ToString();
-        if (match.Length > 0 && none.Length > 0) throw new FormatException("If-Match and If-None-Match exclude each other");
+        if (match.Length > 0 && none.Length > 0) throw new FormatException("If-Match and If-None-Match cannot be combined");
         if (none.Length > 0) return none == "*" ? 0 : throw new FormatException("If-None-Match: only * is allowed");
         if (match.Length == 0) return null;
         if (Number(Data.EntryCondition.Unquoted(match)) is { } version) return version;
-        throw new FormatException($"If-Match: '{match}' is not allowed; it must be \"VERSION\", as an ETag says it");
+        throw new FormatException($"If-Match: '{match}' is not allowed; it must be \"VERSION\", as given in the ETag");
     }
 
-    /// <summary>Who sends the same number again gets the answer of the first time: it takes effect once.</summary>
+    /// <summary>
+    /// Adds the client ID and sequence number, with which a repeated request takes effect once and gets the original response.
+    /// </summary>
     private static RegisterChange Numbered(HttpContext context, RegisterChange change)
     {
         string client = context.Request.Headers[ClientHeader].ToString(), sequence = context.Request.Headers[SequenceHeader].ToString();
         if (client.Length == 0 && sequence.Length == 0) return change;
         if (!ulong.TryParse(client, NumberStyles.None, CultureInfo.InvariantCulture, out ulong id) || Number(sequence) is not { } number
             || id is 0 or >= RegisterChange.FirstProposer)
-            throw new FormatException($"{ClientHeader} and {SequenceHeader} belong together and are numbers from 1");
+            throw new FormatException($"{ClientHeader} and {SequenceHeader} must both be set to positive numbers");
         return change with { Client = id, Sequence = number };
     }
 
-    /// <summary>Null for what is no number above 0.</summary>
+    /// <summary>Parses a positive number, or returns null.</summary>
     private static long? Number(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number > 0 ? number : null;
 }

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Http;
 
-/// <summary>An answer with its length; a HEAD gets no body.</summary>
+/// <summary>Writes HTTP responses with a Content-Length. A response to HEAD has no body.</summary>
 internal static class Reply
 {
     public static Task TextAsync(HttpContext context, int code, string text, string type = "text/plain; charset=utf-8") =>
@@ -15,7 +15,7 @@ internal static class Reply
         context.Response.StatusCode = code;
         context.Response.ContentType = type;
         context.Response.ContentLength = bytes.Length;
-        context.Response.Headers.XContentTypeOptions = "nosniff"; // names and data come from clients: no browser may take them for a page
+        context.Response.Headers.XContentTypeOptions = "nosniff"; // stops browsers from rendering client data as HTML
         return HttpMethods.IsHead(context.Request.Method) ? Task.CompletedTask
             : context.Response.Body.WriteAsync(bytes, context.RequestAborted).AsTask();
     }
@@ -27,8 +27,8 @@ internal static class Reply
         TextAsync(context, code, JsonSerializer.Serialize(error, ApiJson.Default.ApiError) + "\n", "application/json");
 
     /// <summary>
-    /// Answers. What is wrong with the request, or with the member, is an answer, too: 400 for what nobody can read, and the given code for
-    /// what the member refuses.
+    /// Runs a handler and turns its exceptions into responses: 400 for a malformed request, and the specified code if the member rejects
+    /// it.
     /// </summary>
     public static async Task AnswerAsync(HttpContext context, int refused, Func<Task> answer)
     {
@@ -50,7 +50,7 @@ internal static class Reply
         }
         catch (QuorateException)
         {
-            context.Abort(); // in the middle of a body nothing can be said, but that it is not whole
+            context.Abort(); // the response has started, so aborting is the only way to report the failure
         }
     }
 

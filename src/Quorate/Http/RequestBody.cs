@@ -4,12 +4,12 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Quorate.Http;
 
-/// <summary>What a request brings.</summary>
+/// <summary>Reads HTTP request bodies with a size limit.</summary>
 internal static class RequestBody
 {
     /// <summary>
-    /// Of a body that is too large so much is read and dropped. A client that is still sending when the connection ends hears of a broken
-    /// connection, and never of the reason.
+    /// How much of an oversized body is read and discarded. A client that is still sending when the connection closes sees a reset instead
+    /// of the error.
     /// </summary>
     public const int DroppedBytes = 64 * 1024 * 1024;
 
@@ -34,7 +34,9 @@ internal static class RequestBody
                 length += read;
                 if (length <= most) body.Write(piece, 0, read);
             }
-            if (length > most) throw new BadHttpRequestException($"at most {most} bytes are taken", StatusCodes.Status413PayloadTooLarge);
+            if (length > most)
+                throw new BadHttpRequestException($"the request body exceeds the limit of {most} bytes",
+                    StatusCodes.Status413PayloadTooLarge);
             return body.ToArray();
         }
         finally

@@ -7,23 +7,23 @@ using Quorate.Shell;
 
 namespace Quorate.Http;
 
-/// <summary>One delivery as a line of JSON.</summary>
+/// <summary>One ring delivery as a line of JSON.</summary>
 /// <param name="Kind">ring, transitional or message.</param>
-/// <param name="Ring">The ring's name, for ever its own.</param>
-/// <param name="Members">Who is on it, or goes on together.</param>
-/// <param name="From">Whose message.</param>
+/// <param name="Ring">The ring's unique name.</param>
+/// <param name="Members">The members of the ring, or those that move to the next ring together.</param>
+/// <param name="From">The sender of a message.</param>
 /// <param name="Text">The message.</param>
 internal sealed record RingLine(string Kind, string Ring, int[]? Members = null, int? From = null, string? Text = null);
 
-/// <summary>Lines, so nothing is indented.</summary>
+/// <summary>JSON serialization for ring deliveries, without indentation.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(RingLine))]
 internal sealed partial class RingJson : JsonSerializerContext;
 
 /// <summary>
-/// What a member of a ring alone answers beside what every member does. GET /ring tells everything that is delivered from then on,
-/// a line of JSON each; POST /ring has its body (text) ordered and answers when it was delivered.
+/// The HTTP routes of a ring. GET /ring streams later deliveries as JSON lines. POST /ring sends its body, which must be text, and responds
+/// once it has been delivered.
 /// </summary>
 internal sealed class RingApi(RingGroup ring)
 {
@@ -72,7 +72,7 @@ internal sealed class RingApi(RingGroup ring)
         }
         catch (DecoderFallbackException error)
         {
-            throw new FormatException("a message is text, in UTF-8", error);
+            throw new FormatException("a message must be UTF-8 text", error);
         }
     }
 }

@@ -5,19 +5,18 @@ using Microsoft.AspNetCore.Http;
 namespace Quorate.Http;
 
 /// <summary>
-/// The page at the root, for who asks for HTML; everybody else gets a line that names the routes.
-/// It is one document: style and script are put into it, and nothing else is loaded.
-/// A browser runs only the script and the style whose digests the headers name, so that no name from the cluster can become one.
+/// Serves the status page at the root to callers that accept HTML, and a list of routes to others. The page is a single document with
+/// inline style and script. Its content security policy allows only those two by hash, so that names from the cluster cannot inject code.
 /// </summary>
 internal sealed class StatusPage(IReadOnlyList<HttpRoute> routes)
 {
     private static readonly Lazy<(byte[] Html, string Policy)> s_page = new(Make);
 
-    /// <summary>What can be read here, in a line.</summary>
+    /// <summary>Returns a line that lists the GET routes.</summary>
     public static string Listed(IEnumerable<HttpRoute> routes)
     {
         string[] paths = [.. routes.Where(r => r.Path != "/" && r.Methods.Contains(HttpMethods.Get)).Select(r => r.Shown)];
-        return $"there is {string.Join(", ", paths[..^1])} and {paths[^1]}\n";
+        return $"available routes: {string.Join(", ", paths[..^1])} and {paths[^1]}\n";
     }
 
     public Task AnswerAsync(HttpContext context)
@@ -28,7 +27,8 @@ internal sealed class StatusPage(IReadOnlyList<HttpRoute> routes)
         string path = (context.Request.PathBase + context.Request.Path).Value!;
         if (!path.EndsWith('/'))
         {
-            // The page asks for what is beside it, so its address must end with a slash. Relative: a proxy may have mapped it elsewhere.
+            // The page uses relative URLs, so its address must end with a slash. The redirect is relative because a proxy may have remapped
+            // it.
             context.Response.StatusCode = 302;
             context.Response.Headers.Location = Uri.EscapeDataString(path[(path.LastIndexOf('/') + 1)..]) + "/";
             return Task.CompletedTask;
@@ -51,7 +51,7 @@ internal sealed class StatusPage(IReadOnlyList<HttpRoute> routes)
 
     private static string DigestOf(string text) => $"'sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(text)))}'";
 
-    /// <summary>A file of the folder Page.</summary>
+    /// <summary>Reads an embedded file from the Page folder.</summary>
     internal static string Read(string name)
     {
         using var stream = typeof(StatusPage).Assembly.GetManifestResourceStream("Quorate.Http.Page." + name)

@@ -6,8 +6,8 @@ using Quorate.Shell;
 namespace Quorate.Http;
 
 /// <summary>
-/// What operators ask of a member with ZooKeeper's tree, by POST: /api/members/add?id=N&amp;address=HOST:PORT, remove?id=N, promote?id=N,
-/// voters?ids=N,N, approve?line=LINE (or without=N), keys, accept-loss?indexes=N,N-N, and /api/transfer[?to=N].
+/// The administration routes of a <see cref="QuorateMember"/>: GET /api/members; POST /api/members/ add, remove, keep, promote, voters,
+/// approve, keys and accept-loss; and POST /api/transfer.
 /// </summary>
 internal sealed class TreeApi(QuorateMember member)
 {
@@ -32,7 +32,7 @@ internal sealed class TreeApi(QuorateMember member)
         new("/api/members", context => Reply.AnswerAsync(context, 503, () => ListAsync(context))),
     ];
 
-    /// <summary>Who is there, members and clients.</summary>
+    /// <summary>Lists the known members and clients.</summary>
     private async Task ListAsync(HttpContext context)
     {
         var lines = await member.AskAsync(static m => m.Peers!.Lines.ToArray(), context.RequestAborted).ConfigureAwait(false);
@@ -40,11 +40,11 @@ internal sealed class TreeApi(QuorateMember member)
         await Reply.TextAsync(context, 200, json + "\n", "application/json").ConfigureAwait(false);
     }
 
-    /// <summary>The answer of this very member: it is never passed on.</summary>
+    /// <summary>Creates a route that this member handles itself, without referring to the leader.</summary>
     private static HttpRoute OfThisMember(string name, RequestDelegate answer) =>
         new(Members + name, context => Reply.AnswerAsync(context, 409, () => answer(context)));
 
-    /// <summary>A change that only the leader can make: every other member says where that one is asked.</summary>
+    /// <summary>Creates a route for a change that only the leader can make. Other members respond with the leader's address.</summary>
     private HttpRoute OfTheLeader(string path, Func<IQueryCollection, CancellationToken, Task> change) =>
         new(path, context => Reply.AnswerAsync(context, 409, async () =>
         {
@@ -81,12 +81,12 @@ internal sealed class TreeApi(QuorateMember member)
             if (status.Leader == status.Id) return new ApiError(error.Message, status.Leader);
             string where = status.Members.FirstOrDefault(m => m.Id == status.Leader)?.Http ?? "";
             string unknown = where.Length > 0 || status.Leader == 0 ? ""
-                : $"; member {status.Leader} does, and where it answers over HTTP is not known here";
+                : $"; member {status.Leader} is the leader, but its HTTP address is unknown";
             return new ApiError(error.Message + unknown, status.Leader, where);
         }
         catch (QuorateException)
         {
-            return new ApiError(error.Message, member.Leader); // it has stopped meanwhile, which the first error says
+            return new ApiError(error.Message, member.Leader); // the member has stopped, as the first error reports
         }
     }
 

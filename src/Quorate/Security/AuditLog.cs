@@ -11,8 +11,8 @@ using Quorate.Storage.FileSystem;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// The file with a line of JSON for each change. Written by a task: a member never waits for it. What cannot be written is counted, and the
-/// log says when that begins and when it is over. The file is opened for each batch, so whoever moves it away gets a new one.
+/// Writes one JSON line per change on a background task, so the member never waits for it. Lines that cannot be written are counted, and
+/// the start and end of such an outage are logged. The file is reopened for each batch, so it can be rotated by moving it.
 /// </summary>
 internal sealed class AuditLog : IAudit
 {
@@ -45,7 +45,7 @@ internal sealed class AuditLog : IAudit
 
     public void Changed(in AuditedChange change) => _changes.Writer.TryWrite((DateTimeOffset.UtcNow, change));
 
-    /// <summary>A change that an operator, or the application around a member, asked of it.</summary>
+    /// <summary>Audits a change that an operator or the embedding application requested.</summary>
     public static Task AroundAsync(AuditLog? audit, string what, string name, Task change) =>
         ObserveAsync(change, outcome => audit?.Changed(new AuditedChange(IAudit.Operator, Caller.Value ?? "", what, name, outcome)));
 
@@ -71,7 +71,7 @@ internal sealed class AuditLog : IAudit
         }
     }
 
-    /// <summary>Writes what waits, and ends.</summary>
+    /// <summary>Writes the queued lines and stops.</summary>
     public Task EndAsync()
     {
         _changes.Writer.TryComplete();
@@ -88,7 +88,8 @@ internal sealed class AuditLog : IAudit
             if (Append(_batch.WrittenSpan) is { } wrong)
             {
                 Interlocked.Add(ref _missing, lines);
-                if (!_fails) _notes.Note(NoteKind.Audit, 3, $"the audit log cannot be written, and changes go on without it: {wrong}");
+                if (!_fails)
+                    _notes.Note(NoteKind.Audit, 3, $"the audit log cannot be written, so changes continue without being audited: {wrong}");
                 _fails = true;
                 if (!_changes.Reader.Completion.IsCompleted) await Task.Delay(s_pause).ConfigureAwait(false);
             }
@@ -97,7 +98,7 @@ internal sealed class AuditLog : IAudit
                 _fails = false;
                 _notes.Note(NoteKind.Audit, 2,
                     string.Create(CultureInfo.InvariantCulture,
-                    $"the audit log is written again; changes that are missing in it: {missing}"));
+                    $"the audit log is being written again; changes that were not recorded: {missing}"));
             }
         }
     }
@@ -122,7 +123,7 @@ internal sealed class AuditLog : IAudit
         _batch.Write("\n"u8);
     }
 
-    /// <summary>Null, or why it failed.</summary>
+    /// <summary>Appends to the file. Returns an error, or null on success.</summary>
     private string? Append(ReadOnlySpan<byte> lines)
     {
         try

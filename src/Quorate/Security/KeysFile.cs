@@ -6,24 +6,29 @@ using Quorate.Runtime.Signatures.Cryptography;
 
 namespace Quorate;
 
-/// <summary>
-/// The common keys file of a pbft cluster: a line for each member, as `quorate keys new` prints it, the same file at everybody. ID
-/// HOST:PORT DIRECTORY KEY: its number, where the others reach it, the id of its data directory (16 hexadecimal digits),
-/// its public key. A line NAME=VALUE is a rule that the group is formed with (<see cref="GroupRules"/>). Empty lines and what stands behind # say nothing.
-/// </summary>
+/// <summary>Reads and writes the keys file that all members of a PBFT cluster share.</summary>
+/// <remarks>
+/// Each member has a line <c>ID HOST:PORT DIRECTORY KEY</c>, as printed by <c>quorate keys new</c>: its ID, peer address, data directory ID
+/// (16 hexadecimal digits) and public key. A line <c>NAME=VALUE</c> sets one of the <see cref="GroupRules"/>. Empty lines and text after #
+/// are ignored.
+/// </remarks>
 public static class KeysFile
 {
     private const string Heading = "configuration";
 
+    /// <summary>Formats a member's line.</summary>
     public static string LineOf(ConfiguredMember member) =>
         string.Create(CultureInfo.InvariantCulture, $"{member.Id.Value} {member.Address} {member.Directory:x16} {member.Key}");
 
-    /// <summary>A line that says what the group is formed with; a member's never has this sign in its first word.</summary>
+    /// <summary>Returns whether a line sets a rule. The first field of a member's line never contains an equals sign.</summary>
     private static bool IsRule(string line) => Words(line)[0].Contains('=', StringComparison.Ordinal);
 
     private static string[] Words(string line) => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>The whole file. For whoever joins later the configurations that came into force since stand behind the first one, each under a line `configuration N behind POSITION`.</summary>
+    /// <summary>
+    /// Formats the whole file. Later configurations, which a joining member needs, follow the initial one, each under a line
+    /// <c>configuration N behind POSITION</c>.
+    /// </summary>
     public static string Write(KeyedGroup group)
     {
         var text = new StringBuilder();
@@ -37,9 +42,11 @@ public static class KeysFile
         return text.ToString();
     }
 
-    /// <summary>
-    /// Null and a reason, with the line where there is one, when it describes no cluster that could bear a faulty member.
-    /// </summary>
+    /// <summary>Parses the content of a keys file.</summary>
+    /// <param name="text">The content.</param>
+    /// <param name="protocol">The name of the group's protocol.</param>
+    /// <param name="reason">The error, with a line number where one applies; empty on success.</param>
+    /// <returns>The group, or <see langword="null"/> if the file is invalid or lists too few members to tolerate a faulty one.</returns>
     public static KeyedGroup? Parse(string text, string protocol, out string reason)
     {
         var sections = new List<(uint Number, long Above, List<ConfiguredMember> Members)> { (0, 0, []) };
@@ -78,28 +85,37 @@ public static class KeysFile
         return "";
     }
 
-    /// <summary>One line, without what is said about it; null when it is whole, else why not.</summary>
+    /// <summary>Parses one member's line, which must not contain a comment.</summary>
+    /// <param name="line">The line.</param>
+    /// <param name="member">The member, or <see langword="null"/> if the line is invalid.</param>
+    /// <returns>An error, or <see langword="null"/> on success.</returns>
     public static string? ReadLine(string line, out ConfiguredMember? member)
     {
         member = null;
         string[] fields = Words(line);
         if (fields.Length != 4) return "must be ID HOST:PORT DIRECTORY KEY, as `quorate keys new` prints it";
-        if (!byte.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id) || id is 0 or 255) return $"'{fields[0]}' is no id; it must be a number from 1 to 254";
+        if (!byte.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id) || id is 0 or 255)
+            return $"'{fields[0]}' is not a valid id; it must be a number from 1 to 254";
         if (Address.Parse(fields[1], out string no) is not { } address) return $"'{fields[1]}' is not HOST:PORT: {no}";
-        if (address.Port == 0) return $"'{fields[1]}': a member needs a port of its own";
-        if (fields[2].Length != 16 || !ulong.TryParse(fields[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong directory) || directory == 0) return $"'{fields[2]}' is no directory's id; it must be 16 hexadecimal digits";
-        if (PublicKey.Parse(fields[3]) is not { } key || !MemberKey.IsOnCurve(key)) return $"'{fields[3]}' is no public key of the curve P-256";
+        if (address.Port == 0) return $"'{fields[1]}': a member needs a fixed port, not 0";
+        if (fields[2].Length != 16
+            || !ulong.TryParse(fields[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong directory)
+            || directory == 0)
+            return $"'{fields[2]}' is not a valid directory id; it must be 16 hexadecimal digits";
+        if (PublicKey.Parse(fields[3]) is not { } key || !MemberKey.IsOnCurve(key)) return $"'{fields[3]}' is not a P-256 public key";
         member = new ConfiguredMember(new ReplicaId(id), directory, true, address.ToString(), Key: key);
         return null;
     }
 
-    /// <summary>Whoever holds two places holds two votes.</summary>
+    /// <summary>Rejects duplicates, which would give one member two votes.</summary>
     private static string? Clash(List<ConfiguredMember> members, ConfiguredMember member)
     {
         foreach (var other in members)
         {
             string? shared = other.Id == member.Id ? "the id" : other.Key == member.Key ? "the key" : other.Directory == member.Directory ? "the directory" : other.Address == member.Address ? "the address" : null;
-            if (shared is not null) return string.Create(CultureInfo.InvariantCulture, $"{shared} is that of member {other.Id.Value} already: each has its own");
+            if (shared is not null)
+                return string.Create(CultureInfo.InvariantCulture,
+                    $"{shared} is already used by member {other.Id.Value}; it must be unique");
         }
         return null;
     }

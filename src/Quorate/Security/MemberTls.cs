@@ -3,7 +3,7 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Hosting;
 
-/// <summary>The certificates of a member, and its doors that encrypt.</summary>
+/// <summary>Loads a member's certificates and creates the TLS layers for client and peer connections.</summary>
 internal sealed class MemberTls
 {
     private readonly QuorateOptions _options;
@@ -34,7 +34,9 @@ internal sealed class MemberTls
         }
     }
 
-    /// <summary>Null when no certificate is named. Throws <see cref="QuorateConfigurationException"/> with one clear line.</summary>
+    /// <summary>
+    /// Returns null if no certificate is configured. Throws <see cref="QuorateConfigurationException"/> if the files cannot be used.
+    /// </summary>
     public static MemberTls? Open(QuorateOptions options, INotes notes)
     {
         foreach (string warning in SecuritySettings.TlsWarnings(options)) notes.Note(NoteKind.Setting, 2, warning);
@@ -49,7 +51,7 @@ internal sealed class MemberTls
         }
     }
 
-    /// <summary>Now and then, off the strand: changed files are read.</summary>
+    /// <summary>Reloads changed files. Called periodically, off the event loop.</summary>
     public void Look()
     {
         _certificates.Look();
@@ -59,7 +61,7 @@ internal sealed class MemberTls
     public SecureDoors ForClients(SocketNetwork network) =>
         new(network, _certificates, _options.AskedOfClients, new HandshakeNotes(_notes, areMembers: false));
 
-    /// <summary>Null: members speak plainly.</summary>
+    /// <summary>Returns null if connections between members are not encrypted.</summary>
     public SecureDoors? ForMembers(SocketNetwork network) => _ofMembers is null ? null
         : new SecureDoors(network, _ofMembers, AskedCertificate.Need, new HandshakeNotes(_notes, areMembers: true));
 

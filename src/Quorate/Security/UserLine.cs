@@ -59,15 +59,17 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     public static UserLine? Read(string line, out string wrong)
     {
         string[] words = WordsOf(line);
-        wrong = words.Length < 2 ? "a line is NAME SECRET and rights"
-            : words[1] is not (ByCertificate or Nobody) && Parse(words[1]) is null ? "its secret is none that `quorate user add` makes"
+        wrong = words.Length < 2 ? "a line must have the form NAME SECRET [PERMISSIONS]"
+            : words[1] is not (ByCertificate or Nobody) && Parse(words[1]) is null
+                ? "the secret is invalid: create it with `quorate user add`"
                 : "";
         var given = new List<(string, Right)>();
         foreach (string word in words.Skip(2))
         {
             string[] halves = word.Split('=', 2);
             var right = Array.Find(s_rights, r => NameOf(r).Equals(halves[0], StringComparison.OrdinalIgnoreCase));
-            if (halves.Length < 2 || right == Right.None) wrong = $"'{word}' is not read=, write=, hold= or manage= with prefixes of names";
+            if (halves.Length < 2 || right == Right.None)
+                wrong = $"'{word}' is not read=, write=, hold= or manage= followed by name prefixes";
             else given.AddRange(halves[1].Split(',', StringSplitOptions.RemoveEmptyEntries).Select(prefix => (prefix, right)));
         }
         return wrong.Length == 0 ? new UserLine(words[0], words[1], given) : null;

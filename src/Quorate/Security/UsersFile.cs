@@ -66,7 +66,7 @@ internal sealed class UsersFile : IUsers
             }
             catch (QuorateConfigurationException no)
             {
-                _notes.Note(NoteKind.Users, 2, $"the new users cannot be used, and those before stay: {no.Message}");
+                _notes.Note(NoteKind.Users, 2, $"the users file cannot be reloaded, so the previous users remain: {no.Message}");
             }
         }
     }
@@ -94,7 +94,7 @@ internal sealed class UsersFile : IUsers
             var user = UserLine.Read(line, out string wrong);
             if (user is not null && users.TryAdd(user.Name, user)) continue;
             throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                $"users: {path} line {number}: {(user is null ? wrong : user.Name + " is there twice")}"));
+                $"users: {path} line {number}: {(user is null ? wrong : user.Name + " appears twice")}"));
         }
         return users;
     }
@@ -110,7 +110,8 @@ internal sealed class UsersFile : IUsers
     {
         _users = users;
         Changed?.Invoke();
-        _notes.Note(NoteKind.Users, 1, string.Create(CultureInfo.InvariantCulture, $"the users were read again: {users.Count} in {_path}"));
+        _notes.Note(NoteKind.Users, 1, string.Create(CultureInfo.InvariantCulture,
+            $"the users file was reloaded: {users.Count} in {_path}"));
     });
 
     /// <summary>Reads the content itself, because times and sizes do not show a swapped symbolic link.</summary>

@@ -1,8 +1,8 @@
 namespace Quorate.Testing;
 
 /// <summary>
-/// The network as one machine has it: real sockets, of which those to machines that are cut off end, and no new ones come about. Whoever
-/// dials ends the connection, so both sides hear of it. Used by its owner's thread, to which <paramref name="post"/> leads.
+/// One machine's view of the test network. It uses real sockets, but closes and refuses connections to isolated machines. The connecting
+/// side closes, so both sides notice. Used on its owner's thread, which <paramref name="post"/> posts to.
 /// </summary>
 internal sealed class LinkedNetwork(Links links, int machine, INetwork network, Action<Action> post) : INetwork
 {
@@ -24,7 +24,7 @@ internal sealed class LinkedNetwork(Links links, int machine, INetwork network, 
         return connection;
     }
 
-    /// <summary>A member listens to the other members first, and then to clients.</summary>
+    /// <summary>A member opens its peer port first, and then its client port.</summary>
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
     {
         string bound = network.Listen(address, accept);
@@ -35,7 +35,7 @@ internal sealed class LinkedNetwork(Links links, int machine, INetwork network, 
 
     public void FlushPeers() => network.FlushPeers();
 
-    /// <summary>From any thread: ends the connections to machines that are not reached any more.</summary>
+    /// <summary>Closes the connections to machines that are no longer reachable. Thread-safe.</summary>
     public void Cut() => post(() =>
     {
         foreach (var (connection, to) in _dialled.ToArray())
@@ -48,7 +48,7 @@ internal sealed class LinkedNetwork(Links links, int machine, INetwork network, 
         _dialled.RemoveAll(dialled => !links.AreLinked(machine, dialled.To));
     });
 
-    /// <summary>An attempt that comes to nothing.</summary>
+    /// <summary>A connection attempt that fails.</summary>
     private sealed class NoConnection : Connection
     {
         public override bool Reading { get; set; }

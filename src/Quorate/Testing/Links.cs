@@ -1,8 +1,8 @@
 namespace Quorate.Testing;
 
 /// <summary>
-/// The network between the machines of a cluster in this process: who reaches whom, and where each member listens. Members are numbered
-/// from 1, and each has a machine of its own. Other machines hold clients only.
+/// The topology of an in-memory cluster: which machines can reach each other, and where each member listens. Member N runs on machine N,
+/// starting at 1. Other machines run only clients.
 /// </summary>
 internal sealed class Links
 {
@@ -12,7 +12,7 @@ internal sealed class Links
     private readonly List<LinkedNetwork> _networks = [];
     private HashSet<int> _apart = [];
 
-    /// <summary>What the members call one of them: its port is known only when it listens.</summary>
+    /// <summary>Returns a member's symbolic peer address. Its real port is known only once it listens.</summary>
     public static string PeerOf(int machine) => $"machine-{machine}:7101";
 
     public void Listens(int machine, string bound, bool toMembers)
@@ -24,7 +24,7 @@ internal sealed class Links
         }
     }
 
-    /// <summary>Null when nobody listens there, or when the machine is cut off.</summary>
+    /// <summary>Resolves an address. Returns null if it has no listener or its machine is unreachable.</summary>
     public string? Find(int from, string address, out int machine)
     {
         lock (_lock)
@@ -40,7 +40,7 @@ internal sealed class Links
         lock (_lock) return _apart.Contains(one) == _apart.Contains(other);
     }
 
-    /// <summary>The network as whoever runs on this machine has it.</summary>
+    /// <summary>Returns the network as seen from the specified machine.</summary>
     public LinkedNetwork Join(int machine, INetwork network, Action<Action> post)
     {
         var joined = new LinkedNetwork(this, machine, network, post);
@@ -48,7 +48,7 @@ internal sealed class Links
         return joined;
     }
 
-    /// <summary>These machines reach each other and nobody else. None: everybody reaches everybody.</summary>
+    /// <summary>Partitions the specified machines from all others. An empty set heals the network.</summary>
     public void Isolate(IEnumerable<int> machines)
     {
         LinkedNetwork[] networks;

@@ -3,8 +3,8 @@ using Quorate.Client;
 namespace Quorate;
 
 /// <summary>
-/// Starts a real member in this process, without a disk and on a free port, for unit tests and first steps. Two of them share nothing, so
-/// tests may run in parallel.
+/// Starts a real member in this process, with in-memory storage and a free port, for unit tests and experiments. Instances share nothing,
+/// so tests can run in parallel.
 /// </summary>
 public static class QuorateInMemory
 {

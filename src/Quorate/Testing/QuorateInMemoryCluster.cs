@@ -5,8 +5,8 @@ using Quorate.Testing;
 namespace Quorate;
 
 /// <summary>
-/// A real cluster in this process, without disks, whose network can be split: for tests of what your code does then. Member N runs on
-/// machine N, and clients run on whatever machine they are given.
+/// A real cluster in this process, with in-memory storage, for testing how an application handles network partitions and member failures.
+/// Member N runs on simulated machine N, and each client runs on the machine that you choose.
 /// </summary>
 public sealed class QuorateInMemoryCluster : IAsyncDisposable
 {
@@ -53,12 +53,17 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>The member that most members follow; 0: there is none now.</summary>
+    /// <summary>Gets the ID of the leader that a majority of the members follows, or 0 if there is none.</summary>
     public int Leader =>
         _members.Where(static member => !member.Ended.IsCompleted).GroupBy(static member => member.Leader)
             .FirstOrDefault(led => led.Count() > _members.Length / 2)?.Key ?? 0;
 
-    /// <summary>A client on a member's machine, or with any other number on one of its own. Dispose it before the cluster.</summary>
+    /// <summary>Creates a client. Dispose of it before the cluster.</summary>
+    /// <param name="machine">
+    /// The client's machine: a member's ID to share that member's machine, or any other number for a separate one.
+    /// </param>
+    /// <param name="configure">Changes the client's options. The session timeout is one second by default.</param>
+    /// <returns>The client.</returns>
     public QuorateClient Connect(int machine = 0, Action<QuorateClientOptions>? configure = null)
     {
         var options = _options.Configure(new() { SessionTimeout = TimeSpan.FromSeconds(1) });
@@ -69,15 +74,14 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Splits the network: these machines reach each other and nobody else, and the others have the rest. It takes the place of an earlier
-    /// split.
+    /// Partitions the network, so that the specified machines can reach only each other. This replaces any earlier partition.
     /// </summary>
     public void Isolate(params int[] machines) => _links.Isolate(machines);
 
-    /// <summary>Everybody reaches everybody again.</summary>
+    /// <summary>Removes the network partition, so that all machines can reach each other again.</summary>
     public void Heal() => _links.Isolate([]);
 
-    /// <summary>Stops a member. Its data is discarded, so stop no more than a minority if the cluster is to keep its own.</summary>
+    /// <summary>Stops a member and discards its data. The cluster keeps its data as long as only a minority is stopped.</summary>
     public Task StopAsync(int member) => Find(member).DisposeAsync().AsTask();
 
     /// <summary>Starts a member again, after stopping it if it runs, and completes when it has caught up. That needs a quorum.</summary>
@@ -90,6 +94,7 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         await restarted.Ready.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Stops all members and discards their data.</summary>
     public async ValueTask DisposeAsync()
     {
         Heal();

@@ -28,9 +28,9 @@ public class ClusterSummaryTests
     [Fact]
     public void Who_is_missing_since_when_and_why()
     {
-        Is("warning", "member 3 (connection refused) is missing since 18:15:33 UTC; one more may not fail",
+        Is("warning", "member 3 (connection refused) is missing since 18:15:33 UTC; no further failure can be tolerated",
             Status(View(1), View(2), View(3, linked: false, "connection refused")) with { MayFail = 0 });
-        Is("warning", "members 4 and 5 are missing since 18:15:34 UTC; one more may not fail",
+        Is("warning", "members 4 and 5 are missing since 18:15:34 UTC; no further failure can be tolerated",
             Status(View(1), View(2), View(3), View(4, linked: false), View(5, linked: false)) with { MayFail = 0 });
         Is("warning", "members 4 and 5 (no answer) are missing since 18:15:34 UTC",
             Status(View(1), View(2), View(3), View(4, false, "no answer"), View(5, false, "no answer")) with { MayFail = null });

@@ -21,7 +21,7 @@ public class HttpPlaceTests
     [Theory]
     [InlineData("127.0.0.1", "the port is missing")]
     [InlineData("ftp://127.0.0.1:21", "the port")]
-    [InlineData("127.0.0.1:8080/a?b", "is no path")]
+    [InlineData("127.0.0.1:8080/a?b", "is not a valid path")]
     [InlineData("", "it is empty")]
     public void What_names_no_place_is_refused_with_a_reason(string text, string reason)
     {

@@ -149,7 +149,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     }
 
     [Theory]
-    [InlineData("PUT", "/api/maps/bad/key", "blue", "a text has quotes")]
+    [InlineData("PUT", "/api/maps/bad/key", "blue", "strings need quotes")]
     [InlineData("PUT", "/api/maps/bad", "5", "the key is missing")]
     [InlineData("GET", "/api/maps/", null, "the name is missing")]
     [InlineData("GET", "/api/maps/bad/", null, "the key is missing")]
@@ -159,7 +159,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     [InlineData("PUT", "/api/maps/bad/a?ttl=soon", "5", "a duration such as")]
     [InlineData("POST", "/api/locks/a?lease=2y", null, "a duration such as")]
     [InlineData("POST", "/api/locks/a?lease=2d", null, "a lease has 1 to")]
-    [InlineData("DELETE", "/api/locks/a", null, "what POST has answered")]
+    [InlineData("DELETE", "/api/locks/a", null, "the value that POST returned")]
     public async Task What_is_wrong_with_a_request_is_said(string method, string path, string? body, string what)
     {
         var answer = await AskAsync(new HttpMethod(method), path, body);
@@ -198,7 +198,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     {
         var answer = await AskAsync(HttpMethod.Put, "/api/maps/large/a", new string('1', bytes));
         Assert.Equal(413, answer.Code);
-        Assert.Contains("at most 1048576 bytes are taken", answer.Body, StringComparison.Ordinal);
+        Assert.Contains("exceeds the limit of 1048576 bytes", answer.Body, StringComparison.Ordinal);
     }
 
     /// <summary>The name of another site can be made to lead here, and its page then reads like a program.</summary>

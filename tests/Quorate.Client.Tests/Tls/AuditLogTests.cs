@@ -38,8 +38,9 @@ public sealed class AuditLogTests : INotes, IDisposable
             await Task.Delay(5);
         }
         await log.EndAsync();
-        Assert.StartsWith("the audit log cannot be written, and changes go on without it: ", Said()[0], StringComparison.Ordinal);
-        Assert.StartsWith("the audit log is written again; changes that are missing in it: ", Said()[1], StringComparison.Ordinal);
+        Assert.StartsWith("the audit log cannot be written, so changes continue without being audited: ", Said()[0],
+            StringComparison.Ordinal);
+        Assert.StartsWith("the audit log is being written again; changes that were not recorded: ", Said()[1], StringComparison.Ordinal);
         Assert.Equal(2, Said().Length);
         Assert.Contains("\"name\":\"/c\"", File.ReadAllText(file), StringComparison.Ordinal);
     }

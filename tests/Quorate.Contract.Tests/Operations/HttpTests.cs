@@ -34,7 +34,7 @@ public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)
     {
         string path = $"/api/locks/{Name}?group={group}";
         var sameLock = Connect(group).GetLock(Name);
-        (await Cluster[0].SendAsync($"POST {path}&wait=60001ms")).Expect(400, "60 s are the most");
+        (await Cluster[0].SendAsync($"POST {path}&wait=60001ms")).Expect(400, "the maximum is 60 s");
         string fence = (await Cluster[0].SendAsync($"POST {path}&wait=60s&holder=cron")).Expect(200, "\"seconds\":30").Text("fence");
         (await Cluster[1].SendAsync($"PUT {path}&fence={fence}&lease=10m")).Expect(200, "\"seconds\":600");
         (await Cluster[2].SendAsync($"POST {path}")).Expect(409);

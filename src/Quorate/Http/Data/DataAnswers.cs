@@ -3,10 +3,8 @@ using Quorate.Client;
 
 namespace Quorate.Http.Data;
 
-/// <summary>
-/// Runs answers for maps and counters: only so many at a time, which bounds their memory, and with a code for each thing that can go wrong.
-/// </summary>
-/// <param name="most">How many at a time.</param>
+/// <summary>Runs data request handlers with a concurrency limit, which bounds their memory, and maps exceptions to status codes.</summary>
+/// <param name="most">The maximum number of concurrent requests.</param>
 internal sealed class DataAnswers(int most)
 {
     private int _running;
@@ -14,19 +12,19 @@ internal sealed class DataAnswers(int most)
     public RequestDelegate Of(RequestDelegate answer) => context => RunAsync(context, answer);
 
     /// <param name="context">The request.</param>
-    /// <param name="answer">Answers it.</param>
-    /// <param name="unavailable">Sends the response, with the reason, in place of a 503; null: the 503 is sent.</param>
+    /// <param name="answer">The handler.</param>
+    /// <param name="unavailable">Sends a response with the reason instead of a 503; null to send the 503.</param>
     public async Task RunAsync(HttpContext context, RequestDelegate answer, Func<HttpContext, string, Task>? unavailable = null)
     {
         try
         {
             if (Interlocked.Increment(ref _running) <= most) await answer(context).ConfigureAwait(false);
-            else await RefuseAsync(context, 503, $"{most} others are asking now: nothing happened; try again", unavailable)
+            else await RefuseAsync(context, 503, $"too many concurrent requests (limit {most}): nothing happened; try again", unavailable)
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
-            context.Abort(); // whoever asked has gone
+            context.Abort(); // the caller has disconnected
         }
         catch (Exception error) when (CodeOf(error) is { } code)
         {
@@ -38,7 +36,7 @@ internal sealed class DataAnswers(int most)
         }
     }
 
-    /// <summary>Null: a fault of ours, which the server tells in its own way.</summary>
+    /// <summary>Returns null for an unexpected exception, which is left to the HTTP server.</summary>
     private static int? CodeOf(Exception error) => error switch
     {
         BadHttpRequestException bad => bad.StatusCode,
@@ -56,7 +54,7 @@ internal sealed class DataAnswers(int most)
     {
         if (!context.Response.HasStarted)
             return code == 503 && unavailable is not null ? unavailable(context, reason) : Reply.RefuseAsync(context, code, reason);
-        context.Abort(); // in the middle of an answer nothing can be said, but that it is not whole
+        context.Abort(); // the response has started, so aborting is the only way to report the failure
         return Task.CompletedTask;
     }
 }

@@ -6,12 +6,12 @@ using Quorate.Runtime.Memory;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// What the client for .NET has, for everybody else (docs/http.md). Data are no business of whoever may look at the cluster: to read them
-/// takes the same right as to change them.
+/// The HTTP routes for maps, counters, locks and groups (docs/http.md). Unlike the cluster's status, data needs the same permission to read
+/// as to change.
 /// </summary>
 internal sealed class DataApi
 {
-    /// <summary>With the largest bodies some hundred MB; usual ones have a few hundred bytes.</summary>
+    /// <summary>Bounds memory at a few hundred MB with the largest bodies. Typical bodies have a few hundred bytes.</summary>
     private const int MostAtOnce = 64;
 
     private const int MostLockWaits = 128;
@@ -37,7 +37,7 @@ internal sealed class DataApi
     private static async Task CountAsync(HttpContext context, MemberClient member)
     {
         var path = DataPath.Of(context);
-        if (path.Key is not null) throw new FormatException("a counter has no entries; a slash in its name is written %2F");
+        if (path.Key is not null) throw new FormatException("a counter has no entries; encode a slash in its name as %2F");
         var counter = member.GroupOf(context).GetCounter(path.Name);
         long value = await (HttpMethods.IsPost(context.Request.Method) ? counter.AddAsync(AmountIn(context.Request.Query["add"].ToString()))
             : counter.GetAsync()).ConfigureAwait(false);

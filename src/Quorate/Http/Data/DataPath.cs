@@ -4,10 +4,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// What a path names: a map or a counter, and an entry of the map. A name's own slashes are written %2F; a key may have both.
+/// The primitive and optional map key in a request path. A slash in a name is encoded as %2F; a key may contain either form.
 /// </summary>
-/// <param name="Name">Never empty.</param>
-/// <param name="Key">Null: the whole.</param>
+/// <param name="Name">The primitive's name, which is never empty.</param>
+/// <param name="Key">The key, or null for the whole primitive.</param>
 internal readonly record struct DataPath(string Name, string? Key)
 {
     public static DataPath Of(HttpContext context)
@@ -17,7 +17,7 @@ internal readonly record struct DataPath(string Name, string? Key)
         string[] words = WordsOf(routed, context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "");
         if (words[0].Length == 0) throw new FormatException("the name is missing");
         if (words.Length > 1 && words[1].Length == 0)
-            throw new FormatException("the key is missing: without one no slash follows the name");
+            throw new FormatException("the key is missing: add a key, or remove the trailing slash");
         return new DataPath(words[0], words.Length > 1 ? words[1] : null);
     }
 
@@ -33,8 +33,8 @@ internal readonly record struct DataPath(string Name, string? Key)
     }
 
     /// <summary>
-    /// Servers decode a path, but for %2F, so that a%2Fb and a%252Fb are the same afterwards. The target as it was sent tells them apart;
-    /// where something on the way has changed the path, that one counts.
+    /// Splits a path into name and key. Servers decode everything except %2F, which makes a%2Fb and a%252Fb identical, so the raw target is
+    /// used. If middleware has rewritten the path, the routed path is used instead.
     /// </summary>
     internal static string[] WordsOf(string routed, string target)
     {

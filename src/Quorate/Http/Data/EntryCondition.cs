@@ -56,6 +56,6 @@ internal readonly record struct EntryCondition(string[] Match, string[] NoneMatc
     private static void Check(string header, string[] tags)
     {
         if (Array.Find(tags, static tag => tag != Any && VersionIn(tag) is null) is { } wrong)
-            throw new FormatException($"{header}: '{wrong}' is not allowed; it must be * or \"VERSION\", as an ETag says it");
+            throw new FormatException($"{header}: '{wrong}' is not allowed; it must be * or \"VERSION\", as given in the ETag");
     }
 }

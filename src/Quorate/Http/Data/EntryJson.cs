@@ -4,14 +4,13 @@ using System.Text.Json;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// Entries of a map as JSON: {"key":"a","version":"12","value":5}. A version is a text, because readers of JSON may round large
-/// numbers.
+/// Writes map entries as JSON: {"key":"a","version":"12","value":5}. Versions are strings, because JSON parsers may round large numbers.
 /// </summary>
 internal static class EntryJson
 {
     public static string VersionOf(long version) => version.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>One object on one line, without its end.</summary>
+    /// <summary>Writes one object on one line, without a line terminator.</summary>
     public static byte[] Line(Action<Utf8JsonWriter> content)
     {
         using var bytes = new MemoryStream();

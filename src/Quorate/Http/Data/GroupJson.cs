@@ -15,7 +15,7 @@ internal static class GroupJson
     public static string NameOf(QuorateReplication replication) =>
         replication == QuorateReplication.Asynchronous ? "asynchronous" : "synchronous";
 
-    /// <summary>The members of an object.</summary>
+    /// <summary>Writes the group's properties into the current object.</summary>
     public static void Write(Utf8JsonWriter writer, QuorateGroupView group)
     {
         writer.WriteString("name", group.Name);

@@ -6,12 +6,11 @@ using System.Text.Unicode;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// Values as programs that are not .NET give and get them. The client for .NET keeps them as JSON unless told otherwise, so they are JSON
-/// here, too; what is none is told as bytes.
+/// Converts values for HTTP and the command line. They are JSON, the .NET client's default format; other values are returned as bytes.
 /// </summary>
 internal static class JsonText
 {
-    /// <summary>Names and texts as they are: what comes out is JSON alone, and never a part of a page.</summary>
+    /// <summary>Uses minimal escaping, which is safe because the output is never embedded in HTML.</summary>
     public static readonly JsonWriterOptions Writing = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true,
@@ -35,14 +34,14 @@ internal static class JsonText
         }
     }
 
-    /// <summary>What somebody typed: JSON as it is, anything else as a text.</summary>
+    /// <summary>Encodes user input: valid JSON as is, anything else as a JSON string.</summary>
     public static byte[] Of(string typed)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(typed);
         return IsJson(bytes) ? bytes : OfText(typed);
     }
 
-    /// <summary>A text without its quotes; null for any other value.</summary>
+    /// <summary>Returns the content of a JSON string, or null for any other value.</summary>
     public static string? TextIn(ReadOnlySpan<byte> value)
     {
         if (!IsJson(value)) return null;
@@ -55,18 +54,18 @@ internal static class JsonText
         }
         catch (InvalidOperationException)
         {
-            return null; // half a character, which no text has
+            return null; // an unpaired surrogate
         }
     }
 
-    /// <summary>On one line: outside of texts, which have none, JSON may break lines anywhere.</summary>
+    /// <summary>Replaces line breaks with spaces. This is safe because JSON strings cannot contain raw line breaks.</summary>
     public static byte[] OneLine(byte[] json)
     {
         if (json.AsSpan().IndexOfAny((byte)'\r', (byte)'\n') < 0) return json;
         return [.. json.Select(b => b is (byte)'\r' or (byte)'\n' ? (byte)' ' : b)];
     }
 
-    /// <summary>The members "value", or "bytes" for what is no JSON.</summary>
+    /// <summary>Writes the property "value", or "bytes" if the value is not JSON.</summary>
     public static void WriteValue(Utf8JsonWriter writer, byte[] value)
     {
         if (!IsJson(value))

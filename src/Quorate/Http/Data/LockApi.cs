@@ -5,14 +5,14 @@ using Quorate.Client;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// A lock: POST takes it for a lease, PUT renews that and DELETE gives it back, both under the fence that POST has answered (docs/http.md).
-/// The members keep the lease, so any of them can be asked.
+/// The HTTP API for locks (docs/http.md). POST acquires a lease and returns a fencing token, with which PUT renews and DELETE releases it.
+/// The lease is replicated, so any member can handle each request.
 /// </summary>
 internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnswers waits)
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(30), s_longestWait = TimeSpan.FromMinutes(1);
 
-    /// <summary>Whoever waits must not take a place among those that are answered at once.</summary>
+    /// <summary>Dispatches a request. Acquisitions may wait, so they have a separate concurrency limit.</summary>
     public Task AnswerAsync(HttpContext context) =>
         HttpMethods.IsPost(context.Request.Method) ? waits.RunAsync(context, TakeAsync) : answers.RunAsync(context, AnswerNowAsync);
 
@@ -21,13 +21,14 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
         var query = context.Request.Query;
         var wait = query["wait"].ToString() is { Length: > 0 } text && Durations.ParseSeconds(text) != 0
             ? Spans.Parse("wait", text) : TimeSpan.Zero;
-        if (wait > s_longestWait) throw new FormatException($"wait: {s_longestWait.TotalSeconds} s are the most; then ask again");
+        if (wait > s_longestWait)
+            throw new FormatException($"wait: the maximum is {s_longestWait.TotalSeconds} s; repeat the request to wait longer");
         var lease = LeaseOf(context);
         string? who = query["holder"].ToString() is { Length: > 0 } named ? named : null;
         var wanted = new LeasedLock(member.GroupOf(context).Of(NameOf(context)), NameOf(context));
         if (await wanted.TryAcquireAsync(who, wait, lease, context.RequestAborted).ConfigureAwait(false) is { } fence)
             await TellAsync(context, fence, lease).ConfigureAwait(false);
-        else await Reply.RefuseAsync(context, 409, "somebody else holds the lock").ConfigureAwait(false);
+        else await Reply.RefuseAsync(context, 409, "the lock is held by another client").ConfigureAwait(false);
     }
 
     private async Task AnswerNowAsync(HttpContext context)
@@ -44,14 +45,14 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
         bool renews = HttpMethods.IsPut(method);
         var lease = renews ? LeaseOf(context) : default;
         bool done = await (renews ? held.RenewAsync(fence, lease) : held.ReleaseAsync(fence)).ConfigureAwait(false);
-        if (!done) await Reply.RefuseAsync(context, 404, "the lock is not held by this fence: its lease is over").ConfigureAwait(false);
+        if (!done) await Reply.RefuseAsync(context, 404, "the lock is not held by this fence: its lease has ended").ConfigureAwait(false);
         else if (renews) await TellAsync(context, fence, lease).ConfigureAwait(false);
         else context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     private static Task ShowAsync(HttpContext context, Holder? holder)
     {
-        if (holder is null) return Reply.RefuseAsync(context, 404, "nobody holds the lock");
+        if (holder is null) return Reply.RefuseAsync(context, 404, "the lock is not held");
         return MapApi.SendAsync(context, json =>
         {
             json.WriteString("holder", holder.Name);
@@ -69,7 +70,7 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
     private static string NameOf(HttpContext context)
     {
         var path = DataPath.Of(context);
-        return path.Key is null ? path.Name : throw new FormatException("a lock has no entries; a slash in its name is written %2F");
+        return path.Key is null ? path.Name : throw new FormatException("a lock has no entries; encode a slash in its name as %2F");
     }
 
     private static TimeSpan LeaseOf(HttpContext context) =>
@@ -79,6 +80,6 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
     {
         string text = context.Request.Query["fence"].ToString();
         return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long fence) ? fence
-            : throw new FormatException($"fence: '{text}' is not allowed; it must be what POST has answered");
+            : throw new FormatException($"fence: '{text}' is not allowed; it must be the value that POST returned");
     }
 }

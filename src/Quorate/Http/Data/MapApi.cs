@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// A map: /api/maps/NAME is a page of it, or with Accept: text/event-stream all that happens to it; /api/maps/NAME/KEY is an entry, whose
-/// version is its ETag (docs/http.md).
+/// The HTTP API for maps (docs/http.md). /api/maps/NAME returns a page of entries, or a change stream for Accept: text/event-stream.
+/// /api/maps/NAME/KEY is an entry, whose version is its ETag.
 /// </summary>
 internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch watch)
 {
@@ -16,7 +16,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
 
     public Task AnswerAsync(HttpContext context)
     {
-        // A watch lasts, and so must not take a place among those that are answered at once.
+        // Watches are long-lived, so they have a separate concurrency limit.
         bool watches = context.Request.Headers.Accept.ToString().Contains(MapWatch.ContentType, StringComparison.OrdinalIgnoreCase);
         return watches && HttpMethods.IsGet(context.Request.Method) ? watch.AnswerAsync(context)
             : answers.RunAsync(context, AnswerNowAsync);
@@ -33,7 +33,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
         if (path.Key is null && !reads) throw new FormatException("the key is missing: /api/maps/NAME/KEY");
         var map = await OpenAsync(context, member, path.Name).ConfigureAwait(false);
 
-        // Without a token of the request: a call then ends when no member answers, and a change is not withdrawn by a broken connection.
+        // The request's token is not passed: a call then fails when no member responds, and a broken connection does not cancel a change.
         await (path.Key is not { } key ? PageAsync(context, map) : reads ? GetAsync(context, map.All, key)
             : HttpMethods.IsPut(context.Request.Method) ? PutAsync(context, map.All, key) : DeleteAsync(context, map.All, key))
             .ConfigureAwait(false);
@@ -70,7 +70,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
             context.Response.Headers.ETag = EntryCondition.TagOf(made);
             await SendAsync(context, json => json.WriteString("version", EntryJson.VersionOf(made))).ConfigureAwait(false);
         }
-        else await Reply.RefuseAsync(context, 412, condition.IsAbsent ? "there is such an entry already" : Changed).ConfigureAwait(false);
+        else await Reply.RefuseAsync(context, 412, condition.IsAbsent ? "the entry already exists" : Changed).ConfigureAwait(false);
     }
 
     /// <summary>Returns the body without a byte order mark. Throws <see cref="FormatException"/> if it is not JSON.</summary>
@@ -79,21 +79,21 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
         byte[] value = body is [0xEF, 0xBB, 0xBF, ..] ? body[3..] : body;
         if (JsonText.IsJson(value)) return value;
         string why = JsonText.IsJson(value, int.MaxValue) ? $"the value is nested deeper than {JsonText.MaxDepth} levels"
-            : "the value is no JSON: a text has quotes";
-        throw new FormatException($"{why}; bytes are sent as Content-Type: {Bytes}");
+            : "the value is not valid JSON (strings need quotes)";
+        throw new FormatException($"{why}; send raw bytes with Content-Type: {Bytes}");
     }
 
     private static async Task DeleteAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
     {
         var condition = EntryCondition.OfChange(context.Request);
-        if (condition.IsAbsent) throw new FormatException("If-None-Match: what is not there cannot be deleted");
+        if (condition.IsAbsent) throw new FormatException("If-None-Match: * cannot be used with DELETE");
         bool removed = await new EntryChange(map, key, condition).RemoveAsync().ConfigureAwait(false);
         if (removed) context.Response.StatusCode = StatusCodes.Status204NoContent;
         else if (condition.IsNone) await NoneAsync(context).ConfigureAwait(false);
         else await Reply.RefuseAsync(context, 412, Changed).ConfigureAwait(false);
     }
 
-    private const string Changed = "the entry has another version, or is gone: read it again";
+    private const string Changed = "the entry was changed or removed: read it again";
 
     private static Task NoneAsync(HttpContext context) => Reply.RefuseAsync(context, 404, "there is no such entry");
 

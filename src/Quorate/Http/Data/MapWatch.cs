@@ -8,8 +8,8 @@ using Quorate.Wire;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// What happens to a map, as server-sent events: "put" and "remove" for entries, and "whole" whenever what was told is the map as it was at
-/// one moment. What is there comes first, so whoever connects again knows at the first "whole" what went away meanwhile.
+/// Streams a map's changes as server-sent events: "put" and "remove" for entries, and "whole" whenever the events so far form a consistent
+/// snapshot. Existing entries come first, so a client that reconnects can tell at the first "whole" which entries were removed.
 /// </summary>
 internal sealed class MapWatch(MemberClient member, DataAnswers answers)
 {
@@ -18,7 +18,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
     /// <summary>The header that stops nginx from buffering a stream.</summary>
     public const string ProxyBuffering = "X-Accel-Buffering";
 
-    /// <summary>So often something is sent, or a connection that broke without a word would stay for ever.</summary>
+    /// <summary>The keep-alive interval. Without it, a silently broken connection would never be detected.</summary>
     private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(15);
 
     public Task AnswerAsync(HttpContext context) => answers.RunAsync(context, TellAsync, AskToRetryAsync);
@@ -35,9 +35,9 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
     {
         var path = DataPath.Of(context);
         string prefix = context.Request.Query["prefix"].ToString();
-        if (path.Key is not null) throw new FormatException("a map is watched, not an entry: /api/maps/NAME?prefix=KEY");
+        if (path.Key is not null) throw new FormatException("a single entry cannot be watched: use /api/maps/NAME?prefix=KEY");
 
-        // That no member serves is reported now. Once the watch has begun, it goes on through outages of any length.
+        // An outage is reported now. Once the watch has started, it continues through outages of any length.
         var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
         var range = map.RangeOf(prefix);
         context.Response.ContentType = ContentType;
@@ -45,7 +45,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         context.Response.Headers[ProxyBuffering] = "no";
         await context.Response.Body.FlushAsync(context.RequestAborted).ConfigureAwait(false);
 
-        // An application that stops would wait for its last answer.
+        // Without this, application shutdown would wait for the stream to end.
         var stopping = context.RequestServices?.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         using var rows = FollowedRows.Begin(map.Rows.Client, PrimitiveKind.Map, map.Rows.NameBytes, range, either.Token);

@@ -7,22 +7,21 @@ using Quorate.Wire;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// The client through which a member answers for maps and counters over HTTP: so requests stand in no way of the member's main loop, and
-/// another member does what this one cannot. It is made when somebody asks first, and ends with the member.
+/// The client through which a member handles HTTP data requests. It keeps them off the event loop and reaches partitions at other members.
+/// It is created on first use and disposed when the member stops.
 /// </summary>
 internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private ConnectedClient? _client;
 
-    public QuorateMember Member => member;
-
     public ConnectedClient Open()
     {
         lock (_gate)
         {
             if (_client is not null) return _client;
-            if (member.ZooKeeper.Length == 0 || member.Ended.IsCompleted) throw new QuorateUnavailableException("this member does not run");
+            if (member.ZooKeeper.Length == 0 || member.Ended.IsCompleted)
+                throw new QuorateUnavailableException("this member is not running");
             string name = "HTTP of " + member.ZooKeeper;
             var options = new QuorateClientOptions { ConnectionString = Near(member.ZooKeeper), ClientName = name, IsHidden = true };
             if (member.OwnPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
@@ -33,7 +32,7 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
         }
     }
 
-    /// <summary>Where a request wants its primitive: in the group that it names, or else in the one that every cluster has.</summary>
+    /// <summary>Returns the group that the request names, or the default group.</summary>
     public ConnectedGroup GroupOf(HttpContext context)
     {
         string name = context.Request.Query["group"].ToString().Trim();
@@ -42,7 +41,7 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? default;
 
-    /// <summary>One that listens on every address of this machine is near at hand.</summary>
+    /// <summary>Replaces a wildcard listen address with the loopback address.</summary>
     private static string Near(string bound) => Address.Parse(bound, out _) switch
     {
         { Host: "0.0.0.0" } all => (all with { Host = "127.0.0.1" }).ToString(),

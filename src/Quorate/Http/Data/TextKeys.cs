@@ -53,7 +53,7 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
     }
 
     public override string ReadFirst(ReadOnlySpan<byte> keys, out int length) =>
-        throw new NotSupportedException("only maps have such keys");
+        throw new NotSupportedException("Only maps support text keys.");
 
     private static string Format(object element) => element switch
     {

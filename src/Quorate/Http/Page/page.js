@@ -1,6 +1,6 @@
 'use strict';
-// Asks the member that serves this page for its view every two seconds, and shows it. Whatever the cluster says is put in as text, never as HTML.
-const every = 2000, patience = 5000;
+// Polls the member's status every two seconds and displays it. Values from the cluster are inserted as text, never as HTML.
+const every = 2000, timeout = 5000;
 const at = id => document.getElementById(id);
 const number = n => n == null ? '?' : n.toLocaleString('en');
 const clock = time => new Date(time).toISOString().slice(11, 19) + ' UTC'; // as the log has it
@@ -31,10 +31,10 @@ function cell(label, text, detail, look) {
 function stateOf(status, m) {
   if (!m.linked) return ['missing', [m.since ? 'since ' + clock(m.since) : '', m.why].filter(Boolean).join(': '), 'bad'];
   if (m.id === status.leader && status.protocol === 'pbft') return ['primary', '', 'leads'];
-  if (m.id === status.leader && status.protocol !== 'totem') return ['leads', '', 'leads'];
+  if (m.id === status.leader && status.protocol !== 'totem') return ['leader', '', 'leads'];
   if (m.id === status.id && !status.serving) return [status.role, 'serves no clients', 'bad'];
   if (status.protocol.startsWith('totem ')) return [m.voter ? 'on the ring' : 'not on the ring', ''];
-  return [m.voter ? 'votes' : 'learner', ''];
+  return [m.voter ? 'voter' : 'learner', ''];
 }
 
 function nameOf(status, m) {
@@ -58,7 +58,7 @@ function showGroups(groups) {
       cell('partition group', g.name, g.protocol),
       cell('state', g.state + (g.moving ? `, ${number(g.moving)} moving` : ''), wrong, wrong ? 'bad' : ''),
       cell('partitions', number(g.partitions)),
-      cell('held here', number(g.held)),
+      cell('local replicas', number(g.held)),
       cell('led here', number(g.led)));
     return row;
   }));
@@ -66,7 +66,7 @@ function showGroups(groups) {
 
 function show(status) {
   document.title = 'Quorate: ' + status.summary;
-  at('asked').textContent = `as member ${status.id} sees it at ${clock(status.time || Date.now())}`;
+  at('asked').textContent = `as reported by member ${status.id} at ${clock(status.time || Date.now())}`;
   at('summary').textContent = status.summary;
   at('summary').dataset.level = status.level;
   at('members').replaceChildren(...status.members.map(m => {
@@ -75,11 +75,11 @@ function show(status) {
     row.append(
       nameOf(status, m),
       cell('state', state, detail, look),
-      m.lowSpace ? cell('room on disk', 'full', bytes(m.freeBytes) + ' free', 'bad')
-        : cell('room on disk', bytes(m.freeBytes), m.diskBytes == null ? '' : 'of ' + bytes(m.diskBytes)),
+      m.lowSpace ? cell('free disk space', 'full', bytes(m.freeBytes) + ' free', 'bad')
+        : cell('free disk space', bytes(m.freeBytes), m.diskBytes == null ? '' : 'of ' + bytes(m.diskBytes)),
       cell('requests/s', number(m.requestsPerSecond)),
       cell('connections', number(m.connections)),
-      cell('position', number(m.applied)),
+      cell('applied index', number(m.applied)),
       cell('behind', number(m.behind), '', m.lags ? 'bad' : ''));
     return row;
   }));
@@ -95,7 +95,7 @@ function show(status) {
   }));
 }
 
-// Not every protocol tells everything: a column of question marks says nothing.
+// Hides the columns for which the protocol reports no values.
 function hideEmpty() {
   const rows = [...at('members').parentElement.rows];
   for (let i = 2; i < rows[0].cells.length; i++) {
@@ -107,15 +107,15 @@ function hideEmpty() {
 async function ask() {
   let trouble = '';
   try {
-    const answer = await fetch('api/status', { cache: 'no-store', signal: AbortSignal.timeout(patience) });
+    const answer = await fetch('api/status', { cache: 'no-store', signal: AbortSignal.timeout(timeout) });
     if (answer.ok) show(last = await answer.json());
-    else trouble = answer.status === 503 ? (await answer.json()).error : `it answers ${answer.status} ${answer.statusText}`;
+    else trouble = answer.status === 503 ? (await answer.json()).error : `it returned ${answer.status} ${answer.statusText}`;
   } catch (error) {
-    trouble = error.name === 'TimeoutError' ? 'it does not answer' : 'it cannot be reached';
+    trouble = error.name === 'TimeoutError' ? 'the request timed out' : 'it cannot be reached';
   }
   lostAt = trouble ? lostAt || Date.now() : null;
   at('unreachable').hidden = !trouble;
-  at('unreachable').textContent = trouble && `No news from this member since ${clock(lostAt)}: ${trouble}.` + (last ? ' What it said last is below.' : '');
+  at('unreachable').textContent = trouble && `No response from this member since ${clock(lostAt)}: ${trouble}.` + (last ? ' Its last known status is shown below.' : '');
   at('told').className = trouble ? 'old' : '';
   setTimeout(ask, every);
 }
