@@ -52,7 +52,7 @@ public class PageTests
         await browser.WaitForAsync($"{Rows}.length === 3 && [...{Rows}].every(r => {room} && {position})");
         const string group = "document.querySelector('#groups td')?.parentElement.innerText.replace(/\\s+/g, ' ')";
         await browser.WaitForAsync(group + "?.startsWith('orders raft serving 2 2')");
-        Assert.Equal("1", await browser.EvaluateAsync($"[...{Rows}].filter(r => r.cells[1].textContent === 'leads').length"));
+        Assert.Equal("1", await browser.EvaluateAsync($"[...{Rows}].filter(r => r.cells[1].textContent === 'leader').length"));
         await browser.WaitForAsync("document.querySelectorAll('#members a').length >= 1");
         string seen = await browser.EvaluateAsync("document.title + ', images: ' + document.images.length");
         Assert.Equal("Quorate: all 3 members are up to date, images: 0", seen);

@@ -13,7 +13,7 @@ public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)
     {
         string entry = $"/api/maps/{Name}/key?group={group}", text = new('v', Mebibyte - 2);
         (await Cluster[0].SendAsync("PUT " + entry, $"\"{text}\"")).Expect(200);
-        (await Cluster[0].SendAsync("PUT " + entry, $"\"{text}v\"")).Expect(413, "at most 1048576 bytes");
+        (await Cluster[0].SendAsync("PUT " + entry, $"\"{text}v\"")).Expect(413, "limit of 1048576 bytes");
         Assert.Equal(Mebibyte, (await Cluster[1].SendAsync("GET " + entry)).Expect(200).Body.Length);
         (await Cluster[2].SendAsync($"GET /api/maps/{Name}?group={group}")).Expect(200, text);
         Assert.Equal(text, await Connect(group).GetMap<string, string>(Name).GetValueOrDefaultAsync("key", Stop));
