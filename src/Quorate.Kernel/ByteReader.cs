@@ -3,7 +3,10 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Kernel;
 
-/// <summary>Reads little-endian fields from a span with a sticky failure: past the end, everything reads as zero and <see cref="Failed"/> stays set. Check it once, at the end.</summary>
+/// <summary>
+/// Reads little-endian fields from a span. Failure is sticky: after a read past the end, every field reads as zero and <see cref="Failed"/>
+/// stays set, so the caller checks only once, after the last field.
+/// </summary>
 internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
@@ -56,7 +59,10 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 
     public string Text() => System.Text.Encoding.UTF8.GetString(Sized());
 
-    /// <summary>Reads a count and fails when fewer than <paramref name="leastBytesEach"/> bytes an item can follow: no allocation is ever sized by an unchecked number.</summary>
+    /// <summary>
+    /// Reads an item count, and fails if the remaining bytes cannot hold that many items. This keeps untrusted input from sizing an
+    /// allocation.
+    /// </summary>
     public int Count(int leastBytesEach)
     {
         int n = Int32();

@@ -3,14 +3,17 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Kernel;
 
-/// <summary>A growing byte buffer with a write position; little-endian unless the method says otherwise. Reused by its owner, never shared.</summary>
+/// <summary>
+/// A growable byte buffer that appends fields, little-endian unless the method name says otherwise. Its owner reuses it and never shares
+/// it.
+/// </summary>
 internal sealed class ByteWriter
 {
     private byte[] _buffer;
 
     public ByteWriter(int capacity = 0) => _buffer = capacity == 0 ? [] : new byte[capacity];
 
-    /// <summary>Bytes written so far; may be lowered to take back a tail.</summary>
+    /// <summary>Gets or sets the number of bytes written. Lowering it discards the tail.</summary>
     public int Length { get; set; }
 
     public int Capacity => _buffer.Length;
@@ -20,7 +23,7 @@ internal sealed class ByteWriter
 
     public void Clear() => Length = 0;
 
-    /// <summary>Lets the buffer go, so that an idle owner holds none.</summary>
+    /// <summary>Releases the buffer, so that an idle owner holds no memory.</summary>
     public void Release()
     {
         _buffer = [];
@@ -40,7 +43,7 @@ internal sealed class ByteWriter
         if (Length > 0) Buffer.BlockCopy(_buffer, count, _buffer, 0, Length);
     }
 
-    /// <summary>Room for <paramref name="count"/> bytes at the position, which moves behind them. What stood there is undefined.</summary>
+    /// <summary>Appends <paramref name="count"/> bytes with undefined content, and returns them for the caller to fill.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Take(int count)
     {
@@ -57,7 +60,7 @@ internal sealed class ByteWriter
 
     private void Grow(int count)
     {
-        // Small at first: ten thousand idle connections each hold what one short reply needed until a sweep takes it.
+        // Start small: each of many idle connections keeps the buffer of its last reply until a sweep releases it.
         int size = Math.Max(Math.Max(64, _buffer.Length * 2), Length + count);
         var grown = new byte[size]; // zeros: a recorder's opening copies whole buffers, and the heap's former life may hold a password
         Buffer.BlockCopy(_buffer, 0, grown, 0, Length);

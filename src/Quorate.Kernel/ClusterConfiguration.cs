@@ -1,17 +1,22 @@
 namespace Quorate.Kernel;
 
-/// <summary>One member as the configuration records it: who, with which directory (storage.md §6), where, and whether it votes.</summary>
-/// <param name="Id">The member's number.</param>
-/// <param name="Directory">The random id of the data directory that votes for this member. 0 in a list that was never formed.</param>
-/// <param name="Voter">Counts in quorums and may lead; otherwise a learner.</param>
-/// <param name="Address">HOST:PORT of its mesh.</param>
-/// <param name="Returning">A learner that was a voter under another directory and takes its vote back by itself (storage.md §6.3).</param>
-/// <param name="Weight">What its vote weighs where votes have weights; 0: it is never counted.</param>
-/// <param name="Zone">The zone that it stands in where quorums are of zones.</param>
-/// <param name="Key">What its signatures are verified with, in groups that believe nobody (pbft.md §17 H6).</param>
+/// <summary>Describes one member of a cluster configuration: its identity (storage.md §6), its address and how its vote counts.</summary>
+/// <param name="Id">The member's id.</param>
+/// <param name="Directory">The random id of the member's data directory, or 0 before the cluster is bootstrapped.</param>
+/// <param name="Voter">Whether the member counts in quorums and may lead. Otherwise it is a learner.</param>
+/// <param name="Address">The HOST:PORT address at which other members connect to it.</param>
+/// <param name="Returning">
+/// Whether it is a learner that was a voter under another directory id, and regains its vote automatically (storage.md §6.3).
+/// </param>
+/// <param name="Weight">The weight of its vote in weighted quorums. A member with weight 0 is never counted.</param>
+/// <param name="Zone">The member's zone in hierarchical quorums.</param>
+/// <param name="Key">The key that verifies its signatures in Byzantine fault-tolerant groups (pbft.md §17 H6).</param>
 public sealed record ConfiguredMember(ReplicaId Id, ulong Directory, bool Voter, string Address, bool Returning = false, byte Weight = 1, byte Zone = 0, PublicKey Key = default);
 
-/// <summary>How a configuration's voters are counted (Quorate.Protocols/Quorums has the counting). Part of the configuration: two members that count otherwise could decide two things.</summary>
+/// <summary>
+/// How votes are counted (see Quorate.Protocols/Quorums). It is part of the configuration, because members that count differently could
+/// reach conflicting decisions.
+/// </summary>
 internal enum QuorumKind : byte
 {
     /// <summary>More than half of the voters.</summary>
@@ -23,25 +28,26 @@ internal enum QuorumKind : byte
     /// <summary>More than half of the zones, and in each of those more than half of its weight (ZooKeeper's hierarchical quorums).</summary>
     Zones,
 
-    /// <summary>So many voters to elect, so many to decide; together more than there are (Flexible Paxos).</summary>
+    /// <summary>Separate sizes for election and write quorums, whose sum exceeds the number of voters (Flexible Paxos).</summary>
     Flexible,
 
-    /// <summary>So many that any two quorums share a voter that does not lie, where fewer than a third may (pbft.md §1).</summary>
+    /// <summary>Enough voters that any two quorums share a correct one, if fewer than a third are faulty (pbft.md §1).</summary>
     Byzantine,
 }
 
-/// <summary>The kind, and for <see cref="QuorumKind.Flexible"/> both sizes.</summary>
+/// <summary>The kind of quorum, with both quorum sizes for <see cref="QuorumKind.Flexible"/>.</summary>
 /// <param name="Kind">How votes are counted.</param>
-/// <param name="Election">Voters that an election takes (phase 1).</param>
-/// <param name="Write">Voters that a decision takes (phase 2).</param>
+/// <param name="Election">The number of voters needed for an election (phase 1).</param>
+/// <param name="Write">The number of voters needed for a decision (phase 2).</param>
 internal readonly record struct QuorumRule(QuorumKind Kind, byte Election = 0, byte Write = 0);
 
 /// <summary>
-/// Voters and learners, itself a log entry; immutable. <see cref="Outgoing"/> is the other half of a joint configuration (Raft §6): empty until joint consensus comes.
+/// An immutable list of voters and learners, which is replicated as a log entry. <see cref="Outgoing"/> is reserved for the other half of a
+/// joint configuration (Raft §6), and is currently empty.
 /// </summary>
 internal sealed class ClusterConfiguration
 {
-    /// <summary>No members: what a replica knows before formation.</summary>
+    /// <summary>Gets the empty configuration, which a replica has before bootstrap.</summary>
     public static ClusterConfiguration None { get; } = new([]);
 
     private const byte Plain = 1, Ruled = 2, Keyed = 3;
@@ -53,7 +59,7 @@ internal sealed class ClusterConfiguration
         Outgoing = outgoing is null ? [] : [.. outgoing.OrderBy(m => m.Id)];
     }
 
-    /// <summary>Sorted by id; an id stands once.</summary>
+    /// <summary>Gets the members, sorted by id. Ids are unique.</summary>
     public ConfiguredMember[] Members { get; }
 
     public ConfiguredMember[] Outgoing { get; }
@@ -69,10 +75,13 @@ internal sealed class ClusterConfiguration
         return null;
     }
 
-    /// <summary>The configuration names this very directory for this member.</summary>
+    /// <summary>Determines whether the configuration lists the member with this directory id.</summary>
     public bool Names(ReplicaId id, ulong directory) => Find(id) is { } m && m.Directory == directory;
 
-    /// <summary>Votes and acknowledgements count for (member, directory) of the counter's own configuration (storage.md §6.3).</summary>
+    /// <summary>
+    /// Determines whether the member votes. A vote or acknowledgment counts only if both member and directory id match the receiver's
+    /// configuration (storage.md §6.3).
+    /// </summary>
     public bool IsVoter(ReplicaId id, ulong directory) => Find(id) is { Voter: true } m && m.Directory == directory;
 
     public ClusterConfiguration With(ConfiguredMember member) => new(Members.Where(m => m.Id != member.Id).Append(member), Outgoing, Rule);
@@ -81,7 +90,7 @@ internal sealed class ClusterConfiguration
 
     public byte[] Encode()
     {
-        // Majorities of equal votes are written as they were before there was anything else.
+        // Unweighted majorities keep the original format.
         bool ruled = Rule != default || Members.Concat(Outgoing).Any(m => m.Weight != 1 || m.Zone != 0), keyed = Members.Concat(Outgoing).Any(m => !m.Key.IsNone);
         byte format = keyed ? Keyed : ruled ? Ruled : Plain;
         var w = new ByteWriter(64);
@@ -97,7 +106,7 @@ internal sealed class ClusterConfiguration
         return w.Written.ToArray();
     }
 
-    /// <summary>Null when the bytes are no configuration.</summary>
+    /// <summary>Decodes a configuration, or returns null if the bytes are malformed.</summary>
     public static ClusterConfiguration? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

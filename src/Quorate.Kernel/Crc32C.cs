@@ -6,7 +6,10 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Quorate.Kernel;
 
-/// <summary>CRC-32C (Castagnoli) by the hardware's instruction where there is one; three lanes side by side where there is much to sum, as one alone waits for itself.</summary>
+/// <summary>
+/// Computes CRC-32C (Castagnoli), in hardware where available. Long inputs use three interleaved lanes to hide the latency of the
+/// instruction.
+/// </summary>
 internal static class Crc32C
 {
     /// <summary>Bytes of a lane.</summary>
@@ -16,11 +19,11 @@ internal static class Crc32C
 
     public static uint Of(ReadOnlySpan<byte> bytes) => ~Continue(~0u, bytes);
 
-    /// <summary>Continues a raw (not inverted) state: start from <c>~0u</c>, invert at the end.</summary>
-    /// <remarks>
-    /// Compiled whole at its first call. What was compiled ahead knows no carry-less multiplication, and what the compiler makes of it at
-    /// first takes three to ten times as long: a member that has just started sums large writes several times each.
-    /// </remarks>
+    /// <summary>
+    /// Continues a raw checksum. Start with all bits set, and invert the final state. It is fully optimized at the first call, because
+    /// precompiled code lacks carry-less multiplication and unoptimized code is three to ten times slower, which would slow large writes on
+    /// a member that has just started.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static uint Continue(uint state, ReadOnlySpan<byte> bytes)
     {
@@ -56,11 +59,14 @@ internal static class Crc32C
         return (uint)(Over(first, overTwo) ^ Over(second, overOne) ^ third);
     }
 
-    /// <summary>A sum as it is behind so many more zeros: a sum is linear, so the lanes can be added.</summary>
+    /// <summary>Advances a checksum over a fixed number of zeros. CRCs are linear, so the lanes can then be combined.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Over(ulong sum, Vector128<ulong> ahead) => Sse42.X64.Crc32(0, Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(sum), ahead, 0).ToScalar());
 
-    /// <summary>x^(8n - 33) modulo the polynomial, lowest power in the highest bit: the instruction multiplies by x^32, and the product of two such numbers stands one bit too low.</summary>
+    /// <summary>
+    /// Computes x^(8n - 33) modulo the polynomial, bit-reflected. The 33 compensates for the instruction's multiplication by x^32, and for
+    /// the one-bit shift of a reflected product.
+    /// </summary>
     private static uint Ahead(int bytes)
     {
         uint power = 1u << 31;

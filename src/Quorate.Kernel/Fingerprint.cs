@@ -1,6 +1,8 @@
 namespace Quorate.Kernel;
 
-/// <summary>A 64-bit print of a core's canonical state (DESIGN §3, Copies and prints). Equal states give equal prints in every process and on every machine.</summary>
+/// <summary>
+/// A 64-bit hash of a core's canonical state (DESIGN §3). Equal states have equal fingerprints in every process and on every machine.
+/// </summary>
 internal struct Fingerprint
 {
     private ulong _state;
@@ -17,7 +19,7 @@ internal struct Fingerprint
 
     public void Add(long value) => Add((ulong)value);
 
-    /// <summary>Three numbers that are one fact, mixed once: for who prints many a second.</summary>
+    /// <summary>Adds three related numbers with a single mixing step, for hot paths.</summary>
     public void Add(long a, long b, long c) =>
         Add((ulong)a * 0x9E3779B97F4A7C15 ^ ulong.RotateLeft((ulong)b * 0xC2B2AE3D27D4EB4F, 29) ^ ulong.RotateLeft((ulong)c * 0x165667B19E3779F9, 47));
     public void Add(bool value) => Add(value ? 1UL : 2UL);

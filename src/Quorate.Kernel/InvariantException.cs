@@ -4,14 +4,17 @@ using System.Text;
 
 namespace Quorate.Kernel;
 
-/// <summary>A broken promise, by its name: this replica must stop (DESIGN §9.6). Never caught to go on.</summary>
+/// <summary>
+/// The exception that is thrown when an invariant is violated. The replica must stop, so it is never caught in order to continue (DESIGN
+/// §9.6).
+/// </summary>
 internal sealed class InvariantException(string name, string detail) : Exception($"{name}: {detail}")
 {
     /// <summary>The invariant's name as its protocol's Invariants.cs gives it.</summary>
     public string Name { get; } = name;
 }
 
-/// <summary>States invariants where they must hold.</summary>
+/// <summary>Asserts invariants, in all builds.</summary>
 internal static class Invariant
 {
     /// <summary>Throws <see cref="InvariantException"/> unless <paramref name="holds"/>.</summary>
@@ -20,7 +23,9 @@ internal static class Invariant
         if (!holds) throw new InvariantException(name, detail);
     }
 
-    /// <summary>The same with an interpolated text, which is put together only when the promise is broken: stating one on a hot path costs the condition.</summary>
+    /// <summary>
+    /// Throws unless <paramref name="holds"/>. The message is formatted only on failure, so hot paths pay only for the condition.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void That(bool holds, string name, [InterpolatedStringHandlerArgument(nameof(holds))] BrokenPromiseText detail)
     {
@@ -30,7 +35,10 @@ internal static class Invariant
     private static void Break(string name, BrokenPromiseText detail) => throw new InvariantException(name, detail.ToString());
 }
 
-/// <summary>The compiler's way to put a text together only where it is needed. One reference wide: a method that states ten promises has ten of these in its frame.</summary>
+/// <summary>
+/// Formats an invariant's message only if the check fails. It holds a single reference, because each check adds one to the caller's stack
+/// frame.
+/// </summary>
 [InterpolatedStringHandler]
 internal readonly struct BrokenPromiseText
 {

@@ -1,215 +1,218 @@
 namespace Quorate.Kernel;
 
-/// <summary>Every limit of the house: a name, a unit, a number (DESIGN §9.7). docs/limits.md is made from this file. Those that a user may set are the defaults of settings of the same name.</summary>
+/// <summary>
+/// The limits and default timings of the system (DESIGN §9.7). docs/limits.md is generated from the summaries in this file. A limit that
+/// users can change is the default of the setting with the same name.
+/// </summary>
 internal static class Limits
 {
-    /// <summary>Bytes of the largest log entry, session envelope included. It bounds what jute.maxbuffer can be raised to.</summary>
+    /// <summary>Maximum size of a log entry in bytes, including the session envelope. It also caps jute.maxbuffer.</summary>
     public const int MaxEntryBytes = 4 * 1024 * 1024;
 
-    /// <summary>Bytes of a journal segment (storage.md §1.1).</summary>
+    /// <summary>Size of a journal segment in bytes (storage.md §1.1).</summary>
     public const int SegmentBytes = 64 * 1024 * 1024;
 
-    /// <summary>Bytes: the unit of the disk. Headers and batches begin at its multiples.</summary>
+    /// <summary>Size of a disk block in bytes. Headers and batches are aligned to it.</summary>
     public const int BlockBytes = 4096;
 
-    /// <summary>Bytes of one block of a snapshot (storage.md §4.2).</summary>
+    /// <summary>Size of a snapshot block in bytes (storage.md §4.2).</summary>
     public const int SnapshotBlockBytes = 1024 * 1024;
 
-    /// <summary>Bytes of log since the last snapshot that make the next one due (storage.md §3.2).</summary>
+    /// <summary>Bytes of log written since the last snapshot that trigger the next one (storage.md §3.2).</summary>
     public const long SnapshotDueBytes = 64L * 1024 * 1024;
 
-    /// <summary>Bytes of log that stay behind a snapshot for slow followers.</summary>
+    /// <summary>Payload bytes of log retained before the latest snapshot, for slow followers.</summary>
     public const long TrailingBytes = 32L * 1024 * 1024;
 
-    /// <summary>Bytes of journal, blocks and headers included, that stay behind a snapshot for slow followers.</summary>
+    /// <summary>Journal bytes, including headers and padding, retained before the latest snapshot for slow followers.</summary>
     public const long TrailingJournalBytes = 64L * 1024 * 1024;
 
-    /// <summary>Bytes of snapshot that may wait for the disk (storage.md §4.2).</summary>
+    /// <summary>Maximum bytes of a snapshot waiting to be written to disk (storage.md §4.2).</summary>
     public const long SnapshotUnwrittenBytes = 4L * 1024 * 1024;
 
-    /// <summary>Bytes of a member's numbered writes that its own apply does not cover (sessions.md §4.3).</summary>
+    /// <summary>Maximum bytes of writes that a member has submitted but not yet applied (sessions.md §4.3).</summary>
     public const int StreamWindowBytes = 4 * 1024 * 1024;
 
-    /// <summary>Microseconds between a leader's beats; twice that where nothing happens.</summary>
+    /// <summary>Interval between leader heartbeats in microseconds. It doubles while the partition is idle.</summary>
     public const long HeartbeatMicros = 25_000;
 
-    /// <summary>Microseconds without a leader before a follower campaigns, at least.</summary>
+    /// <summary>Minimum time without a leader, in microseconds, before a follower starts an election.</summary>
     public const long ElectionTimeoutMicros = 150_000;
 
-    /// <summary>Microseconds: width of the random part of the election time-out.</summary>
+    /// <summary>Maximum random delay added to the election timeout, in microseconds.</summary>
     public const long ElectionSpreadMicros = 100_000;
 
-    /// <summary>Microseconds that a member serves after the last proof of a leader (sessions.md §6.2).</summary>
+    /// <summary>Time in microseconds for which a member keeps serving after the last proof of a leader (sessions.md §6.2).</summary>
     public const long ServeWithoutLeaderMicros = 600_000;
 
-    /// <summary>Microseconds that a member's apply may lag behind a proven commit while it serves.</summary>
+    /// <summary>Maximum time in microseconds by which a serving member may lag in applying committed entries.</summary>
     public const long MaxApplyLagMicros = 10_000_000;
 
-    /// <summary>Microseconds after which a member that could not store a snapshot that it had received says so to its sender, who sends again.</summary>
+    /// <summary>Delay in microseconds before a member reports that it could not store a received snapshot, to get it resent.</summary>
     public const long ReceiveRetryMicros = 1_000_000;
 
-    /// <summary>Turns in a row at a member's link that partitions with clients have before one without (partitions.md §5).</summary>
+    /// <summary>Consecutive turns on a link for partitions with clients before another partition gets one (partitions.md §5).</summary>
     public const int PressingInARow = 4;
 
-    /// <summary>Microseconds of a gap between two pumps that count for judging others (DESIGN §3, Time).</summary>
+    /// <summary>Maximum microseconds of a local pause that count toward the timeouts of other members (DESIGN §3, Time).</summary>
     public const long MaxJudgedGapMicros = 200_000;
 
-    /// <summary>Damaged entries of one question to the voters whether they ever had them (storage.md §2.4).</summary>
+    /// <summary>Maximum number of damaged entries that a replica asks the voters about in one query (storage.md §2.4).</summary>
     public const int MaxLossEntries = 1024;
 
-    /// <summary>Append messages in flight to one peer.</summary>
+    /// <summary>Maximum number of append messages in flight to one peer.</summary>
     public const int MaxInflightMessages = 64;
 
-    /// <summary>Payload bytes in flight to one peer.</summary>
+    /// <summary>Maximum payload bytes in flight to one peer.</summary>
     public const long MaxInflightBytes = 8L * 1024 * 1024;
 
-    /// <summary>Payload bytes of one append message (one larger entry travels alone).</summary>
+    /// <summary>Maximum payload bytes in one append message. A larger entry is sent alone.</summary>
     public const int MaxAppendBytes = 1024 * 1024;
 
-    /// <summary>Payload bytes that a leader holds proposed and not committed.</summary>
+    /// <summary>Maximum payload bytes that a leader has proposed but not yet committed.</summary>
     public const long MaxUncommittedBytes = 64L * 1024 * 1024;
 
-    /// <summary>Bytes of one frame between members.</summary>
+    /// <summary>Maximum size of a frame between members, in bytes.</summary>
     public const int MaxFrameBytes = 8 * 1024 * 1024;
 
-    /// <summary>Bytes queued to one peer before frames to it are refused (Undelivered).</summary>
+    /// <summary>Maximum bytes queued for one peer. Further frames are dropped and reported as undelivered.</summary>
     public const long MaxPeerQueueBytes = 32L * 1024 * 1024;
 
-    /// <summary>Bytes of one chunk of a bulk body.</summary>
+    /// <summary>Size of one chunk of a bulk transfer, in bytes.</summary>
     public const int BulkChunkBytes = 256 * 1024;
 
-    /// <summary>Bytes of one client request, as ZooKeeper's jute.maxbuffer.</summary>
+    /// <summary>Maximum size of a client request in bytes, like ZooKeeper's jute.maxbuffer.</summary>
     public const int MaxRequestBytes = 0xfffff;
 
-    /// <summary>Bytes to which jute.maxbuffer can be raised: a request becomes one log entry, with its envelope and who asks.</summary>
+    /// <summary>Highest allowed value of jute.maxbuffer. A request must fit in one log entry with its envelope and credentials.</summary>
     public const int LargestRequestBytes = MaxEntryBytes - (8 * 1024);
 
-    /// <summary>Requests parked on one connection (sessions.md §7.2).</summary>
+    /// <summary>Maximum number of parked requests per connection (sessions.md §7.2).</summary>
     public const int MaxParkedRequests = 64;
 
-    /// <summary>Bytes parked on one connection.</summary>
+    /// <summary>Maximum bytes of parked requests per connection.</summary>
     public const int MaxParkedBytes = 1024 * 1024;
 
-    /// <summary>Bytes that a client may leave unread while answers are made for it; then its next answers wait until it reads.</summary>
+    /// <summary>Maximum bytes of unread responses per client. Further responses wait until the client reads.</summary>
     public const int MaxAheadBytes = 1024 * 1024;
 
-    /// <summary>Bytes of watch events that may wait for one client; past that it is disconnected, for events cannot wait.</summary>
+    /// <summary>Maximum bytes of watch events queued for one client. A client that exceeds it is disconnected.</summary>
     public const long MaxUnsentBytes = 64L * 1024 * 1024;
 
-    /// <summary>Bytes that may wait for all clients of a member; past that the one is disconnected that has not read for longest.</summary>
+    /// <summary>Maximum bytes queued for all clients of a member. Beyond it, the longest-stalled client is disconnected.</summary>
     public const long MaxUnsentMemberBytes = 512L * 1024 * 1024;
 
-    /// <summary>Requests that one turn takes from one connection.</summary>
+    /// <summary>Maximum number of requests taken from one connection per turn of the event loop.</summary>
     public const int TurnRequests = 64;
 
-    /// <summary>Reply bytes that one turn gives one connection.</summary>
+    /// <summary>Maximum response bytes written to one connection per turn of the event loop.</summary>
     public const int TurnReplyBytes = 256 * 1024;
 
-    /// <summary>Bytes of requests and replies that one turn takes and gives in all; the other connections have the next turns.</summary>
+    /// <summary>Maximum request and response bytes per turn of the event loop. Other connections wait for a later turn.</summary>
     public const int TurnBytes = 4 * 1024 * 1024;
 
-    /// <summary>Voters of a group.</summary>
+    /// <summary>Maximum number of voters in a group.</summary>
     public const int MaxVoters = 9;
 
-    /// <summary>A transaction counter at which the leader proposes a new epoch (sessions.md §3.3).</summary>
+    /// <summary>Value of the transaction counter at which the leader starts a new epoch (sessions.md §3.3).</summary>
     public const uint EpochCounterLimit = 0xf000_0000;
 
-    /// <summary>Rounds by which a ballot may jump above everything seen; one that jumps farther is not believed (paxos.md §2.4).</summary>
+    /// <summary>Maximum number of rounds by which a ballot may exceed all known ballots and still be trusted (paxos.md §2.4).</summary>
     public const long MaxRoundJump = 1L << 32;
 
-    /// <summary>Microseconds: width of the first random wait after a lost ballot; it doubles (paxos.md §4.8).</summary>
+    /// <summary>Upper bound in microseconds of the first random backoff after a lost ballot. It then doubles (paxos.md §4.8).</summary>
     public const long BallotBackoffMinMicros = 2_000;
 
-    /// <summary>Microseconds: width of the longest random wait after a lost ballot.</summary>
+    /// <summary>Upper bound of the longest random backoff after a lost ballot, in microseconds.</summary>
     public const long BallotBackoffMaxMicros = 64 * BallotBackoffMinMicros;
 
-    /// <summary>Slots that a leader has proposed and that are not chosen yet, past which it takes no more commands (paxos.md §4.7.1: α).</summary>
+    /// <summary>Maximum number of slots proposed but not yet chosen before the leader stops proposing (α in paxos.md §4.7.1).</summary>
     public const int MaxOpenSlots = 4096;
 
-    /// <summary>Runs of accepted slots in one promise; a longer one comes in parts (paxos.md, bug 11).</summary>
+    /// <summary>Maximum number of runs of accepted slots in one promise. A longer promise is sent in parts (paxos.md, bug 11).</summary>
     public const int MaxPromiseRuns = 65_536;
 
-    /// <summary>Microseconds that a proposer of a register waits for a quorum in one phase.</summary>
+    /// <summary>Time in microseconds that the proposer of a register change waits for a quorum in each phase.</summary>
     public const long RegisterRoundTimeoutMicros = 150_000;
 
-    /// <summary>Microseconds after which a change of a register that reached no quorum is answered: busy when nothing was proposed, else unknown.</summary>
+    /// <summary>Timeout of a register change in microseconds. The result is Busy if nothing was proposed, otherwise Unknown.</summary>
     public const long RegisterPatienceMicros = 5_000_000;
 
-    /// <summary>Registers of which one member keeps the next ballot in hand.</summary>
+    /// <summary>Maximum number of registers for which a member caches the next ballot.</summary>
     public const int MaxCachedBallots = 100_000;
 
-    /// <summary>Bytes of a register's value.</summary>
+    /// <summary>Maximum size of a register value in bytes.</summary>
     public const int MaxRegisterBytes = 64 * 1024;
 
-    /// <summary>Bytes of a register's key, UTF-8.</summary>
+    /// <summary>Maximum size of a register key in UTF-8 bytes.</summary>
     public const int MaxRegisterKeyBytes = 1024;
 
-    /// <summary>Clients whose last change a register remembers, so that a retry takes effect once.</summary>
+    /// <summary>Number of clients whose last change a register remembers, so that a retry takes effect only once.</summary>
     public const int MaxRegisterClients = 32;
 
-    /// <summary>Bytes of changes of registers that wait at one member.</summary>
+    /// <summary>Maximum bytes of register changes queued on one member.</summary>
     public const int MaxQueuedRegisterBytes = 16 * 1024 * 1024;
 
-    /// <summary>Microseconds between the deletion of a register and the first attempt to collect what is left of it (CAS §3.1).</summary>
+    /// <summary>Delay in microseconds between deleting a register and the first attempt to collect its tombstone (CAS §3.1).</summary>
     public const long RegisterCollectAfterMicros = 60_000_000;
 
-    /// <summary>Microseconds: the longest pause between two attempts to collect deleted registers while a member is away.</summary>
+    /// <summary>Maximum delay in microseconds between attempts to collect deleted registers while a member is unreachable.</summary>
     public const long RegisterCollectPauseMicros = 600_000_000;
 
-    /// <summary>Rounds of ballots of one register in one epoch of its group; whoever comes to the end of them opens the next epoch.</summary>
+    /// <summary>Number of ballot rounds per register and epoch. A proposer that exhausts them starts the next epoch.</summary>
     public const long RegisterEpochRounds = 1L << 32;
 
-    /// <summary>Registers that one page of a rescan names (CAS §2.3).</summary>
+    /// <summary>Maximum number of registers in one page of a rescan (CAS §2.3).</summary>
     public const int RegisterRescanKeys = 1_000;
 
-    /// <summary>Bytes of their keys, about.</summary>
+    /// <summary>Approximate maximum size of the keys in one page of a rescan, in bytes.</summary>
     public const int RegisterRescanBytes = 64 * 1024;
 
-    /// <summary>Registers that a rescan reads at once.</summary>
+    /// <summary>Number of registers that a rescan reads concurrently.</summary>
     public const int RegisterRescanReads = 64;
 
-    /// <summary>Microseconds: the longest pause between two attempts of a register group to take a member back.</summary>
+    /// <summary>Maximum delay in microseconds between attempts of a register group to readmit a member.</summary>
     public const long GroupLookPauseMicros = 10_000_000;
 
-    /// <summary>Slots from one PBFT checkpoint to the next (C99 §4.3).</summary>
+    /// <summary>Number of slots between PBFT checkpoints (C99 §4.3).</summary>
     public const int PbftCheckpointEvery = 128;
 
-    /// <summary>Slots above the stable checkpoint that may be voted on under PBFT.</summary>
+    /// <summary>Number of slots above the stable checkpoint on which PBFT members may vote.</summary>
     public const int PbftWindow = 2 * PbftCheckpointEvery;
 
-    /// <summary>Slots that a PBFT primary has under way.</summary>
+    /// <summary>Maximum number of slots that a PBFT primary has in flight.</summary>
     public const int PbftMaxInFlight = 16;
 
-    /// <summary>Of them those whose batches are not full: with so many under way a primary gathers, since a slot costs the same however much is in it.</summary>
+    /// <summary>Maximum number of partly filled PBFT batches in flight. Further requests are collected into the next batch.</summary>
     public const int PbftMaxPartlyFull = 1;
 
-    /// <summary>How many slots ago the one may be that a direct client's open names, and how long one is remembered whose session ended.</summary>
+    /// <summary>Maximum age in slots of a direct client's request to open a session, and how long an ended session is remembered.</summary>
     public const int PbftOpenWithinSlots = 4096;
 
-    /// <summary>Bytes of a PBFT batch; one larger envelope stands alone.</summary>
+    /// <summary>Maximum size of a PBFT batch in bytes. A larger request gets a batch of its own.</summary>
     public const int PbftMaxBatchBytes = 256 * 1024;
 
-    /// <summary>Bytes of a log entry that are kept free for the proof of its decision.</summary>
+    /// <summary>Bytes reserved in each PBFT log entry for the proof of its decision.</summary>
     public const int PbftProofBytes = 4 * 1024;
 
-    /// <summary>Microseconds between two beats of a PBFT member.</summary>
+    /// <summary>Interval between heartbeats of a PBFT member, in microseconds.</summary>
     public const long PbftBeatMicros = 100_000;
 
-    /// <summary>Microseconds that a known envelope may wait before its member complains of the primary (pbft.md §17 H11).</summary>
+    /// <summary>Time in microseconds that a known request may wait before a PBFT member suspects the primary (pbft.md §17 H11).</summary>
     public const long PbftTimeoutMicros = 400_000;
 
-    /// <summary>Microseconds: the longest of the time-outs that double with each view that fails.</summary>
+    /// <summary>Upper bound of the PBFT timeout in microseconds. The timeout doubles with each failed view.</summary>
     public const long PbftMaxTimeoutMicros = 64 * PbftTimeoutMicros;
 
-    /// <summary>Milliseconds by which a PBFT primary's stamp may stand above a member's own wall clock (pbft.md §17 H10).</summary>
+    /// <summary>Maximum milliseconds by which a PBFT primary's timestamp may be ahead of a member's clock (pbft.md §17 H10).</summary>
     public const long PbftClockSkewMillis = 5_000;
 
-    /// <summary>Bytes of one part of a certified state that a member takes from another.</summary>
+    /// <summary>Maximum size in bytes of one part of a certified state that a member fetches from another.</summary>
     public const int MaxStatePartBytes = 512 * 1024 * 1024;
 
-    /// <summary>Signatures that a member remembers to have verified: an envelope comes twice and more, a vote again in certificates.</summary>
+    /// <summary>Number of verified signatures that a member caches, because requests and votes arrive more than once.</summary>
     public const int VerifiedClaims = 8_192;
 
-    /// <summary>Public keys that one thread keeps ready for verifying.</summary>
+    /// <summary>Number of imported public keys that each thread caches for verifying signatures.</summary>
     public const int OpenKeys = 4_096;
 }

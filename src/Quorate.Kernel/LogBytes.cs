@@ -1,7 +1,8 @@
 namespace Quorate.Kernel;
 
 /// <summary>
-/// Payload bytes of a log's entries up to each index, four bytes an entry: pages of 512 (so that their sums, of 4 MiB entries too, fit), each with the sum before it. Growing never copies what stands, and pages that go at the front are used again at the back.
+/// The cumulative payload size of a log at each index, in four bytes per entry. Pages hold 512 entries, so that sums within a page fit even
+/// with 4 MiB entries. Growing never copies pages, and pages dropped at the front are reused at the back.
 /// </summary>
 internal sealed class LogBytes
 {
@@ -12,10 +13,10 @@ internal sealed class LogBytes
     private int _firstPage, _pageCount;   // a window of _pages
     private int _skip;                    // slots of the first page that are gone
 
-    /// <summary>Entries that stand.</summary>
+    /// <summary>Gets the number of entries.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The sum up to and including the entry at this place.</summary>
+    /// <summary>Gets the sum up to and including the entry at this offset.</summary>
     public long this[long at]
     {
         get
@@ -26,7 +27,7 @@ internal sealed class LogBytes
         }
     }
 
-    /// <summary>One more entry, the sum before it and its own bytes.</summary>
+    /// <summary>Appends an entry, given the sum before it and its own size.</summary>
     public void Append(long before, int bytes)
     {
         long slot = Count + _skip;
@@ -43,7 +44,7 @@ internal sealed class LogBytes
         Count++;
     }
 
-    /// <summary>The entry at this place has so many bytes more than it had: the sums behind it follow.</summary>
+    /// <summary>Changes the size of an entry, and adjusts all later sums.</summary>
     public void Change(long at, long more)
     {
         if (more == 0) return;
@@ -54,7 +55,7 @@ internal sealed class LogBytes
         for (int i = page + 1; i <= last; i++) _before[i] += more;
     }
 
-    /// <summary>Forgets all but the first so many.</summary>
+    /// <summary>Keeps only the specified number of entries at the front.</summary>
     public void Truncate(long count) => Count = count;
 
     public void DropFirst(long count)
@@ -89,7 +90,7 @@ internal sealed class LogBytes
 
     private void DropPage()
     {
-        // What is dropped may lie above the cut end, where no page is any more.
+        // After a truncation, the dropped range may have no pages left.
         if (_pageCount == 0) return;
         if (_free.Count < 8) _free.Push(_pages[_firstPage]);
         _pages[_firstPage++] = null!;

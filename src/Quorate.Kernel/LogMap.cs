@@ -4,9 +4,9 @@ namespace Quorate.Kernel;
 internal readonly record struct TermRun(long First, ulong Term);
 
 /// <summary>
-/// What a core keeps of a log whose bytes it forgot at Persist (DESIGN §3): where it begins, where it ends, the term of every index, and the bytes up to an index.
-/// Index <see cref="BeginIndex"/> is the snapshot boundary: its term is known, its entry is gone. Terms need not rise with the index (storage.md §1.4).
-/// Plain data, so that it can be copied and printed.
+/// A core's index of its log, without the payloads (DESIGN §3): its bounds, and the term and cumulative size at each index.
+/// <see cref="BeginIndex"/> is the snapshot boundary, whose term is known but whose entry is gone. Terms need not increase with the index
+/// (storage.md §1.4). It is plain data, so it can be copied and fingerprinted.
 /// </summary>
 internal sealed class LogMap
 {
@@ -20,13 +20,13 @@ internal sealed class LogMap
     public long First => BeginIndex + 1;
     public long Last { get; private set; }
     public ulong LastTerm => _runCount == 0 ? BeginTerm : _runs[_runCount - 1].Term;
-    /// <summary>Grows whenever the map changes: what was looked at in full need not be looked at again before.</summary>
+    /// <summary>Gets a counter that increases with every change, so that callers can skip repeated checks.</summary>
     public long Changes { get; private set; }
 
     public bool IsEmpty => Last == BeginIndex;
     public ReadOnlySpan<TermRun> Runs => _runs.AsSpan(0, _runCount);
 
-    /// <summary>Empties the map and begins it behind (index, term): a new log, or an installed snapshot's.</summary>
+    /// <summary>Empties the map and starts it after the specified position, for a new log or an installed snapshot.</summary>
     public void Reset(long beginIndex, ulong beginTerm)
     {
         Changes++;
@@ -37,7 +37,9 @@ internal sealed class LogMap
         _base = _total = 0;
     }
 
-    /// <summary>The term of an index in [BeginIndex, Last]; false outside: unknown is never 0 (raft.md, bug 9).</summary>
+    /// <summary>
+    /// Gets the term of an index in [BeginIndex, Last]. Returns false outside, so an unknown term is never taken for 0 (raft.md, bug 9).
+    /// </summary>
     public bool TryTermOf(long index, out ulong term)
     {
         term = 0;
@@ -48,7 +50,9 @@ internal sealed class LogMap
 
     public bool Matches(long index, ulong term) => TryTermOf(index, out ulong own) && own == term;
 
-    /// <summary>The first index of the run of equal terms that <paramref name="index"/> stands in, not below <see cref="First"/>.</summary>
+    /// <summary>
+    /// Gets the first index of the run of equal terms that contains <paramref name="index"/>, at least <see cref="First"/>.
+    /// </summary>
     public long FirstOfTermAt(long index) => index <= BeginIndex ? First : _runs[RunOf(index)].First;
 
     /// <summary>The largest index in [BeginIndex, at most <paramref name="from"/>] whose term is at most <paramref name="term"/>; BeginIndex when there is none above it.</summary>
@@ -64,18 +68,18 @@ internal sealed class LogMap
         return BeginIndex;
     }
 
-    /// <summary>The last index of the run of equal terms that <paramref name="index"/>, which is in the log, stands in.</summary>
+    /// <summary>Gets the last index of the run of equal terms that contains <paramref name="index"/>, which must be in the log.</summary>
     public long LastOfTermAt(long index)
     {
         int run = RunOf(index);
         return run + 1 < _runCount ? _runs[run + 1].First - 1 : Last;
     }
 
-    /// <summary>Gives entries that stand in the log another term: the same bytes under a new ballot (paxos.md §4.3.5).</summary>
+    /// <summary>Assigns a new term to existing entries: the same values under a new ballot (paxos.md §4.3.5).</summary>
     public void Stamp(long first, long last, ulong term)
     {
         if (last < first) return;
-        if (first <= BeginIndex || last > Last) throw new ArgumentOutOfRangeException(nameof(first), first, "not in the log");
+        if (first <= BeginIndex || last > Last) throw new ArgumentOutOfRangeException(nameof(first), first, "The index is not in the log.");
         Changes++;
         var old = _runs;
         int count = _runCount;
@@ -90,7 +94,7 @@ internal sealed class LogMap
         }
     }
 
-    /// <summary>Another entry in the place of one that stands in the log; what is above stays.</summary>
+    /// <summary>Replaces one existing entry, and keeps later ones.</summary>
     public void Put(long index, ulong term, int payloadBytes)
     {
         if (!Matches(index, term)) Stamp(index, index, term);
@@ -114,7 +118,7 @@ internal sealed class LogMap
     public void TruncateAfter(long last)
     {
         if (last >= Last) return;
-        if (last < BeginIndex) throw new ArgumentOutOfRangeException(nameof(last), last, "below the begin of the log");
+        if (last < BeginIndex) throw new ArgumentOutOfRangeException(nameof(last), last, "The index is before the start of the log.");
         Changes++;
         Last = last;
         _total = BytesUpTo(last);
@@ -122,7 +126,7 @@ internal sealed class LogMap
         while (_runCount > 0 && _runs[_runCount - 1].First > last) _runCount--;
     }
 
-    /// <summary>The same, and the entry there counts under another term from now on: a snapshot's, which knows it as decided (paxos.md §4.5.3).</summary>
+    /// <summary>Moves the start of the log, and gives that position the term of the snapshot that covers it (paxos.md §4.5.3).</summary>
     public void BeginAt(long index, ulong term)
     {
         BeginAt(index);
@@ -131,11 +135,11 @@ internal sealed class LogMap
         BeginTerm = term;
     }
 
-    /// <summary>Moves the begin of the log up to <paramref name="index"/>, whose term it keeps.</summary>
+    /// <summary>Moves the start of the log up to <paramref name="index"/>, and keeps the term of that entry.</summary>
     public void BeginAt(long index)
     {
         if (index <= BeginIndex) return;
-        if (!TryTermOf(index, out ulong term)) throw new ArgumentOutOfRangeException(nameof(index), index, "not in the log");
+        if (!TryTermOf(index, out ulong term)) throw new ArgumentOutOfRangeException(nameof(index), index, "The index is not in the log.");
         Changes++;
         _base = BytesUpTo(index);
         int run = RunOf(index);

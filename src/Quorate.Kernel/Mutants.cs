@@ -3,10 +3,9 @@ using System.Diagnostics;
 namespace Quorate.Kernel;
 
 /// <summary>
-/// Bugs planted on purpose, each named after the rule that it leaves out; the simulated clusters must catch every one of them. They are
-/// compiled with -p:Mutants=true only: no release assembly has any of them.
-/// Where a bug is one wrong value: <c>Mutants.Swap(Mutant.X, ref right, wrong);</c>, which the compiler leaves out of every other build.
-/// Else: <c>#if MUTANTS</c>, <c>if (Mutants.On(Mutant.X)) ...</c>, <c>#endif</c>.
+/// Deliberate bugs for mutation testing, each named after the rule that it breaks. The simulations must detect every one. They are compiled
+/// only with -p:Mutants=true. To plant a wrong value, call <c>Mutants.Swap(Mutant.X, ref right, wrong)</c>; for anything else, test
+/// <c>Mutants.On(Mutant.X)</c> inside <c>#if MUTANTS</c>.
 /// </summary>
 #if MUTANTS
 public // theories are given it
@@ -184,10 +183,10 @@ enum Mutant
     MessageReplyOfAnybody, MessageSaidTwice, MessageHeardTwice,
 }
 
-/// <summary>Which bug is planted on this thread.</summary>
+/// <summary>Selects the bug that is planted on the current thread.</summary>
 internal static class Mutants
 {
-    /// <summary>The wrong value takes the right one's place when that bug is planted.</summary>
+    /// <summary>Replaces the right value with the wrong one if the specified bug is planted.</summary>
     [Conditional("MUTANTS")]
     public static void Swap<T>(Mutant mutant, ref T right, T wrong)
     {
@@ -204,7 +203,10 @@ internal static class Mutants
 
     [ThreadStatic] private static bool t_lies;
 
-    /// <summary>The member on this thread lies to its clients and to the others: no bug, but what a group of PBFT must bear (tests/Quorate.Cli.Tests/LiarTests.cs).</summary>
+    /// <summary>
+    /// Gets or sets whether the member on this thread behaves maliciously toward clients and peers. This is not a bug, but a fault that a
+    /// PBFT group must tolerate.
+    /// </summary>
     public static bool Lies { get => t_lies; set => t_lies = value; }
 #endif
 }

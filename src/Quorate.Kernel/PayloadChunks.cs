@@ -1,6 +1,6 @@
 namespace Quorate.Kernel;
 
-/// <summary>Hands out payloads as slices of 64 KiB chunks, so that a command costs its bytes and no object of its own. A full chunk belongs to its payloads; it is never reused.</summary>
+/// <summary>Allocates payloads as slices of 64 KiB chunks, so that a command needs no object of its own. Chunks are never reused.</summary>
 internal sealed class PayloadChunks
 {
     private const int ChunkBytes = 64 * 1024;

@@ -1,6 +1,9 @@
 namespace Quorate.Kernel;
 
-/// <summary>xoshiro256** seeded by splitmix64: the only chance that pure code may use; its seed comes through the seed door. Copying the struct copies its state.</summary>
+/// <summary>
+/// A xoshiro256** generator seeded with splitmix64. It is the only source of randomness that deterministic code may use, and its seed comes
+/// from <see cref="ISeed"/>. Copying the struct copies its state.
+/// </summary>
 internal struct Prng
 {
     private ulong _a, _b, _c, _d;

@@ -3,7 +3,8 @@ using System.Diagnostics;
 namespace Quorate.Kernel;
 
 /// <summary>
-/// Places in the code where a numbered rule decides (src/Quorate.Simulation/Coverage/rules.txt has their numbers and texts): `quorate sim --coverage` counts which of them were reached, by how many seeds.
+/// The points in the code at which a numbered rule takes effect. <c>quorate sim --coverage</c> counts how many seeds reach each one. Their
+/// numbers and descriptions are in src/Quorate.Simulation/Coverage/rules.txt.
 /// </summary>
 internal enum Rule
 {
@@ -63,7 +64,10 @@ internal enum Rule
     EpochClosedByChange, FetchedFurtherBack, FedBesideTheRing, SnapshotSupplied, SnapshotInstalled,
 }
 
-/// <summary>Counted in the configuration with planted bugs only (-p:Mutants=true): elsewhere the compiler leaves every call away, and what serves pays nothing for it.</summary>
+/// <summary>
+/// Records which rules the current thread has reached. The calls are compiled only with -p:Mutants=true, so they cost nothing in
+/// production.
+/// </summary>
 internal static class Rules
 {
 #if MUTANTS
@@ -71,7 +75,7 @@ internal static class Rules
 
     private static ulong[] Reached64 => t_reached ??= new ulong[(Enum.GetValues<Rule>().Length + 63) / 64];
 
-    /// <summary>Forgets what this thread reached, and hands it out.</summary>
+    /// <summary>Returns and resets the set of rules that this thread has reached.</summary>
     public static ulong[] Take()
     {
         var taken = Reached64;
@@ -80,7 +84,7 @@ internal static class Rules
     }
 #endif
 
-    /// <summary>Where the rule decides only if something is so: not even that is computed in a build without the calls.</summary>
+    /// <summary>Records a rule if the condition holds. Other builds do not evaluate the condition.</summary>
     [Conditional("MUTANTS")]
     public static void Reached(Rule rule, bool when)
     {

@@ -1,9 +1,12 @@
 namespace Quorate.Kernel;
 
-/// <summary>A number in a replica's own stream of writes (DESIGN §3, Tickets). Writes are first in, first out, so "durable up to t" covers everything persisted before t as well.</summary>
+/// <summary>
+/// The sequence number of a write in a replica's stream of writes (DESIGN §3, Tickets). Writes become durable in order, so a durable ticket
+/// covers all earlier ones.
+/// </summary>
 internal readonly record struct Ticket(long Value) : IComparable<Ticket>
 {
-    /// <summary>No write: a message sent after it waits for nothing.</summary>
+    /// <summary>Gets the ticket of no write. A message that depends on it is sent at once.</summary>
     public static Ticket None => default;
 
     public bool IsNone => Value == 0;

@@ -1,6 +1,6 @@
 namespace Quorate.Kernel;
 
-/// <summary>What a turn of a member's main loop is doing.</summary>
+/// <summary>The phases of one turn of the event loop.</summary>
 internal enum TurnPart : byte
 {
     Other,
@@ -11,30 +11,29 @@ internal enum TurnPart : byte
     /// <summary>Messages of other members are read.</summary>
     Members,
 
-    /// <summary>Operators' questions.</summary>
+    /// <summary>Running queries from operators.</summary>
     Questions,
 
     /// <summary>Proposing and deciding.</summary>
     Protocol,
 
-    /// <summary>The journal's batch is made and handed to the disk, or written at once.</summary>
+    /// <summary>Building the journal's next batch and submitting or writing it.</summary>
     Journal,
     Applying,
     Snapshot,
     Sending,
 }
 
-/// <summary>Measures the parts of a turn: the main loop's, where there is a clock.</summary>
+/// <summary>Measures the time spent in each phase of a turn.</summary>
 internal interface ITurnWatch
 {
-    /// <summary>From here on this part runs. Returns the one before.</summary>
+    /// <summary>Enters a phase, and returns the previous one.</summary>
     TurnPart Enter(TurnPart part);
 }
 
 /// <summary>
-/// Where the pumped code says what it is about to do, so that a turn that took long can be explained. Nobody measures in simulation: it
-/// costs nothing there and changes nothing.
-/// One watch a thread, as a member has one thread.
+/// Lets deterministic code report its current phase, so that a slow turn can be explained. Each thread has its own watch. Simulations
+/// install none, so the calls have no effect there.
 /// </summary>
 internal static class TurnParts
 {

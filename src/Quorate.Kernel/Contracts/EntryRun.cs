@@ -1,15 +1,15 @@
 namespace Quorate.Kernel;
 
-/// <summary>An entry on its way: the term that it was proposed in, and the entry.</summary>
+/// <summary>A log entry in transit, with the term in which it was proposed.</summary>
 internal readonly record struct TermedEntry(ulong Term, Entry Entry);
 
 /// <summary>
-/// Entries that follow one another, as messages of protocols have them whose terms only grow: Int32 a count; and for each a byte (its kind;
-/// the top bit says that its term follows, else it is the one before's), checksum, length, payload.
-/// What was read stands in one buffer until the next run is read: one codec a host, and a message is received in the step that decoded it.
+/// Encodes consecutive log entries for protocols whose terms only increase: an Int32 count, then each entry's kind, checksum, length and
+/// payload. The top bit of the kind means that a new term follows. Decoded entries share one buffer that is valid until the next read,
+/// which is safe because a host processes each message in the step that decodes it.
 /// </summary>
-/// <param name="maxEntryBytes">Of a payload.</param>
-/// <param name="hasConfigurations">Whether configurations may stand in that log.</param>
+/// <param name="maxEntryBytes">The maximum payload size.</param>
+/// <param name="hasConfigurations">Whether the log may contain configuration entries.</param>
 internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
 {
     private const byte NewTerm = 0x80;
@@ -17,12 +17,13 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
     private TermedEntry[] _entries = [];
     private int _used;
 
-    /// <param name="w">Gets them.</param>
+    /// <summary>Writes a range of the log.</summary>
+    /// <param name="w">The destination.</param>
     /// <param name="entries">The log.</param>
     /// <param name="first">The first index.</param>
     /// <param name="last">The last index.</param>
-    /// <param name="term">Of the entry before the first.</param>
-    /// <param name="most">Of the message: a higher one was written since by another leader.</param>
+    /// <param name="term">The term of the entry before the first.</param>
+    /// <param name="most">The term of the message. An entry of a higher term was written later, by another leader.</param>
     public static EntryRead Write(ByteWriter w, IEntrySource entries, long first, long last, ulong term, ulong most)
     {
         w.Int32((int)(last - first + 1));
@@ -38,7 +39,7 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
         return EntryRead.Here;
     }
 
-    /// <summary>False when the bytes are none; nothing is allocated by an unchecked number.</summary>
+    /// <summary>Reads a run of entries, or returns false if the bytes are malformed.</summary>
     public bool TryRead(ref ByteReader r, ulong term, ulong most, PayloadChunks chunks, out ReadOnlyMemory<TermedEntry> run)
     {
         run = default;
@@ -71,7 +72,7 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
         return true;
     }
 
-    /// <summary>What the run before left behind the new one is forgotten, or its chunks would live on.</summary>
+    /// <summary>Sizes the buffer, and clears leftovers of the previous run so that their chunks can be collected.</summary>
     private TermedEntry[] Room(int count)
     {
         if (_entries.Length < count) _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];

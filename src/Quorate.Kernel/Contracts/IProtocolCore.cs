@@ -1,30 +1,31 @@
 namespace Quorate.Kernel;
 
 /// <summary>
-/// A protocol: (state, input) to (state, outbox), nothing else (DESIGN §3). It knows no clock, socket, disk, thread or unseeded chance; the same inputs give the same outbox, byte for byte.
-/// Only the replica host calls it, from one strand. Every step writes what it wants into the given outbox; the host empties that between steps as it likes.
+/// A replication protocol as a deterministic function from state and input to state and outbox (DESIGN §3). It uses no clock, socket, disk,
+/// thread or unseeded randomness, so equal inputs produce byte-identical output. Only the replica host calls it, from one event loop, and
+/// the host may clear the outbox between steps.
 /// </summary>
 internal interface IProtocolCore
 {
-    /// <summary>Once, first. Arms the timers.</summary>
+    /// <summary>Initializes the core and arms its timers. It is called once, before any other method.</summary>
     void Start(Instant now, Recovered recovered, Outbox outbox);
 
-    /// <summary>A message of a peer, or of the host (<see cref="HostMessage"/>).</summary>
+    /// <summary>Handles a message from a peer, or a <see cref="HostMessage"/>.</summary>
     void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox);
 
-    /// <summary>A batch of proposals, in order.</summary>
+    /// <summary>Handles a batch of proposals, in order.</summary>
     void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox);
 
-    /// <summary>Every write up to this ticket survived. Always a later input than the Persist.</summary>
+    /// <summary>Reports that every write up to the ticket is durable. It is never called in the step that requested the write.</summary>
     void Durable(Instant now, Ticket upTo, Outbox outbox);
 
-    /// <summary>The deadline that <see cref="NextWake"/> named has come.</summary>
+    /// <summary>Reports that the <see cref="NextWake"/> deadline has passed.</summary>
     void Wake(Instant now, Outbox outbox);
 
-    /// <summary>Monotone micros of the next deadline; <see cref="Instant.Never"/> for none. A timer is a field.</summary>
+    /// <summary>Gets the next deadline in monotonic microseconds, or <see cref="Instant.Never"/> if no timer is armed.</summary>
     long NextWake { get; }
 
-    /// <summary>What it offers now.</summary>
+    /// <summary>Gets the replica's current status.</summary>
     Standing StandingAt(Instant now);
 
     /// <summary>The latest configuration in its log.</summary>
@@ -36,24 +37,30 @@ internal interface IProtocolCore
     /// <summary>Adds the canonical state (DESIGN §3, Copies and prints).</summary>
     void AddTo(ref Fingerprint print, Instant now, Ticket durable);
 
-    /// <summary>Throws <see cref="InvariantException"/> when a local promise is broken; called after every step in simulation and debug builds.</summary>
+    /// <summary>
+    /// Throws <see cref="InvariantException"/> if a local invariant is violated. Simulations and debug builds call it after every step.
+    /// </summary>
     void CheckInvariants();
 }
 
-/// <summary>Bytes of a protocol's messages.</summary>
+/// <summary>Encodes and decodes the messages of one protocol.</summary>
 internal interface IProtocolCodec
 {
-    /// <summary>
-    /// Appends the message. Ranges of log entries are copied from <paramref name="entries"/>. Gone: the host tells the core Undelivered. Later: what was appended is worth nothing, and the host encodes the message again
-    /// when its range (<see cref="ProtocolMessage.Range"/>) was read.
-    /// </summary>
+    /// <summary>Appends a message, copying its log entries from <paramref name="entries"/>.</summary>
+    /// <returns>
+    /// Here on success. After Gone, the host reports <see cref="Undelivered"/> to the core. After Later, the output is invalid, and the
+    /// host encodes the message again once its <see cref="ProtocolMessage.Range"/> has been read.
+    /// </returns>
     EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into);
 
-    /// <summary>Null when the bytes are no message of this protocol. Payload bytes are copied into <paramref name="chunks"/>; <paramref name="body"/> is the received body for a <see cref="BodyMessage"/>.</summary>
+    /// <summary>
+    /// Decodes a message, or returns null if the bytes are malformed. Payloads are copied into <paramref name="chunks"/>.
+    /// <paramref name="body"/> is the received body of a <see cref="BodyMessage"/>.
+    /// </summary>
     ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body);
 }
 
-/// <summary>One entry as the journal holds it; the span is valid until the next call on its source.</summary>
+/// <summary>A view of one journal entry. The span is valid until the next call on its source.</summary>
 internal ref struct EntryView
 {
     public long Index;
@@ -63,18 +70,18 @@ internal ref struct EntryView
     public ReadOnlySpan<byte> Payload;
 }
 
-/// <summary>What became of asking for an entry.</summary>
+/// <summary>The result of reading a log entry.</summary>
 internal enum EntryRead : byte
 {
-    /// <summary>It is not in the log any more, or cannot be read whole.</summary>
+    /// <summary>The entry is no longer in the log, or is damaged.</summary>
     Gone,
 
-    /// <summary>Its bytes stand on the disk only; whoever serves does not wait for a disk (DESIGN §4).</summary>
+    /// <summary>The entry is only on disk and must be fetched, because the event loop never waits for the disk (DESIGN §4).</summary>
     Later,
     Here,
 }
 
-/// <summary>Where the bytes of log entries are read: the journal's recent bytes, or what was read of its segments.</summary>
+/// <summary>A source of log entries: the journal's cache, or a range fetched from its segments.</summary>
 internal interface IEntrySource
 {
     EntryRead Read(long index, out EntryView entry);

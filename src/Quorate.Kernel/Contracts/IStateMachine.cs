@@ -1,51 +1,57 @@
 namespace Quorate.Kernel;
 
-/// <summary>What prepare is told beside the request.</summary>
-/// <param name="Sequence">Grows with each prepared transaction of this leadership; <see cref="IStateMachine.ReleasePending"/> names it when the transaction was applied.</param>
-/// <param name="Session">Who asks; 0 for nobody (the leader's own sweeps).</param>
-/// <param name="TimeMillis">The transaction's stamp: the log time that apply will see at least.</param>
-/// <param name="MaxBytes">The largest transaction that may come out.</param>
-/// <param name="Key">The direct client that asks (pbft.md §7), who is known by it; none for everybody else.</param>
-/// <param name="Zxid">
-/// The id that apply will give the transaction: the last one applied, and one for each prepared since that takes one.
+/// <summary>The context in which a request is prepared.</summary>
+/// <param name="Sequence">
+/// Increases with each transaction that this leader prepares. <see cref="IStateMachine.ReleasePending"/> receives it after apply.
 /// </param>
-/// <param name="ClockMillis">The leader's own clock, which only grows and has no date; 0 where nobody leads.</param>
-/// <param name="Member">Whose word a request of nobody is, where every member judges; 0 where one leads.</param>
-/// <param name="Witnesses">So many members say a thing that one of them does not lie: 1 where none does.</param>
+/// <param name="Session">The requesting session, or 0 for the leader's own sweeps.</param>
+/// <param name="TimeMillis">The transaction's timestamp, a lower bound of the log time at apply.</param>
+/// <param name="MaxBytes">The maximum size of the resulting transaction.</param>
+/// <param name="Key">The key that identifies a direct client (pbft.md §7), or none for other clients.</param>
+/// <param name="Zxid">The id that apply will assign: the last applied id, plus one for each pending transaction that takes an id.</param>
+/// <param name="ClockMillis">The leader's monotonic clock, or 0 if the protocol has no leader.</param>
+/// <param name="Member">The member that issued a request without a session, if every member prepares; otherwise 0.</param>
+/// <param name="Witnesses">
+/// The number of matching reports that include at least one correct member. It is 1 without Byzantine faults.
+/// </param>
 internal readonly record struct PrepareContext(
     long Sequence, long Session, long TimeMillis, int MaxBytes, PublicKey Key = default, long Zxid = 0, long ClockMillis = 0,
     byte Member = 0, int Witnesses = 1);
 
-/// <summary>What apply is told beside the transaction.</summary>
+/// <summary>The context in which a transaction is applied.</summary>
 /// <param name="Index">The log position.</param>
-/// <param name="Zxid">Its transaction id, assigned at apply (sessions.md §3.3).</param>
+/// <param name="Zxid">The transaction id, assigned at apply (sessions.md §3.3).</param>
 /// <param name="TimeMillis">The log time.</param>
-/// <param name="Session">Whose it is.</param>
-/// <param name="WantsResult">This member holds the connection that waits: write the result record.</param>
+/// <param name="Session">The requesting session.</param>
+/// <param name="WantsResult">Whether the client is connected to this member, so that a result record must be written.</param>
 internal readonly record struct ApplyContext(long Index, long Zxid, long TimeMillis, long Session, bool WantsResult);
 
 /// <summary>
-/// A deterministic state machine (a primitive). It judges each request once, in <see cref="Prepare"/>, over the state and its own
-/// pending changes: at the leader before the request is ordered, or at every member when it is applied, where nobody leads or members may
-/// lie.
-/// <see cref="Apply"/> cannot fail and reads no configuration (sessions.md §2).
-/// Requests, transactions and results are its own binary records. It has never heard of a protocol, a clock or a connection.
+/// A deterministic state machine, independent of protocols, clocks and connections. <see cref="Prepare"/> validates each request once
+/// against the state and its pending changes. It runs on the leader before ordering or, in leaderless and Byzantine protocols, on every
+/// member at apply. <see cref="Apply"/> cannot fail and reads no configuration (sessions.md §2). The machine defines the binary format of
+/// its requests, transactions and results.
 /// </summary>
 internal interface IStateMachine
 {
-    /// <summary>Turns a request into a transaction of results (a failure is a transaction too), appended to <paramref name="transaction"/>, and remembers its pending changes. Never throws on any bytes: what cannot be judged becomes an error transaction, and what would exceed MaxBytes is rolled back and becomes one.</summary>
+    /// <summary>
+    /// Converts a request into a transaction, appends it to <paramref name="transaction"/> and records its pending changes. It never
+    /// throws: a malformed or failed request becomes an error transaction, as does one that would exceed MaxBytes.
+    /// </summary>
     void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction);
 
-    /// <summary>The session ends at this sequence: what it owns counts as gone for every later Prepare.</summary>
+    /// <summary>Ends a session at this sequence. Later calls of Prepare treat everything that it owns as deleted.</summary>
     void PrepareSessionEnd(long sequence, long session);
 
-    /// <summary>Everything prepared up to this sequence has been applied: its pending changes may go.</summary>
+    /// <summary>Releases the pending changes up to this sequence, which have been applied.</summary>
     void ReleasePending(long sequence);
 
-    /// <summary>Throws all pending changes away (leadership was lost, or prepare opens).</summary>
+    /// <summary>Discards all pending changes, when leadership is lost or preparing starts.</summary>
     void ResetPending();
 
-    /// <summary>Applies; cannot fail. Events go to the sink in order; with WantsResult the result record is appended to <paramref name="result"/>.</summary>
+    /// <summary>
+    /// Applies a transaction, and sends its events to the sink in order. Appends the result record if the context requests it.
+    /// </summary>
     void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result);
 
     /// <summary>Deletes what the session owns, in one zxid.</summary>
@@ -54,95 +60,115 @@ internal interface IStateMachine
     /// <summary>The incremental digest of the whole state; equal at equal positions on every replica.</summary>
     ulong Digest { get; }
 
-    /// <summary>What <see cref="WriteSnapshotSlice"/> would encode in all, about; kept by apply (storage.md §3.3).</summary>
+    /// <summary>Gets the approximate size of a snapshot, which apply keeps up to date (storage.md §3.3).</summary>
     long EncodedBytes { get; }
 
     /// <summary>Rows of the state, for the snapshot's last block.</summary>
     long RowCount { get; }
 
-    /// <summary>Freezes the view at this position; what is no row is copied now (storage.md §4.1).</summary>
+    /// <summary>Freezes a view of the state at this position, and copies everything other than rows (storage.md §4.1).</summary>
     void BeginSnapshot(ByteWriter firstSlice);
 
-    /// <summary>Appends rows as of the frozen view until at least <paramref name="bytes"/> bytes were appended or it is finished (then true). A row that was about to change was encoded before its change.</summary>
+    /// <summary>
+    /// Appends rows of the frozen view until at least <paramref name="bytes"/> bytes are written, and returns true when none remain. A row
+    /// that changes in the meantime is encoded before its change.
+    /// </summary>
     bool WriteSnapshotSlice(int bytes, ByteWriter into);
 
-    /// <summary>Gives the frozen view up.</summary>
+    /// <summary>Discards the frozen view.</summary>
     void AbandonSnapshot();
 
-    /// <summary>Empties the state; RestoreSlice calls follow with the very bytes of BeginSnapshot's and WriteSnapshotSlice's appends, cut only at those appends' ends.</summary>
+    /// <summary>
+    /// Clears the state. RestoreSlice then receives exactly the bytes that the snapshot methods appended, split only between appends.
+    /// </summary>
     void BeginRestore();
 
-    /// <summary>False when the bytes are no slice of this machine.</summary>
+    /// <summary>Restores one slice, or returns false if it is malformed.</summary>
     bool RestoreSlice(ReadOnlySpan<byte> slice);
 
-    /// <summary>Ends a restore; false when what was restored is not whole.</summary>
+    /// <summary>Ends a restore, and returns false if the restored state is incomplete.</summary>
     bool EndRestore();
 }
 
-/// <summary>Takes what applying shows to the outside.</summary>
+/// <summary>Receives the externally visible effects of applying a transaction.</summary>
 internal interface IApplySink
 {
-    /// <summary>Something happened at a path. <paramref name="type"/> is the machine's own event number; <paramref name="access"/> names the access list that judges who may see it.</summary>
+    /// <summary>
+    /// Reports an event at a path. <paramref name="type"/> is the machine's own event number, and <paramref name="access"/> identifies the
+    /// access list that controls its visibility.
+    /// </summary>
     void Event(int type, ReadOnlySpan<byte> path, long zxid, int access);
 
-    /// <summary>This row of the machine, or what hangs below it, is about to change: whoever reads it in slices takes the rest now (sessions.md §7.4).</summary>
+    /// <summary>
+    /// Reports that a row or its descendants are about to change, so a sliced read of it must finish now (sessions.md §7.4).
+    /// </summary>
     void Changing(int row) { }
 
-    /// <summary>This row of the machine is about to be deleted; nothing hangs below it any more.</summary>
+    /// <summary>Reports that a row without descendants is about to be deleted.</summary>
     void Removing(int row) { }
 }
 
 /// <summary>
-/// A machine whose <see cref="IStateMachine.Prepare"/> looks at settings. A leader judges by its own; where every replica judges at apply they are replicated configuration (sessions.md §8).
+/// A state machine whose <see cref="IStateMachine.Prepare"/> depends on settings. A leader uses its local settings. If every replica
+/// prepares at apply, the settings are replicated (sessions.md §8).
 /// </summary>
 internal interface ISettledMachine
 {
-    /// <summary>What it judges by, in bytes that are equal when the settings are.</summary>
+    /// <summary>Gets the settings in a canonical encoding.</summary>
     byte[] Settings { get; }
 
-    /// <summary>From now on it judges by these. False when the bytes say something that this version does not know.</summary>
+    /// <summary>Switches to the specified settings, or returns false if this version cannot interpret them.</summary>
     bool Settle(ReadOnlySpan<byte> settings);
 }
 
-/// <summary>A machine that answers whoever has no connection of a face here: a direct client, who is known by its key alone (pbft.md §7, §17 H4).</summary>
+/// <summary>
+/// A state machine that serves direct clients, which have no frontend connection and are identified only by their keys (pbft.md §7, §17
+/// H4).
+/// </summary>
 internal interface IDirectMachine
 {
-    /// <summary>What stands in front of an operation, in a request of somebody who shows nothing of himself.</summary>
+    /// <summary>Writes the prefix of a request from a client without credentials.</summary>
     void BeginNobodys(ByteWriter request);
 
-    /// <summary>Reads. Every replica answers alike at the same position.</summary>
+    /// <summary>Answers a query. Every replica gives the same answer at the same position.</summary>
     void Answer(in PublicKey asker, ReadOnlySpan<byte> question, ByteWriter answer);
 
-    /// <summary>The zxid of the last transaction that may have changed this answer, which is anybody's: two equal ones of one number had no other one in between. 0: it depends on who asks, or nobody knows.</summary>
+    /// <summary>
+    /// Gets the zxid of the last transaction that may have changed the answer. If two answers have the same zxid, the answer did not change
+    /// between them. Returns 0 if that is unknown or the answer depends on the client.
+    /// </summary>
     long ChangedBy(ReadOnlySpan<byte> question);
 }
 
 /// <summary>
-/// A machine that counts for its clients: names in a row, versions that a write may name. Where it is not known how far that had gone, in
-/// a new cluster that begins with what one member of a lost one held, the counts go on far above.
+/// A state machine that issues sequential names and versions. When a cluster is recovered from one surviving member, the highest issued
+/// numbers are unknown, so the counters must skip far ahead.
 /// </summary>
 internal interface INumberingMachine
 {
-    /// <summary>Every count goes on so much higher.</summary>
+    /// <summary>Advances every counter by the specified amount.</summary>
     void SkipNumbers(int count);
 }
 
-/// <summary>A machine with things of its own that grow old (container and TTL nodes). Only the leader asks, and proposes what comes as ordinary requests of session 0.</summary>
+/// <summary>
+/// A state machine with data that expires, such as container and TTL nodes. Only the leader polls it, and proposes the results as ordinary
+/// requests of session 0.
+/// </summary>
 internal interface ISweepingMachine
 {
     /// <summary>Adds at most <paramref name="max"/> requests for what is due at this log time.</summary>
     void CollectSweep(long timeMillis, int max, List<byte[]> requests);
 
     /// <summary>
-    /// Something that cannot wait for the next sweep, and that no request was prepared for yet: somebody waits behind a session that ended,
-    /// or a time to live is over.
+    /// Determines whether there is unprepared work that cannot wait for the next sweep: a waiter blocked by an ended session, or an expired
+    /// time to live.
     /// </summary>
-    /// <param name="clockMillis">The clock of whoever asks, as <see cref="PrepareContext.ClockMillis"/> has it.</param>
+    /// <param name="clockMillis">The caller's clock, as in <see cref="PrepareContext.ClockMillis"/>.</param>
     bool HasDue(long clockMillis) => false;
 
     /// <summary>
-    /// Adds at most <paramref name="max"/> requests for that, and one that says how much time passed; called when <see cref="HasDue"/> just
-    /// said so.
+    /// Adds at most <paramref name="max"/> requests for that work, and one that reports the elapsed time. Call it right after
+    /// <see cref="HasDue"/> returned true.
     /// </summary>
     void CollectDue(int max, List<byte[]> requests)
     {

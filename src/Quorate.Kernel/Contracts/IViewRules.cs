@@ -1,46 +1,48 @@
 namespace Quorate.Kernel;
 
 /// <summary>
-/// How the row of a primary-backup partition changes: functions of that protocol, which the catalogue calls in the order of its log
-/// (partitions.md §7). Rows and requests are the protocol's own bytes.
+/// The transitions of a primary-backup partition's view row, which the catalog calls in log order (partitions.md §7). The protocol defines
+/// the encoding of rows and requests.
 /// </summary>
 internal interface IViewRules
 {
-    /// <summary>The row with which a partition begins.</summary>
+    /// <summary>Creates the initial row of a partition.</summary>
     byte[] Found(ClusterConfiguration formed, bool isAsynchronous);
 
-    /// <summary>The next row by a replica's word, or by whoever leads the root; null: this request changes nothing, or is none.</summary>
+    /// <summary>
+    /// Returns the next row after a request from a replica or the root's leader, or null if the request is malformed or has no effect.
+    /// </summary>
     byte[]? Judge(ReadOnlySpan<byte> row, ReadOnlySpan<byte> request);
 
-    /// <summary>The row with a member that is to get a replica. It learns, and nobody waits for it.</summary>
+    /// <summary>Returns the row with a new replica added as a learner, which commits do not wait for.</summary>
     byte[] Admit(ReadOnlySpan<byte> row, ConfiguredMember coming);
 
     /// <summary>
-    /// The row without a member that is to give its replica up. Null: it is needed yet, because it is the primary, because whoever comes is
-    /// not in sync, or because too few others are.
+    /// Returns the row without a departing replica. Returns null while that replica is the primary, its replacement is not in sync, or too
+    /// few other replicas are in sync.
     /// </summary>
     byte[]? Dismiss(ReadOnlySpan<byte> row, ReplicaId going, ConfiguredMember? coming);
 
     /// <summary>
-    /// The row with this member as primary, though it may lack what was answered. Null, and one line that says why: somebody is there who
-    /// has everything, or this member is not.
+    /// Returns the row with this member as primary, even if it lacks acknowledged writes. Returns null and a one-line reason if a replica
+    /// with all writes is available, or this member is not.
     /// </summary>
     byte[]? Promote(ReadOnlySpan<byte> row, ReplicaId member, out string refusal);
 
     /// <summary>
-    /// The row of a new cluster, which begins with what this replica has: it alone is in sync, and the others learn. Terms go on above
+    /// Returns the row for a cluster recovered from this replica, which is then the only one in sync. Terms continue above
     /// <paramref name="term"/>.
     /// </summary>
     byte[] BeginAnew(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term);
 
     /// <summary>
-    /// Nobody can confirm anything when these members have ended their replicas: each in sync waits for all the others that are.
+    /// Determines whether the ended replicas make further commits impossible, given that a commit needs every in-sync replica.
     /// </summary>
     bool IsLeft(ReadOnlySpan<byte> row, Func<ReplicaId, bool> hasEnded);
 
-    /// <summary>Determines whether a member is in sync, with this very directory.</summary>
+    /// <summary>Determines whether a member is in sync under this directory id.</summary>
     bool IsInSync(ReadOnlySpan<byte> row, ConfiguredMember member);
 
-    /// <summary>The directory with which a member has its seat; 0: it has none.</summary>
+    /// <summary>Gets the directory id under which a member is assigned, or 0 if it is not assigned.</summary>
     ulong DirectoryOf(ReadOnlySpan<byte> row, ReplicaId member);
 }

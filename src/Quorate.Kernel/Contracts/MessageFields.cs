@@ -1,9 +1,9 @@
 namespace Quorate.Kernel;
 
-/// <summary>Types of the contract as the messages of every protocol hold them. Reading gives null for bytes that are none.</summary>
+/// <summary>Encodes the fields that the messages of all protocols share. The read methods return null for malformed input.</summary>
 internal static class MessageFields
 {
-    /// <summary>A snapshot that is offered, with the configuration that rules at it. Its body travels beside the message.</summary>
+    /// <summary>Writes an offered snapshot and the configuration in effect at its position. The body is streamed separately.</summary>
     public static void WriteSnapshot(this ByteWriter into, in SnapshotIdentity snapshot, ConfigurationAt configuration)
     {
         into.Int64(snapshot.Index);
@@ -22,7 +22,7 @@ internal static class MessageFields
         return (snapshot, new ConfigurationAt(index, configuration));
     }
 
-    /// <summary>Damaged entries that somebody asks the others about, by their indexes (storage.md §2.4).</summary>
+    /// <summary>Writes the damaged entries that a replica asks its peers about, ordered by index (storage.md §2.4).</summary>
     public static void WriteDamaged(this ByteWriter into, DamagedEntry[] entries)
     {
         into.Int32(entries.Length);

@@ -1,75 +1,117 @@
 namespace Quorate.Kernel;
 
 /// <summary>
-/// What a log line is about. The number is the line's event id, so that operators can filter and alert on it: it never changes, and a number that is not used any more is not given again.
+/// The kinds of log event. Operators filter and alert on the names and on the numbers, which are the event ids. Neither may change, and a
+/// retired number is never reused.
 /// </summary>
 internal enum NoteKind
 {
-    /// <summary>A fact of the protocol: elections, terms, the log.</summary>
+    /// <summary>A protocol event, such as an election or a change of term.</summary>
     Protocol = 1000,
 
+    /// <summary>The member started.</summary>
     Started = 1001,
+
+    /// <summary>The member is shutting down.</summary>
     Stopping = 1002,
+
+    /// <summary>The member stopped, on request or after a failure.</summary>
     Stopped = 1003,
 
-    /// <summary>A setting that has no effect, or differs from what the cluster recorded.</summary>
+    /// <summary>A setting has no effect, or differs from the value that the cluster recorded.</summary>
     Setting = 1010,
 
-    /// <summary>A certificate was read again, cannot be read, or has expired.</summary>
+    /// <summary>A certificate was reloaded, cannot be read, or has expired.</summary>
     Certificate = 1020,
 
-    /// <summary>Other machines reach a port that nothing locks.</summary>
+    /// <summary>An unsecured port is reachable from other machines.</summary>
     OpenPort = 1021,
 
-    /// <summary>The users were read again, or cannot be.</summary>
+    /// <summary>The users file was reloaded, or cannot be read.</summary>
     Users = 1022,
 
-    /// <summary>The audit log cannot be written, or can be again.</summary>
+    /// <summary>Writing the audit log failed, or works again.</summary>
     Audit = 1023,
 
+    /// <summary>The member started serving clients.</summary>
     Serving = 1100,
+
+    /// <summary>The member stopped serving clients.</summary>
     NotServing = 1101,
+
+    /// <summary>The member became the leader.</summary>
     Leading = 1102,
+
+    /// <summary>The member is no longer the leader.</summary>
     NotLeading = 1103,
 
-    /// <summary>Waits for others, to form a cluster or to find a leader.</summary>
+    /// <summary>The member is waiting for others, to bootstrap the cluster or to elect a leader.</summary>
     Waiting = 1110,
+
+    /// <summary>The cluster was bootstrapped.</summary>
     Formed = 1111,
 
-    /// <summary>The members and voters of the cluster changed, or a change was asked for.</summary>
+    /// <summary>A membership change was requested or took effect.</summary>
     Configuration = 1120,
+
+    /// <summary>This member was removed from the cluster, or can no longer participate in it.</summary>
     Removed = 1121,
+
+    /// <summary>Too many voters lost their data, so the rest are no longer a quorum.</summary>
     GroupLost = 1122,
 
+    /// <summary>Another member is reachable again.</summary>
     MemberLinked = 1200,
+
+    /// <summary>Another member is unreachable.</summary>
     MemberGone = 1201,
+
+    /// <summary>A link between members was refused, or closed because of invalid data.</summary>
     MemberRefused = 1202,
 
-    /// <summary>A member runs a release that cannot read what this cluster uses.</summary>
+    /// <summary>A member runs a release that lacks a feature that the cluster uses.</summary>
     MemberOutdated = 1203,
 
+    /// <summary>A session expired.</summary>
     SessionExpired = 1300,
+
+    /// <summary>A client connection was closed.</summary>
     ConnectionClosed = 1301,
+
+    /// <summary>A client connection was refused, or could not be accepted.</summary>
     ConnectionRefused = 1302,
 
+    /// <summary>A snapshot was stored, sent or installed.</summary>
     Snapshot = 1400,
+
+    /// <summary>A snapshot failed.</summary>
     SnapshotFailed = 1401,
+
+    /// <summary>Disk space is exhausted.</summary>
     NoRoom = 1410,
+
+    /// <summary>Disk space is available again.</summary>
     RoomAgain = 1411,
 
-    /// <summary>A quota of the tree: a write was refused, or a soft limit is exceeded.</summary>
+    /// <summary>A ZooKeeper quota refused a write, or its soft limit is exceeded.</summary>
     QuotaExceeded = 1412,
 
     /// <summary>The memory budget is nearly or completely used up.</summary>
     NoMemory = 1413,
+
+    /// <summary>Memory use is within the budget again.</summary>
     MemoryAgain = 1414,
 
     /// <summary>The HTTP port has reached its connection limit.</summary>
     HttpCrowded = 1415,
+
+    /// <summary>Damaged data was found on disk.</summary>
     Damage = 1420,
+
+    /// <summary>Damaged data was repaired.</summary>
     Mended = 1421,
 
-    /// <summary>A partition of a group does nothing at this member until the member starts again.</summary>
+    /// <summary>A partition is out of service on this member until the member restarts.</summary>
     PartitionClosed = 1422,
 
     /// <summary>A partition in memory or in mapped files lost its data, and starts again empty.</summary>
@@ -78,38 +120,42 @@ internal enum NoteKind
     /// <summary>A prepared transaction cannot be finished, and its rows stay locked.</summary>
     TransactionStuck = 1425,
 
-    /// <summary>The disk failed: this member stops.</summary>
+    /// <summary>A disk write failed. The member stops unless the write can be retried.</summary>
     DiskFailed = 1430,
 
-    /// <summary>What stands in the data directory beside the journal in use: old files, another storage level.</summary>
+    /// <summary>The data directory contains unused data, such as an old journal or another storage level.</summary>
     DataDirectory = 1440,
 
-    /// <summary>A data directory that is an older copy of itself.</summary>
+    /// <summary>A data directory was found to be an older copy of itself.</summary>
     OlderCopy = 1441,
 
-    /// <summary>The main loop stood still, or found nothing to do and did not sleep.</summary>
+    /// <summary>The event loop stalled, or is spinning without work.</summary>
     SlowTurn = 1500,
+
+    /// <summary>The flight recorder reports its state.</summary>
     Recorder = 1600,
 
-    /// <summary>From a typed client: connected to a member, and not any more.</summary>
+    /// <summary>A typed client connected to a member.</summary>
     ClientConnected = 2000,
+
+    /// <summary>A typed client lost its connection.</summary>
     ClientDisconnected = 2001,
 
-    /// <summary>A client's session is lost, and with it what it held.</summary>
+    /// <summary>A client lost its session, and everything that the session held.</summary>
     ClientLost = 2002,
 
-    /// <summary>Something held was never given back by the code that got it.</summary>
+    /// <summary>The application never released a lock or another resource.</summary>
     ClientForgot = 2003,
 
-    /// <summary>A leader's or a worker's work threw an exception, or cannot begin.</summary>
+    /// <summary>A leader's or a worker's callback threw an exception, or cannot start.</summary>
     ClientWork = 2004,
 
-    /// <summary>Changes were left out for somebody who follows, because no member remembered them.</summary>
+    /// <summary>A follow skipped changes that no member retains any more.</summary>
     ClientMissed = 2005,
 
     /// <summary>A watch or follow left out a key or value that cannot be read as the requested type.</summary>
     ClientUnreadable = 2006,
 
-    /// <summary>A client met another cluster than its own, or its cluster was replaced.</summary>
+    /// <summary>A client reached a different cluster, or its cluster was replaced.</summary>
     ClientOtherCluster = 2007,
 }

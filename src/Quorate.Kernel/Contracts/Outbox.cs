@@ -1,45 +1,49 @@
 namespace Quorate.Kernel;
 
+/// <summary>The kinds of action that a protocol core can request.</summary>
 internal enum VerbKind : byte { Persist, Send, Deliver, Install, Answer, Note, Ask }
 
-/// <summary>The kinds of durable record (storage.md §1.4). A core uses those that it needs.</summary>
+/// <summary>The kinds of durable record (storage.md §1.4). Each protocol uses a subset.</summary>
 internal enum PersistKind : byte
 {
-    /// <summary>Vote, ballot, epoch, ring: <see cref="Verb.Promise"/>.</summary>
+    /// <summary>A vote, ballot, epoch or ring, in <see cref="Verb.Promise"/>.</summary>
     Promise = 1,
 
-    /// <summary>Entries from First on, of one term; forgets what was above (Raft's).</summary>
+    /// <summary>Appends entries of one term at First, and discards all later entries, as in Raft.</summary>
     Append = 2,
 
-    /// <summary>Entries that overwrite and keep what is above.</summary>
+    /// <summary>Overwrites entries, and keeps later ones.</summary>
     Put = 3,
 
-    /// <summary>A new term for bytes that lie elsewhere.</summary>
+    /// <summary>Assigns a new term to existing entries.</summary>
     Stamp = 4,
 
-    /// <summary>Forgets everything above First - 1.</summary>
+    /// <summary>Discards all entries from First on.</summary>
     Cut = 5,
 
-    /// <summary>Entries that are live and not yet in the log.</summary>
+    /// <summary>Stores entries that are not part of the log yet.</summary>
     Stage = 6,
 
-    /// <summary>Adopt: the installed snapshot <see cref="Verb.Snapshot"/> becomes the begin; when KeepTail is not set the log is emptied. Without a snapshot: what is staged becomes the log from where it begins. <see cref="Verb.Promise"/> changes with it, unless it is the default.</summary>
+    /// <summary>
+    /// Makes the installed <see cref="Verb.Snapshot"/> the start of the log, and empties the log unless KeepTail is set. Without a
+    /// snapshot, it moves the staged entries into the log. <see cref="Verb.Promise"/> changes atomically with it, unless it is the default.
+    /// </summary>
     Switch = 7,
 
-    /// <summary>The log begins behind <see cref="Verb.Snapshot"/> from now on.</summary>
+    /// <summary>Moves the start of the log, relying on <see cref="Verb.Snapshot"/>.</summary>
     LogBegin = 8,
 
-    /// <summary>Written again at the head by the journal itself.</summary>
+    /// <summary>Entries that the journal itself copied to its head.</summary>
     Moved = 9,
 
-    /// <summary>One record of the replica's own, beside the log: what it promised or can prove (docs/decisions/0051). First: its number.</summary>
+    /// <summary>A local record outside the log, such as a promise or a proof (docs/decisions/0051). First is its number.</summary>
     Record = 10,
 
-    /// <summary>Records below First are not needed any more.</summary>
+    /// <summary>Releases the records below First.</summary>
     RecordsFrom = 11,
 }
 
-/// <summary>One thing that a core wants; read only the fields of its kind.</summary>
+/// <summary>One action that a protocol core requests. Only the fields of its kind are valid.</summary>
 internal struct Verb
 {
     public VerbKind Kind;
@@ -58,14 +62,15 @@ internal struct Verb
     public ProtocolMessage? Message;
     public long Proposal;        // Answer
     public AnswerKind Answer;
-    public Payload Result;       // Answer: Value's bytes. Ask: the question
+    public Payload Result;       // Answer: Value's bytes. Ask: the request
     public string? Text;         // Answer: reason. Note: the fact
     public long A, B, C;         // Note; Answer: A is the read position
-    public int Level;            // Note: as INotes counts them
+    public int Level;            // Note: as defined by IEventLog
 }
 
 /// <summary>
-/// What a step asks of its host, recorded into reused buffers in the order of asking. The host processes it after the step and clears it; nothing in it outlives that, but payloads and messages.
+/// Collects the actions that one step of a core requests, in order, in reused buffers. The host processes and clears it after the step.
+/// Only payloads and messages outlive it.
 /// </summary>
 internal sealed class Outbox
 {
@@ -73,7 +78,7 @@ internal sealed class Outbox
     private Entry[] _entries = new Entry[64];
     private int _count, _entryCount;
 
-    /// <summary>The last ticket handed out. Part of the replica's state, so that a fork goes on with its own.</summary>
+    /// <summary>Gets or sets the last ticket issued. It is part of the replica's state, so a fork continues its own sequence.</summary>
     public Ticket LastTicket { get; set; }
 
     public ReadOnlySpan<Verb> Verbs => _verbs.AsSpan(0, _count);
@@ -97,10 +102,10 @@ internal sealed class Outbox
         return v.Ticket = NextTicket();
     }
 
-    /// <summary>Appends entries of one term from <paramref name="first"/> on and forgets what stood at or above it.</summary>
+    /// <summary>Appends entries of one term at <paramref name="first"/>, and discards the existing entries from there on.</summary>
     public Ticket PersistAppend(long first, ulong term, ReadOnlySpan<Entry> entries) => PersistRun(PersistKind.Append, first, term, entries);
 
-    /// <summary>Writes entries of one term over what stands at their places and keeps what is above: how a damaged entry is repaired (storage.md §2.1).</summary>
+    /// <summary>Overwrites entries of one term, and keeps later ones. This repairs damaged entries (storage.md §2.1).</summary>
     public Ticket PersistPut(long first, ulong term, ReadOnlySpan<Entry> entries) => PersistRun(PersistKind.Put, first, term, entries);
 
     private Ticket PersistRun(PersistKind kind, long first, ulong term, ReadOnlySpan<Entry> entries)
@@ -127,8 +132,8 @@ internal sealed class Outbox
     }
 
     /// <summary>
-    /// Adopts an installed snapshot as the begin of the log; with <paramref name="keepTail"/> the entries above it stay (they match it), else the log is emptied. One record (storage.md §4.4),
-    /// a promise that changes with it included.
+    /// Makes an installed snapshot the start of the log, and changes the promise in the same record (storage.md §4.4). With
+    /// <paramref name="keepTail"/>, later entries stay because they match the snapshot; otherwise the log is emptied.
     /// </summary>
     public Ticket PersistSwitch(in BodyHandle body, bool keepTail, in Promise promise = default)
     {
@@ -141,10 +146,15 @@ internal sealed class Outbox
         return v.Ticket = NextTicket();
     }
 
-    /// <summary>Keeps entries of one term that are not in the log yet: live, and nothing until <see cref="PersistAdopt"/> takes them (storage.md §1.4). What was staged from <paramref name="first"/> on is replaced; without entries it is forgotten (docs/decisions/0041).</summary>
+    /// <summary>
+    /// Stores entries of one term that take effect only at <see cref="PersistAdopt"/> (storage.md §1.4). They replace anything staged from
+    /// <paramref name="first"/> on; an empty span only discards it (docs/decisions/0041).
+    /// </summary>
     public Ticket PersistStage(long first, ulong term, ReadOnlySpan<Entry> entries) => PersistRun(PersistKind.Stage, first, term, entries);
 
-    /// <summary>Cuts the log where the staged entries begin, puts them there, and changes the promise: one record, so that a crash leaves all of it or nothing (totem.md §10 P5).</summary>
+    /// <summary>
+    /// Replaces the tail of the log with the staged entries and changes the promise, atomically across a crash (totem.md §10 P5).
+    /// </summary>
     public Ticket PersistAdopt(in Promise promise)
     {
         ref var v = ref Add(VerbKind.Persist);
@@ -153,7 +163,7 @@ internal sealed class Outbox
         return v.Ticket = NextTicket();
     }
 
-    /// <summary>Gives entries that stand in the log another term: a new ballot for the same bytes (paxos.md §4.4).</summary>
+    /// <summary>Assigns a new term to existing entries: a new ballot for the same values (paxos.md §4.4).</summary>
     public Ticket PersistStamp(long first, long last, ulong term)
     {
         ref var v = ref Add(VerbKind.Persist);
@@ -164,7 +174,9 @@ internal sealed class Outbox
         return v.Ticket = NextTicket();
     }
 
-    /// <summary>Lets the log begin behind a stored snapshot, or (index, term) below it that the snapshot covers, for followers that lag.</summary>
+    /// <summary>
+    /// Starts the log after a stored snapshot, or at an earlier position that the snapshot covers, to keep entries for slow followers.
+    /// </summary>
     public Ticket PersistLogBegin(long index, ulong term, in SnapshotIdentity snapshot)
     {
         ref var v = ref Add(VerbKind.Persist);
@@ -176,8 +188,9 @@ internal sealed class Outbox
     }
 
     /// <summary>
-    /// Keeps a record of the replica's own beside the log, numbered without a gap: for a protocol whose promises are more than four numbers and are no entries (docs/decisions/0051).
-    /// Given back at start (<see cref="Recovered.Records"/>) until <see cref="PersistRecordsFrom"/> lets it go.
+    /// Stores a consecutively numbered local record outside the log, for protocols whose promises do not fit a <see cref="Promise"/>
+    /// (docs/decisions/0051). It is returned in <see cref="Recovered.Records"/> at each start until <see cref="PersistRecordsFrom"/>
+    /// releases it.
     /// </summary>
     public Ticket PersistRecord(long number, in Payload record)
     {
@@ -191,7 +204,7 @@ internal sealed class Outbox
         return v.Ticket = NextTicket();
     }
 
-    /// <summary>Lets every record below <paramref name="first"/> go.</summary>
+    /// <summary>Releases every record below <paramref name="first"/>.</summary>
     public Ticket PersistRecordsFrom(long first)
     {
         ref var v = ref Add(VerbKind.Persist);
@@ -209,7 +222,9 @@ internal sealed class Outbox
         v.Ticket = after;
     }
 
-    /// <summary>Entries first to last are decided; their bytes and kinds are in the journal. In order, gap-free, once.</summary>
+    /// <summary>
+    /// Delivers committed entries, which the host reads from the journal. Each is delivered once, in order and without gaps.
+    /// </summary>
     public void Deliver(long first, long last)
     {
         ref var v = ref Add(VerbKind.Deliver);
@@ -217,7 +232,7 @@ internal sealed class Outbox
         v.Last = last;
     }
 
-    /// <summary>Replace the state by this snapshot, in line with deliveries; the next delivery begins behind it.</summary>
+    /// <summary>Replaces the state with a snapshot, in order with deliveries. The next delivery starts after it.</summary>
     public void DeliverInstall(in BodyHandle body)
     {
         ref var v = ref Add(VerbKind.Install);
@@ -233,7 +248,7 @@ internal sealed class Outbox
         v.Text = reason;
     }
 
-    /// <summary>What came of a change of a register (<see cref="AnswerKind.Value"/>).</summary>
+    /// <summary>Returns the result of a register change (<see cref="AnswerKind.Value"/>).</summary>
     public void AnswerValue(long proposal, in Payload result)
     {
         ref var v = ref Add(VerbKind.Answer);
@@ -243,8 +258,8 @@ internal sealed class Outbox
     }
 
     /// <summary>
-    /// Asks the group that decides for this one, in the protocol's own bytes (primary-backup.md §3.3). What it says to that comes back as
-    /// <see cref="Told"/>, or never: who needs an answer asks again.
+    /// Sends a protocol-specific request to the management group (primary-backup.md §3.3). The response arrives as <see cref="Told"/>, or
+    /// may be lost, so the core must retry.
     /// </summary>
     public void Ask(in Payload question)
     {
@@ -252,7 +267,10 @@ internal sealed class Outbox
         v.Result = question;
     }
 
-    /// <summary>A fact for logs, metrics and traces; may be dropped and nothing changes. Level 0 is for traces, 2 and up for an operator's eyes (<see cref="INotes"/>).</summary>
+    /// <summary>
+    /// Records an event for logs, metrics and traces. It may be dropped without affecting behavior. Level 0 is for traces, and levels from
+    /// 2 on are for operators (<see cref="INotes"/>).
+    /// </summary>
     public void Note(string fact, long a = 0, long b = 0, long c = 0, int level = 0)
     {
         ref var v = ref Add(VerbKind.Note);

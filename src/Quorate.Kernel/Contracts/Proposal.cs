@@ -1,11 +1,16 @@
 namespace Quorate.Kernel;
 
+/// <summary>The kinds of request that a host can submit to a protocol core.</summary>
 internal enum ProposalKind : byte
 {
-    /// <summary>A command to be ordered. Legal while Standing.MayPropose covers it; never refused then. Not answered by the core: apply answers.</summary>
+    /// <summary>
+    /// A command to order. It is never refused while <see cref="Standing.MayPropose"/> covers it. Apply answers it, not the core.
+    /// </summary>
     Command = 1,
 
-    /// <summary>A linearizable read position (Raft §8, ReadIndex). Legal at any replica; answered by <see cref="AnswerKind.ReadAt"/>.</summary>
+    /// <summary>
+    /// A request for a linearizable read position (Raft §8, ReadIndex). Any replica answers it with <see cref="AnswerKind.ReadAt"/>.
+    /// </summary>
     Read = 2,
 
     /// <summary>A new configuration, in <see cref="Proposal.Configuration"/>, one voter changed at most.</summary>
@@ -18,29 +23,33 @@ internal enum ProposalKind : byte
     Change = 5,
 }
 
-/// <summary>What the host asks a core to order or to do. <see cref="Id"/> is the host's, unique in a run; answers name it. <see cref="Counts"/>: the command takes a zxid when it is applied (sessions.md §3.3); for a core whose own numbers are zxids (zab.md §9 H1).</summary>
+/// <summary>
+/// A request from the host to a core. Answers refer to <see cref="Id"/>, which is unique within a run. <see cref="Counts"/> means that the
+/// command takes a zxid at apply (sessions.md §3.3), which matters to a core that numbers entries by zxid (zab.md §9 H1).
+/// </summary>
 internal readonly record struct Proposal(long Id, ProposalKind Kind, Payload Payload = default, ClusterConfiguration? Configuration = null, ReplicaId Target = default, bool Counts = false);
 
+/// <summary>Specifies the outcome of a request to a replica.</summary>
 public enum AnswerKind : byte
 {
-    /// <summary>Read: answer when the position is applied.</summary>
+    /// <summary>The read can be served once the returned log position has been applied.</summary>
     ReadAt = 1,
 
-    /// <summary>Refused for now: nothing happened; try again.</summary>
+    /// <summary>The request was temporarily refused and had no effect. It can be retried.</summary>
     Busy = 2,
 
-    /// <summary>Not the leader: nothing happened here; Standing says who may be.</summary>
+    /// <summary>The replica is not the leader, and the request had no effect. Send it to the leader.</summary>
     Redirect = 3,
 
-    /// <summary>It may or may not happen (a configuration or transfer whose fate this replica lost sight of).</summary>
+    /// <summary>The outcome is unknown: the request may or may not take effect.</summary>
     Unknown = 4,
 
-    /// <summary>Refused for good: the reason is in the answer's text.</summary>
+    /// <summary>The request was permanently refused. The answer contains the reason.</summary>
     Refused = 5,
 
-    /// <summary>A transfer or configuration change is done.</summary>
+    /// <summary>The leadership transfer or configuration change completed.</summary>
     Done = 6,
 
-    /// <summary>Change: what came of it, in the answer's bytes. For a protocol whose result is known where it was proposed, and not at apply.</summary>
+    /// <summary>The register change completed, and the answer contains its result.</summary>
     Value = 7,
 }

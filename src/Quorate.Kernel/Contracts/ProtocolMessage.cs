@@ -1,26 +1,28 @@
 namespace Quorate.Kernel;
 
-/// <summary>What a core receives: a protocol's own sealed message types, and the host's (<see cref="HostMessage"/>).</summary>
+/// <summary>The base class of everything that a core receives: its protocol's messages and each <see cref="HostMessage"/>.</summary>
 internal abstract class ProtocolMessage
 {
-    /// <summary>At the sender: the log entries that the codec copies into it; empty (the last below the first) in most.</summary>
+    /// <summary>Gets the log entries that the sender's codec copies into the message. The range is empty if Last is below First.</summary>
     public virtual (long First, long Last) Range => (1, 0);
 }
 
-/// <summary>Who sent it: the peer with its directory and the number of its link, or the host (<see cref="ReplicaId.None"/>).</summary>
-/// <param name="Id">The sender.</param>
-/// <param name="Directory">The sender's directory as its handshake said; what is counted is (member, directory).</param>
-/// <param name="Link">The link's number in the sender's run.</param>
-/// <param name="Old">It arrived before the ping's return after a gap (DESIGN §3, Time): log and votes take its full effect, timers and permissions none.</param>
+/// <summary>Identifies the sender of a message: a peer, or the host (<see cref="ReplicaId.None"/>).</summary>
+/// <param name="Id">The sending member.</param>
+/// <param name="Directory">The directory id from the sender's handshake. Votes count per member and directory id.</param>
+/// <param name="Link">The number of the link within the sender's run.</param>
+/// <param name="Old">
+/// Whether the message may predate a local pause (DESIGN §3, Time). It then affects the log and votes, but not timers or permissions.
+/// </param>
 internal readonly record struct Sender(ReplicaId Id, ulong Directory = 0, long Link = 0, bool Old = false)
 {
     public static Sender Host => default;
 }
 
-/// <summary>What the host tells its core through Receive (DESIGN §3, The host speaks through Receive).</summary>
+/// <summary>A notification from the host, which the core gets through Receive (DESIGN §3).</summary>
 internal abstract class HostMessage : ProtocolMessage;
 
-/// <summary>The link to a peer stands: the peer's directory, run and a link number of our own.</summary>
+/// <summary>Reports that the link to a peer is established, with the peer's directory id and run.</summary>
 internal sealed class LinkUp(ReplicaId peer, ulong directory, ulong run) : HostMessage
 {
     public ReplicaId Peer { get; } = peer;
@@ -28,20 +30,23 @@ internal sealed class LinkUp(ReplicaId peer, ulong directory, ulong run) : HostM
     public ulong Run { get; } = run;
 }
 
-/// <summary>A link to or from a peer was reset: a hint that starts a pre-vote early, never a proof.</summary>
+/// <summary>Reports that a link to or from a peer broke. It is a hint that may start an election early, not proof of a failure.</summary>
 internal sealed class LinkDown(ReplicaId peer) : HostMessage
 {
     public ReplicaId Peer { get; } = peer;
 }
 
-/// <summary>Something for this peer was not sent: its queue was full, a range was gone, a bulk stream failed.</summary>
+/// <summary>
+/// Reports that a message to a peer was dropped, because the queue was full, its entries were gone or a bulk transfer failed.
+/// </summary>
 internal sealed class Undelivered(ReplicaId to) : HostMessage
 {
     public ReplicaId To { get; } = to;
 }
 
 /// <summary>
-/// Something for this peer waits for entries that are being read from the disk, and so does every range behind it; nothing is lost, and what has no range goes past it. Or, when no longer so: all of it has left.
+/// Reports that messages with entries for a peer are waiting for a disk read, or that they have all been sent. Nothing is lost, and
+/// messages without entries overtake them.
 /// </summary>
 internal sealed class Delayed(ReplicaId to, bool waits) : HostMessage
 {
@@ -49,41 +54,46 @@ internal sealed class Delayed(ReplicaId to, bool waits) : HostMessage
     public bool Waits { get; } = waits;
 }
 
-/// <summary>The host has applied up to this index. The digest is the state's there, when it was asked for.</summary>
+/// <summary>Reports that the host has applied the log up to an index, with the state's digest if it was requested.</summary>
 internal sealed class Applied(long index, ulong digest = 0) : HostMessage
 {
     public long Index { get; } = index;
     public ulong Digest { get; } = digest;
 }
 
-/// <summary>A snapshot at (index, term) is whole, synced and read back; the log up to it may go.</summary>
-/// <param name="snapshot">Which.</param>
-/// <param name="keepFrom">The lowest index whose keeping the journal can afford: small writes cost whole blocks there, so payload bytes alone do not bound it. 0: no bound.</param>
+/// <summary>Reports that a snapshot is complete, synced and verified, so the log up to it may be discarded.</summary>
+/// <param name="snapshot">The snapshot.</param>
+/// <param name="keepFrom">
+/// The lowest index that the journal can afford to keep, or 0 for no limit. Small writes occupy entire blocks, so payload sizes alone do
+/// not bound the log.
+/// </param>
 internal sealed class SnapshotStored(SnapshotIdentity snapshot, long keepFrom = 0) : HostMessage
 {
     public SnapshotIdentity Snapshot { get; } = snapshot;
     public long KeepFrom { get; } = keepFrom;
 }
 
-/// <summary>A snapshot could not be made; the log stays.</summary>
+/// <summary>Reports that a snapshot could not be created, so the log must be kept.</summary>
 internal sealed class SnapshotFailed : HostMessage;
 
-/// <summary>A body that came whole from this peer could not be stored (a full disk, a failed sync of its file): whoever sent it waits for a word.</summary>
+/// <summary>
+/// Reports that a received snapshot could not be stored, for example on a full disk. The sender is waiting for a response.
+/// </summary>
 internal sealed class ReceiveFailed(ReplicaId from, SnapshotIdentity snapshot) : HostMessage
 {
     public ReplicaId From { get; } = from;
     public SnapshotIdentity Snapshot { get; } = snapshot;
 }
 
-/// <summary>The journal is short of room, or has room again (storage.md §3).</summary>
+/// <summary>Reports that the journal is low on disk space, or has enough again (storage.md §3).</summary>
 internal sealed class LogSpace(bool low) : HostMessage
 {
     public bool Low { get; } = low;
 }
 
 /// <summary>
-/// Every touch of a client up to this instant (monotone micros; 0: none yet) was reported to the present leader on the present link. An acknowledgement claims this time, not the time of its own sending,
-/// as what the proof of serving echoes (sessions.md §6.1: what the proof echoes is an answer that carried the touches).
+/// Reports that all client activity up to a monotonic time (0 if none) was sent to the current leader on the current link. Acknowledgments
+/// carry this time instead of their send time, and the proof of serving echoes it (sessions.md §6.1).
 /// </summary>
 internal sealed class Answered(long upToMicros) : HostMessage
 {
@@ -91,8 +101,8 @@ internal sealed class Answered(long upToMicros) : HostMessage
 }
 
 /// <summary>
-/// An operator's word that these damaged entries are lost for good (storage.md §2.4). The core answers the proposal: done when that is durable, or refused with the reason.
-/// Everything of the log from the lowest of them on goes with it.
+/// An operator's confirmation that damaged entries are permanently lost (storage.md §2.4). The log is discarded from the lowest of them on.
+/// The core answers Done once that is durable, or Refused with a reason.
 /// </summary>
 internal sealed class AcceptLoss(long proposal, long[] indexes) : HostMessage
 {
@@ -101,13 +111,13 @@ internal sealed class AcceptLoss(long proposal, long[] indexes) : HostMessage
 }
 
 /// <summary>
-/// A word of the group that decides for this one (<see cref="Outbox.Ask"/>): what it decided last, in the protocol's own bytes. It comes
-/// as an answer, and unasked when something was decided; late, twice or in any order.
+/// The latest decision of the management group, in the protocol's encoding. It arrives in response to <see cref="Outbox.Ask"/> and after
+/// each change, and may be late, duplicated or reordered.
 /// </summary>
 internal sealed class Told(Payload word) : HostMessage
 {
     public Payload Word { get; } = word;
 }
 
-/// <summary>Hand leadership over if you lead; the member is about to stop.</summary>
+/// <summary>Asks a leader to transfer leadership, because the member is about to stop.</summary>
 internal sealed class Retire : HostMessage;

@@ -1,25 +1,27 @@
 namespace Quorate.Kernel;
 
-/// <summary>What a replica has promised: one record, never two writes (raft.md, bug 15). For Raft: the term and whom it voted for in it.</summary>
-/// <param name="Term">The number below which nothing else may be promised (term, ballot, epoch).</param>
-/// <param name="Vote">Whom, or 0.</param>
-/// <param name="VoteDirectory">That member's directory.</param>
-/// <param name="Extra">The protocol's own.</param>
+/// <summary>
+/// A replica's durable voting state, always written as one record (raft.md, bug 15). For Raft, it is the term and the vote.
+/// </summary>
+/// <param name="Term">The term, ballot or epoch below which the replica promises nothing more.</param>
+/// <param name="Vote">The member voted for, or 0.</param>
+/// <param name="VoteDirectory">That member's directory id.</param>
+/// <param name="Extra">A protocol-specific value.</param>
 internal readonly record struct Promise(ulong Term, ulong Vote, ulong VoteDirectory, ulong Extra = 0);
 
 /// <summary>An entry whose bytes were lost but whose header survived (storage.md §2.4).</summary>
 internal readonly record struct DamagedEntry(ulong Term, long Index);
 
-/// <summary>A configuration and the index that it stands at.</summary>
+/// <summary>A configuration and its log index.</summary>
 internal sealed record ConfigurationAt(long Index, ClusterConfiguration Configuration);
 
-/// <summary>What Start is told: what storage made durable and then trusted (storage.md §2).</summary>
+/// <summary>The durable state with which a protocol core starts (storage.md §2).</summary>
 internal sealed record Recovered
 {
     public required ReplicaId Self { get; init; }
     public required ulong Directory { get; init; }
 
-    /// <summary>This start's number (storage.md §6; DESIGN §3: three words).</summary>
+    /// <summary>Gets the number of this start (storage.md §6, DESIGN §3).</summary>
     public ulong Run { get; init; }
 
     /// <summary>Seeds the core's own generator.</summary>
@@ -29,23 +31,28 @@ internal sealed record Recovered
 
     public LogMap Log { get; init; } = new();
 
-    /// <summary>Every configuration in snapshot and log, by index; the last one rules. A freshly formed member has the formed list at index 0.</summary>
+    /// <summary>
+    /// Gets the configurations in the snapshot and the log, ordered by index. The last one is in effect, and the bootstrap one has index 0.
+    /// </summary>
     public IReadOnlyList<ConfigurationAt> Configurations { get; init; } = [];
 
-    /// <summary>The mark: damaged entries that are left (storage.md §2.4). Empty in a healthy replica.</summary>
+    /// <summary>Gets the mark: the damaged entries that are not repaired yet (storage.md §2.4). It is empty in a healthy replica.</summary>
     public IReadOnlyList<DamagedEntry> Mark { get; init; } = [];
 
     /// <summary>
-    /// For a core that keeps values and not a log (CASPaxos): what it persisted, oldest first: the rows of its snapshot, then the entries of its log. The state beside it has applied all of them. Empty for a core that leaves values in the journal.
+    /// Gets the persisted records, oldest first. For a core that stores values instead of a log (CASPaxos), these are the rows of its
+    /// snapshot followed by its log entries, all of which the state has applied.
     /// </summary>
     public IReadOnlyList<Payload> Records { get; init; } = [];
 
-    /// <summary>For a core that keeps records beside its log (<see cref="Outbox.PersistRecord"/>): the number of the first of <see cref="Records"/>.</summary>
+    /// <summary>Gets the number of the first of <see cref="Records"/>, for a core that uses <see cref="Outbox.PersistRecord"/>.</summary>
     public long FirstRecord { get; init; } = 1;
 
-    /// <summary>One of those records cannot be read. It may be a promise that others count on and nobody else has: who lost one promises nothing any more.</summary>
+    /// <summary>
+    /// Gets whether a record is unreadable. It may have been the only copy of a promise, so the replica must make no further promises.
+    /// </summary>
     public bool RecordsLost { get; init; }
 
-    /// <summary>The snapshot that the log begins on, if any.</summary>
+    /// <summary>Gets the snapshot on which the log is based, if any.</summary>
     public SnapshotIdentity Snapshot { get; init; }
 }

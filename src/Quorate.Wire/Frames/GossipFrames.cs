@@ -1,49 +1,53 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// What clients and members say to each other about groups of protocol `gossip` (src/Quorate.Primitives/Convergent). There is no session:
-/// each member answers for itself, also alone. Frames are cut as <see cref="TypedFrames"/> cuts them, and each is answered by one of the
-/// same kind that begins with the same id.
+/// The frames between clients and members for gossip groups (src/Quorate.Primitives/Convergent). There is no session, and each member
+/// answers on its own, even without a quorum. Framing is as in <see cref="TypedFrames"/>, and each response has the kind and id of its
+/// request.
 /// </summary>
 internal enum GossipFrame : byte
 {
     /// <summary>
-    /// The first. Int64 id; Text group; Text user; Text password. Answer: <see cref="AnswerCode"/>, Text reason, <see cref="ClusterIds"/>.
+    /// The first frame. Int64 id; Text group; Text user; Text password. Answer: <see cref="AnswerCode"/>, Text reason,
+    /// <see cref="ClusterIds"/>.
     /// </summary>
     Hello = 1,
 
-    // All others: Int64 id; Byte PrimitiveKind; Text name; Sized key. Answer: AnswerCode, and with another one than Done Text reason.
+    // All other requests start with Int64 id; Byte PrimitiveKind; Text name; Sized key. Their answers start with an AnswerCode, followed by
+    // Text reason unless it is Done.
 
-    /// <summary>Answer: Sized siblings: so often Int64 and Int64 the dot, Int64 a stamp, Sized a value.</summary>
+    /// <summary>Reads a key. Answer: Sized siblings, each with its dot (two Int64), Int64 timestamp and Sized value.</summary>
     Read = 2,
 
     /// <summary>
-    /// Sized value; Bool whether the siblings that it replaces follow (else all that this member has); Int32 a count, and so often their
-    /// dots.
+    /// Writes a key. Sized value; Bool whether the replaced siblings are listed (otherwise all on this member are replaced); Int32 count;
+    /// their dots.
     /// </summary>
     Write = 3,
 
-    /// <summary>As Write, without a value.</summary>
+    /// <summary>Removes a key. The fields are those of Write, without the value.</summary>
     Remove = 4,
 
-    /// <summary>Int64 amount. Answer: Int64 the sum as this member has it.</summary>
+    /// <summary>Adds to a counter. Int64 amount. Answer: Int64 the sum on this member.</summary>
     Add = 5,
 
     /// <summary>
-    /// Int32 the most entries. From the key on. Answer: Int32 a count, and so often Sized key, Sized siblings; Bool whether there are more.
+    /// Lists entries from the key on. Int32 maximum count. Answer: Int32 count; Sized key and Sized siblings for each; Bool whether there
+    /// are more.
     /// </summary>
     List = 6,
 
     /// <summary>
-    /// Int64 a position in this member's changes, which no other one knows, or 0; Int32 milliseconds to wait for one. The key is empty.
-    /// Answer: Int64 the position to ask with next; Bool whether that is all that is known here: then whoever wants to miss nothing lists
-    /// everything now; Int32 a count, and so often Sized key, Sized siblings as they are now, none when it was removed.
+    /// Waits for changes; the key is empty. Int64 position in this member's changes, or 0; Int32 timeout in milliseconds. Answer: Int64
+    /// next position; Bool whether changes may be missing, so that the client must list everything; Int32 count; Sized key and Sized
+    /// current siblings for each (none if removed).
     /// </summary>
     Watch = 7,
 }
 
+/// <summary>Constants of the gossip client protocol.</summary>
 internal static class GossipWire
 {
-    /// <summary>The first four bytes of such a client.</summary>
+    /// <summary>Gets the first four bytes that a gossip client sends.</summary>
     public static ReadOnlySpan<byte> Word => "quog"u8;
 }

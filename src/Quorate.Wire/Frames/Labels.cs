@@ -2,31 +2,31 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate.Wire;
 
-/// <summary>What an operator says of a member: zone=a. In small letters, since case does not count.</summary>
+/// <summary>A label that an operator attaches to a member, such as zone=a. Labels are case-insensitive and stored in lowercase.</summary>
 internal readonly record struct Label(string Key, string Value)
 {
     public override string ToString() => $"{Key}={Value}";
 }
 
 /// <summary>
-/// Labels are a list that is sorted by key, then by value. A member has one value for a key. A group may name several, and each will do:
-/// zone=a,b.
+/// Parses, encodes and matches lists of labels, sorted by key and then by value. A member has one value per key. A group may list
+/// alternatives, such as zone=a,b.
 /// </summary>
 internal static class Labels
 {
     /// <summary>Keys by which replicas are spread (partitions.md §6).</summary>
     public const string Zone = "zone", Rack = "rack";
 
-    /// <summary>In one list.</summary>
+    /// <summary>The maximum number of labels in a list.</summary>
     public const int Most = 32;
 
-    /// <summary>Of a key, and of a value.</summary>
+    /// <summary>The maximum length of a key or a value.</summary>
     public const int MostChars = 63;
 
-    /// <summary>As people type them: zone=a, Rack = r3. Null: there is one that is none, and why says so in a line.</summary>
-    /// <param name="text">Labels with commas, semicolons or blanks between them.</param>
-    /// <param name="isChoice">A part without a key is another value for the key before it.</param>
-    /// <param name="why">What is wrong with which part.</param>
+    /// <summary>Parses user input such as "zone=a, Rack = r3", or returns null if it is invalid.</summary>
+    /// <param name="text">Labels separated by commas, semicolons or spaces.</param>
+    /// <param name="isChoice">Whether a part without a key is an alternative value for the previous key.</param>
+    /// <param name="why">A one-line description of the error.</param>
     public static Label[]? Parse(string text, bool isChoice, out string why)
     {
         var labels = new SortedSet<Label>(s_order);
@@ -38,31 +38,31 @@ internal static class Labels
             var label = new Label(key, part[(equals + 1)..].ToLowerInvariant());
             if (equals < 0 && (!isChoice || key.Length == 0))
             {
-                why = $"'{part}' is no label: write KEY=VALUE, as in zone=a";
+                why = $"'{part}' is not a valid label: write KEY=VALUE, as in zone=a";
                 return null;
             }
             if (!IsWord(label.Key) || !IsWord(label.Value))
             {
-                why = $"'{part}' is no label: key and value have 1 to {MostChars} letters, digits, \"-\", \"_\", \".\" and \"/\" each, "
-                    + "as in zone=a";
+                why = $"'{part}' is not a valid label: keys and values need 1 to {MostChars} letters, digits, "
+                    + "\"-\", \"_\", \".\" or \"/\", as in zone=a";
                 return null;
             }
             if (!isChoice && labels.FirstOrDefault(l => l.Key == label.Key) is { Key: not null } other && other != label)
             {
-                why = $"a member has one {label.Key}, and not both {other.Value} and {label.Value}";
+                why = $"a member can have only one {label.Key}, but both {other.Value} and {label.Value} were given";
                 return null;
             }
             labels.Add(label);
         }
-        why = labels.Count <= Most ? "" : $"there are {labels.Count} labels, and {Most} are the most";
+        why = labels.Count <= Most ? "" : $"there are {labels.Count} labels, but the limit is {Most}";
         return why.Length == 0 ? [.. labels] : null;
     }
 
-    /// <summary>As <see cref="Parse"/> reads it: rack=r3,zone=a,b.</summary>
+    /// <summary>Formats labels in the syntax of <see cref="Parse"/>, such as rack=r3,zone=a,b.</summary>
     public static string Text(IReadOnlyList<Label> labels) =>
         string.Join(',', labels.Select((l, i) => i > 0 && labels[i - 1].Key == l.Key ? l.Value : l.ToString()));
 
-    /// <summary>Empty when there is none.</summary>
+    /// <summary>Gets the value of a key, or an empty string if the key is absent.</summary>
     public static string ValueOf(IReadOnlyList<Label> labels, string key)
     {
         foreach (var label in labels)
@@ -70,7 +70,7 @@ internal static class Labels
         return "";
     }
 
-    /// <summary>The member has one of the values for each key that the group names.</summary>
+    /// <summary>Determines whether the member has one of the wanted values for each wanted key.</summary>
     public static bool Suit(IReadOnlyList<Label> wanted, IReadOnlyList<Label> member)
     {
         for (int i = 0; i < wanted.Count;)
@@ -93,7 +93,7 @@ internal static class Labels
         }
     }
 
-    /// <summary>Null when these are no labels, or not in order.</summary>
+    /// <summary>Reads a list, or returns null if it is malformed or unsorted.</summary>
     public static Label[]? Read(ref ByteReader r)
     {
         var labels = new Label[r.Count(8)];
@@ -109,7 +109,7 @@ internal static class Labels
     private static readonly Comparer<Label> s_order = Comparer<Label>.Create(static (a, b) =>
         string.CompareOrdinal(a.Key, b.Key) is not 0 and var order ? order : string.CompareOrdinal(a.Value, b.Value));
 
-    /// <summary>Blanks around "=" belong to neither side, and all others stand between labels.</summary>
+    /// <summary>Splits the input into labels. Spaces around "=" are ignored, and all other spaces are separators.</summary>
     private static string[] PartsOf(string text) =>
         string.Join('=', text.Split('=').Select(static side => side.Trim()))
             .Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);

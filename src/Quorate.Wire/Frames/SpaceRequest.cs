@@ -1,11 +1,13 @@
 namespace Quorate.Wire;
 
-/// <summary>Kinds of primitives. A name belongs to its kind. Numbers are in logs and on the wire for ever.</summary>
+/// <summary>
+/// The kinds of primitive. Each kind has its own namespace. The numbers are stored in logs and sent on the wire, so they never change.
+/// </summary>
 internal enum PrimitiveKind : byte
 {
     /// <summary>
-    /// The session itself. A command of this kind has an empty name, operation 0 and no arguments: it confirms answers, as every command
-    /// does, and nothing else. What a client sends that has been quiet for a second.
+    /// The session itself. Its only command has an empty name, operation 0 and no arguments, and merely confirms answers. A client sends it
+    /// after one idle second.
     /// </summary>
     Session = 0,
     Lock = 1,
@@ -30,28 +32,28 @@ internal enum PrimitiveKind : byte
     Topic = 16,
     Log = 17,
 
-    /// <summary>Changes of several others at once (TransactionOperation).</summary>
+    /// <summary>Atomic changes to several primitives (<see cref="TransactionOperation"/>).</summary>
     Transaction = 18,
 
-    /// <summary>Users' own functions (OwnOperation).</summary>
+    /// <summary>User-defined primitives (<see cref="OwnOperation"/>).</summary>
     Own = 19,
 
-    /// <summary>The catalogue of partition groups (GroupOperation).</summary>
+    /// <summary>The catalog of partition groups (<see cref="GroupOperation"/>).</summary>
     Groups = 20,
 }
 
 /// <summary>
-/// A command of a typed client as members number and order it: <see cref="Marker"/>; Int64 number; Int64 confirmed; Byte kind; Text name;
-/// Byte operation; its arguments.
+/// A typed client's command in the form in which members order it: <see cref="Marker"/>; Int64 number; Int64 confirmed; Byte kind; Text
+/// name; Byte operation; arguments.
 /// </summary>
 internal readonly ref struct SpaceRequest
 {
     /// <summary>
-    /// Stands where a request to ZooKeeper's tree has a length, so that a release without typed primitives refuses it whole.
+    /// Takes the position of the length in a ZooKeeper request, so that a release without typed primitives rejects the command.
     /// </summary>
     public const int Marker = -1;
 
-    /// <summary>Bytes of the longest name, as UTF-8.</summary>
+    /// <summary>The maximum length of a name in UTF-8 bytes.</summary>
     public const int MaxNameBytes = 512;
 
     /// <summary>Gets the level of rules that the member which accepted the command knew all members to support.</summary>
@@ -71,7 +73,9 @@ internal readonly ref struct SpaceRequest
 
     private static bool IsMarker(int value) => value <= Marker && value >= MarkerOf(RulesLevel.Latest);
 
-    /// <summary>The client's part of <see cref="ClientFrame.Command"/> behind the marker; false when it is none.</summary>
+    /// <summary>
+    /// Parses a marker followed by the fields of a <see cref="ClientFrame.Command"/>, or returns false if they are malformed.
+    /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> request, out SpaceRequest read)
     {
         var r = new ByteReader(request);

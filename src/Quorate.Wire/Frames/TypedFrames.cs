@@ -1,29 +1,30 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// What typed clients and members say to each other. A connection begins with <see cref="Word"/>; then frames go both ways: an Int32 that
-/// counts the bytes behind it, the kind, and the fields that its name lists here in their order. All numbers are little-endian.
+/// The framing of the typed client protocol. A connection starts with <see cref="Word"/>. Each frame then consists of an Int32 length of
+/// the remainder, a kind byte, and the fields documented for that kind. Numbers are little-endian.
 /// </summary>
 internal static class TypedFrames
 {
-    /// <summary>"quor": the first four bytes of a client. No request of ZooKeeper's is that long.</summary>
+    /// <summary>Gets the first four bytes that a client sends. As a length, they exceed any ZooKeeper request.</summary>
     public static ReadOnlySpan<byte> Word => "quor"u8;
 
     /// <summary>
-    /// "quop": the first four bytes of a client that wants a partition of a group. Int32 its number follows (<see cref="GroupRow"/>), and
-    /// then all is as behind <see cref="Word"/>, with a session of this partition's own.
+    /// Gets the first four bytes of a connection to a partition of a group. The Int32 partition number follows (<see cref="GroupRow"/>).
+    /// The rest is as after <see cref="Word"/>, with a separate session for that partition.
     /// </summary>
     public static ReadOnlySpan<byte> PartitionWord => "quop"u8;
 
     /// <summary>
-    /// Said in <see cref="ClientFrame.Hello"/>. A member answers one that it does not speak with <see cref="Verdict.OtherVersion"/>.
+    /// The protocol version in <see cref="ClientFrame.Hello"/>. A member answers an unsupported one with
+    /// <see cref="Verdict.OtherVersion"/>.
     /// </summary>
     public const ushort Version = 1;
 
-    /// <summary>Bytes of the largest frame behind its length.</summary>
+    /// <summary>The maximum size of a frame, excluding its length field.</summary>
     public const int MaxBytes = Limits.MaxEntryBytes;
 
-    /// <summary>Begins a frame; give what it returns to <see cref="End"/>.</summary>
+    /// <summary>Starts a frame, and returns the offset to pass to <see cref="End"/>.</summary>
     public static int Begin(ByteWriter into, byte kind)
     {
         int start = into.Length;
@@ -35,8 +36,8 @@ internal static class TypedFrames
     public static void End(ByteWriter into, int start) => into.PatchInt32(start, into.Length - start - 4);
 
     /// <summary>
-    /// The next whole frame of what was received, kind included; empty when more must come. <paramref name="broken"/>: this is no frame of
-    /// ours, and the connection ends.
+    /// Returns the next complete frame, including its kind, or an empty span if more bytes are needed. If <paramref name="broken"/> is set,
+    /// the length is invalid and the connection must be closed.
     /// </summary>
     public static ReadOnlySpan<byte> Next(ReadOnlySpan<byte> received, out bool broken)
     {
@@ -47,40 +48,39 @@ internal static class TypedFrames
     }
 }
 
-/// <summary>From a client.</summary>
+/// <summary>The frames that a client sends.</summary>
 internal enum ClientFrame : byte
 {
     /// <summary>
-    /// UInt16 version; Int64 session (0: a new one); UInt64 and UInt64 its password, low half first; Int32 milliseconds of its time-out;
-    /// Int64 the number up to which answers are confirmed; Text the client's name.
+    /// Opens or resumes a session. UInt16 version; Int64 session (0 for a new one); its password as two UInt64, low half first; Int32
+    /// timeout in milliseconds; Int64 number up to which answers are confirmed; Text client name.
     /// </summary>
     Hello = 1,
 
     /// <summary>
-    /// Int64 number, which grows with each command of the session; Int64 confirmed; then <see cref="SpaceRequest"/>'s part from the kind
-    /// on.
-    /// It takes effect once. <see cref="MemberFrame.Answer"/> or <see cref="MemberFrame.Refused"/> follows.
+    /// A write that takes effect once. Int64 number, which increases within the session; Int64 confirmed; then the fields of
+    /// <see cref="SpaceRequest"/> from the kind on. The response is <see cref="MemberFrame.Answer"/> or <see cref="MemberFrame.Refused"/>.
     /// </summary>
     Command = 2,
 
     /// <summary>
-    /// Int64 id; Int64 zxid that the answer must not be older than; Bool whether it must show all that was acknowledged to anybody; then
-    /// kind, name, operation and arguments as in <see cref="SpaceRequest"/>. A read; <see cref="MemberFrame.Reply"/> follows, in any order.
+    /// A read. Int64 id; Int64 minimum zxid of the answer; Bool whether it must be linearizable; then kind, name, operation and arguments
+    /// as in <see cref="SpaceRequest"/>. The response is <see cref="MemberFrame.Reply"/>, in any order.
     /// </summary>
     Ask = 3,
 
     /// <summary>
-    /// Int64 id; Int64 zxid as in <see cref="Ask"/>; Byte kind; Text name; Sized key. <see cref="MemberFrame.Change"/> tells the row as
-    /// it is, and then each later state. Watches end with the connection.
+    /// Watches a row until the connection ends. Int64 id; Int64 zxid as in <see cref="Ask"/>; Byte kind; Text name; Sized key.
+    /// <see cref="MemberFrame.Change"/> reports the current state and later ones.
     /// </summary>
     Watch = 4,
 
-    /// <summary>Int64 id of a watch.</summary>
+    /// <summary>Ends a watch or a follow. Int64 id.</summary>
     Unwatch = 5,
 
     /// <summary>
-    /// Int64 id. <see cref="MemberFrame.Pong"/> follows when the leader has confirmed that it heard of this session after the ping came:
-    /// from the sending of a ping that was answered so, the client counts its time-out.
+    /// Int64 id. <see cref="MemberFrame.Pong"/> follows once the leader has confirmed activity of this session after the ping arrived. The
+    /// client measures its session timeout from the send time of the last answered ping.
     /// </summary>
     Ping = 6,
 
@@ -88,42 +88,40 @@ internal enum ClientFrame : byte
     Bye = 7,
 
     /// <summary>
-    /// Int64 id; Int64 zxid as in <see cref="Ask"/>; Int64 the version behind which changes are wanted (0: from now on); Byte kind; Text
-    /// name; Sized the first key, Sized the first one that is not wanted any more (empty: up to the end).
-    /// <see cref="MemberFrame.Following"/> comes at once, then <see cref="MemberFrame.Event"/> for every change in the order of the log,
-    /// until <see cref="Unwatch"/>.
+    /// Follows a key range until <see cref="Unwatch"/>. Int64 id; Int64 zxid as in <see cref="Ask"/>; Int64 version after which to start (0
+    /// for now); Byte kind; Text name; Sized first key; Sized exclusive end key (empty for no end). <see cref="MemberFrame.Following"/> is
+    /// sent at once, then one <see cref="MemberFrame.Event"/> per change, in log order.
     /// </summary>
     Follow = 8,
 
     /// <summary>
-    /// Text user; Text password. Before Hello, by a client that was given a user. With a wrong one <see cref="MemberFrame.Welcome"/>
-    /// follows at once, with <see cref="Verdict.NotAllowed"/>.
+    /// Authenticates before Hello. Text user; Text password. Wrong credentials are answered at once by <see cref="MemberFrame.Welcome"/>
+    /// with <see cref="Verdict.NotAllowed"/>.
     /// </summary>
     Login = 9,
 }
 
-/// <summary>From a member.</summary>
+/// <summary>The frames that a member sends.</summary>
 internal enum MemberFrame : byte
 {
     /// <summary>
-    /// The answer to Hello. Byte <see cref="Verdict"/>; Text reason (empty when there is nothing to say); Int64 session; UInt64 and
-    /// UInt64 its password; Int32 its time-out; Int64 zxid; Int64 the number of the last command that took effect; Int32 a count, and so
-    /// often Int64 number, Int64 zxid and Sized answer: what was not confirmed; Text the addresses of all members where typed clients
-    /// connect, with commas. Commands above that last number never took effect and are sent again; those below, without an answer here,
-    /// never will. With another verdict than Welcome these fields are missing, and the connection ends. Both forms end with
-    /// <see cref="ClusterIds"/>.
+    /// The response to Hello. Byte <see cref="Verdict"/>; Text reason (may be empty). On success there follow: Int64 session; its password
+    /// as two UInt64; Int32 timeout; Int64 zxid; Int64 number of the last command that took effect; Int32 count of unconfirmed answers,
+    /// each with Int64 number, Int64 zxid and Sized answer; Text comma-separated client addresses of all members. The client resends
+    /// commands above that last number. Commands below it without an answer never take effect. On failure the connection is closed. Both
+    /// forms end with <see cref="ClusterIds"/>.
     /// </summary>
     Welcome = 1,
 
-    /// <summary>Int64 number; Int64 zxid; then the answer: Byte <see cref="AnswerCode"/> and what the operation says.</summary>
+    /// <summary>The response to a command. Int64 number; Int64 zxid; Byte <see cref="AnswerCode"/>; the operation's result.</summary>
     Answer = 2,
 
     /// <summary>Int64 id; Int64 zxid; then the answer as in <see cref="Answer"/>.</summary>
     Reply = 3,
 
     /// <summary>
-    /// Int64 id of the watch; Int64 zxid; Bool whether there is such a row; Int64 its version; Sized its value. A client that reads slowly
-    /// misses what a row was in between, never what it is at last.
+    /// Int64 watch id; Int64 zxid; Bool whether the row exists; Int64 version; Sized value. A slow reader may skip intermediate states, but
+    /// always receives the latest one.
     /// </summary>
     Change = 4,
 
@@ -135,43 +133,44 @@ internal enum MemberFrame : byte
     /// </summary>
     Refused = 6,
 
-    /// <summary>Text reason; the connection ends. Empty: the client said Bye, and its session is over. Else the session goes on.</summary>
+    /// <summary>
+    /// Announces that the connection ends. Text reason, which is empty if the session ended after Bye. Otherwise the session stays open.
+    /// </summary>
     Closing = 7,
 
     /// <summary>
-    /// Int64 id of the Follow; Int64 version: every change behind it comes from here on; Bool whether that is the version which was asked
-    /// for. If not the client must list: this member does not remember so much, or the client read so slowly that changes were left out
-    /// (then this frame comes again, in the middle).
+    /// Int64 follow id; Int64 version after which all changes are sent; Bool whether that is the requested version. If it is not, the
+    /// client must list the range, because the member no longer has those changes. The frame is sent again if a slow client misses changes.
     /// </summary>
     Following = 8,
 
     /// <summary>
-    /// Int64 id of the Follow; Int64 the change's version; Bool whether it is the last one of that version for this Follow; Sized key; Bool
-    /// whether there is such a row now; Sized its value. One version may change many rows: only a whole one can be gone on from.
+    /// Int64 follow id; Int64 version; Bool whether it is the last event of that version; Sized key; Bool whether the row exists; Sized
+    /// value. One version may change many rows, and a client may resume only after a complete version.
     /// </summary>
     Event = 9,
 }
 
-/// <summary>How a Hello ended.</summary>
+/// <summary>The result of a client's handshake.</summary>
 internal enum Verdict : byte
 {
     Welcome = 0,
 
-    /// <summary>It expired or was closed: what it held is lost. Begin a new one.</summary>
+    /// <summary>The session expired or was closed, and what it held is lost. The client must open a new one.</summary>
     UnknownSession = 1,
     WrongPassword = 2,
     OtherVersion = 3,
 
-    /// <summary>This member does not serve now: try another, or this one later.</summary>
+    /// <summary>The member is not serving. The client should try another member, or retry later.</summary>
     NotServing = 4,
 
     /// <summary>Some member of the cluster runs a release that has no typed primitives yet.</summary>
     NotYet = 5,
 
-    /// <summary>No user, none of this name, or a wrong password.</summary>
+    /// <summary>The user is missing or unknown, or the password is wrong.</summary>
     NotAllowed = 6,
 
-    /// <summary>The group of this partition was deleted. The same name may be another group by now, with other partitions.</summary>
+    /// <summary>The partition's group was deleted. Its name may now refer to a new group with other partitions.</summary>
     Deleted = 7,
 }
 
@@ -180,30 +179,30 @@ internal enum AnswerCode : byte
 {
     Done = 0,
 
-    /// <summary>The condition does not hold: another version, somebody else has it. Nothing was done.</summary>
+    /// <summary>The condition failed, for example because the version differs or the lock is taken. Nothing changed.</summary>
     No = 1,
 
-    /// <summary>A later holder of that name was here; nothing was done.</summary>
+    /// <summary>The fencing token is stale. Nothing changed.</summary>
     Fenced = 2,
 
-    /// <summary>This session has no such place or item any more.</summary>
+    /// <summary>The session no longer has this waiter or item.</summary>
     NotHeld = 3,
 
-    /// <summary>Text reason follows: the request cannot be taken as it is, now or later.</summary>
+    /// <summary>The request is invalid, and a retry will not help. Text reason follows.</summary>
     Invalid = 4,
 
     /// <summary>The disks are full.</summary>
     NoRoom = 5,
 
-    /// <summary>The member does not serve now, or too much is under way.</summary>
+    /// <summary>The member is not serving, or is overloaded.</summary>
     Busy = 6,
 
-    /// <summary>Text reason follows: the user lacks a right. Nothing was done.</summary>
+    /// <summary>The user lacks a permission. Nothing changed. Text reason follows.</summary>
     NotAllowed = 7,
 
     /// <summary>
-    /// A transaction that spans partitions has this row in hand (transactions.md §3). To a client it comes when that is over, and the
-    /// command is sent again; or with Text reason, when it lasts too long.
+    /// A cross-partition transaction has locked the row (transactions.md §3). The client receives this when the lock is released, and
+    /// resends the command. If the lock lasts too long, Text reason follows.
     /// </summary>
     Locked = 8,
 

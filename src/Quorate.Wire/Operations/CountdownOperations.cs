@@ -2,19 +2,20 @@ using System.Buffers.Binary;
 
 namespace Quorate.Wire;
 
-/// <summary>Countdowns have all that data has (<see cref="DataOperation"/>), and these two.</summary>
+/// <summary>The operations that countdowns support in addition to <see cref="DataOperation"/>.</summary>
 internal enum CountdownOperation : byte
 {
     /// <summary>
-    /// After the mark: Int64 where it begins, if nobody was there before. Answer: Done, Int64 how many are left; 0 stays 0.
+    /// Decrements the count, but not below 0. After the fence mark: Int64 initial count, used if the countdown is new. Answer: Done, Int64
+    /// remaining count.
     /// </summary>
     Signal = 6,
 
-    /// <summary>After the mark: Int64 how many are left from now on. Answer as for Signal.</summary>
+    /// <summary>Sets the count. After the fence mark: Int64 new count. Answer as for Signal.</summary>
     Reset = 7,
 }
 
-/// <summary>The only row of a countdown, whose key is empty: Int64 how many are left; Int64 the version at which it was 0 last.</summary>
+/// <summary>The only row of a countdown, under the empty key: Int64 remaining count; Int64 version at which it last reached 0.</summary>
 internal readonly record struct CountdownRow(long Left, long ZeroAt)
 {
     public const int Bytes = 16;

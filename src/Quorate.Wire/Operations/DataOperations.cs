@@ -1,31 +1,32 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// Operations on data: maps, variables, counters, id generators, sets, multimaps, trees, countdowns. All are rows by key, in the order of
-/// their bytes; a client's library makes keys whose order is that of its values. Each operation begins with a <see cref="FenceMark"/>.
+/// Operations on maps, variables, counters, id generators, sets, multimaps, trees and countdowns. All of them store rows in the byte order
+/// of their keys, and clients encode keys so that this order matches that of the values. The arguments of each operation start with a
+/// <see cref="FenceMark"/>.
 /// </summary>
 internal enum DataOperation : byte
 {
     /// <summary>
-    /// Int32 a count, and so often a <see cref="DataChange"/>: all happen, or none. Answer: Done, then for each change Int64: the new
-    /// number of an Add, the number of rows that a RemoveRange removed, or 0. The answer's zxid is the version of all that was written.
-    /// No: Int32 the first change whose condition does not hold; Bool whether its row is there; Int64 its version; Sized its value.
+    /// Applies changes atomically. Int32 count; each <see cref="DataChange"/>. Answer: Done, and one Int64 per change: the new value after
+    /// Add, the number of rows removed by RemoveRange, or 0. The answer's zxid is the version of all written rows. No: Int32 index of the
+    /// first failed condition; Bool whether its row exists; Int64 version; Sized value.
     /// </summary>
     Change = 1,
 
-    /// <summary>A read. Sized key. Answer: Done, Int64 version, Sized value. No: there is no such row.</summary>
+    /// <summary>Reads one row. Sized key. Answer: Done, Int64 version, Sized value; or No if the row does not exist.</summary>
     Get = 2,
 
     /// <summary>
-    /// A read. Sized the first key; Sized the first one that is not wanted any more (empty: up to the end); Bool from the last one
-    /// backwards; Bool whether values are wanted; Int32 the most rows. Answer: Done, Int32 a count, and so often Sized key, Int64
-    /// version, Sized value; then Bool whether there are more. A page has up to 256 KiB, and at least one row.
+    /// Reads a page of up to 256 KiB, but at least one row. Sized first key; Sized exclusive end key (empty for no end); Bool descending;
+    /// Bool whether to include values; Int32 maximum rows. Answer: Done, Int32 count; Sized key, Int64 version and Sized value for each;
+    /// Bool whether there are more.
     /// </summary>
     Read = 3,
 
     /// <summary>
-    /// A read. Two keys as in <see cref="Read"/>. Answer: Done, Int64 how many rows; Sized the key at which to go on counting (empty: that
-    /// is all), since one answer looks at no more rows than a function may.
+    /// Counts rows. Two keys as in <see cref="Read"/>. Answer: Done, Int64 count; Sized key at which to continue (empty if finished),
+    /// because one request visits a bounded number of rows.
     /// </summary>
     Count = 4,
 
@@ -43,8 +44,8 @@ internal enum DataOperation : byte
 }
 
 /// <summary>
-/// Under which grant something is done: Byte kind (0: none, and nothing follows), Sized name of the line, Int64 token. With a smaller token
-/// than one that was marked for that line every operation is answered with <see cref="AnswerCode.Fenced"/>.
+/// The grant that fences an operation: Byte kind (0 for none, and nothing follows); Sized name of the lock or election; Int64 token. An
+/// operation with a token below the recorded one is answered with <see cref="AnswerCode.Fenced"/>.
 /// </summary>
 internal readonly ref struct FenceMark
 {
@@ -67,30 +68,30 @@ internal readonly ref struct FenceMark
     }
 }
 
-/// <summary>What becomes of a row.</summary>
+/// <summary>The action that a <see cref="DataChange"/> performs on a row.</summary>
 internal enum DataAction : byte
 {
-    /// <summary>It has this value from now on; it is made if there is none.</summary>
+    /// <summary>Sets the value, and creates the row if necessary.</summary>
     Set = 1,
     Remove = 2,
 
-    /// <summary>Its value is an Int64, and the change's is added to it. A row that is not there counts as 0.</summary>
+    /// <summary>Adds to an Int64 value. A missing row counts as 0.</summary>
     Add = 3,
 
-    /// <summary>Only its time to live begins anew.</summary>
+    /// <summary>Restarts the time to live, and keeps the value.</summary>
     Expire = 4,
 
     /// <summary>
-    /// Removes rows from <see cref="DataChange.Key"/> up to <see cref="DataChange.Value"/>, which is a key here (empty: up to the end). At
-    /// most as many as fit into one transaction: whoever wants all gone repeats it until 0 were removed.
+    /// Removes rows from <see cref="DataChange.Key"/> up to the key in <see cref="DataChange.Value"/> (empty for no end). It removes only
+    /// as many as fit in one transaction, so the client repeats it until the result is 0.
     /// </summary>
     RemoveRange = 5,
 
-    /// <summary>Nothing: only the condition counts. For whoever has read a row and changes others.</summary>
+    /// <summary>Only checks the condition, for a client that read this row and changes others.</summary>
     Check = 6,
 }
 
-/// <summary>When a change may happen.</summary>
+/// <summary>The precondition of a <see cref="DataChange"/>.</summary>
 internal enum DataCondition : byte
 {
     Always = 0,
@@ -104,7 +105,7 @@ internal enum DataCondition : byte
 /// <summary>One change of <see cref="DataOperation.Change"/>.</summary>
 internal readonly ref struct DataChange
 {
-    /// <summary>In <see cref="LifeMillis"/>: the row keeps the time to live that it has, and it begins anew.</summary>
+    /// <summary>A value of <see cref="LifeMillis"/> that restarts the row's existing time to live.</summary>
     public const long KeepLife = -1;
 
     public DataAction Action { get; init; }
@@ -119,10 +120,12 @@ internal readonly ref struct DataChange
     public ReadOnlySpan<byte> Key { get; init; }
     public ReadOnlySpan<byte> Value { get; init; }
 
-    /// <summary>How long the row lives from now on, if nothing else happens to it; 0: for ever.</summary>
+    /// <summary>Gets the row's time to live from now, or 0 if it does not expire.</summary>
     public long LifeMillis { get; init; }
 
-    /// <summary>It goes with the session of whoever makes this change. Else it is nobody's, also if it was somebody's.</summary>
+    /// <summary>
+    /// Gets whether the row is deleted when the writing session ends. Otherwise the row has no owner, even if it had one before.
+    /// </summary>
     public bool IsOwned { get; init; }
 
     public void Write(ByteWriter into)

@@ -1,142 +1,137 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// Operations on the catalogue of partition groups (partitions.md §3, §4). It is one primitive of the root's space, and its name is
-/// <see cref="GroupRow.CatalogueName"/>. Clients say the first three and Balance, members the others. What is not allowed is answered
-/// Invalid, with a Text that says what to do, and changes nothing. A command that changes nothing leaves all versions as they are.
+/// Operations on the catalog of partition groups (partitions.md §3, §4), a primitive in the root partition named
+/// <see cref="GroupRow.CatalogueName"/>. <see cref="OperationTable"/> lists which of them clients may send. A disallowed request changes
+/// nothing, and is answered with Invalid and a Text that says what to do. A command without effect changes no version.
 /// </summary>
 internal enum GroupOperation : byte
 {
     /// <summary>
-    /// Text group; Text protocol; Int32 partitions; Int32 replicas (0: three, or as many as there are members); Text storage
-    /// (<see cref="GroupRow.Storage"/>); Bool <see cref="GroupRow.IsAsynchronous"/>; if there are any, <see cref="GroupRow.Labels"/>.
-    /// Answer: Done, Int64 the version at which it was made.
+    /// Creates a group. Text group; Text protocol; Int32 partitions; Int32 replicas (0 for the default); Text
+    /// <see cref="GroupRow.Storage"/>; Bool <see cref="GroupRow.IsAsynchronous"/>; optionally <see cref="GroupRow.Labels"/>. Answer: Done,
+    /// Int64 version of its creation.
     /// </summary>
     Create = 1,
 
     /// <summary>
-    /// Text group, as it was written when it was made; Bool by force (not written: no): partitions end, too, that have lost most of their
-    /// members for good. Answer: Done; No when there is none. A group that never served is gone at once, since nobody can hold anything in
-    /// it.
+    /// Deletes a group. Text group, spelled as at creation; optionally Bool force, which also ends partitions that have permanently lost
+    /// their quorum. A group that never served is removed at once. Answer: Done, or No if the group does not exist.
     /// </summary>
     Delete = 2,
 
     /// <summary>
-    /// A read. Text group; empty: all. Answer: Done, Int32 a count, and so often Sized <see cref="GroupRow"/>, in order of their names.
+    /// Reads groups. Text group, or empty for all. Answer: Done, Int32 count; each Sized <see cref="GroupRow"/>, ordered by name.
     /// </summary>
     Read = 3,
 
     /// <summary>
-    /// Of whoever leads the root. Text group; Int64 the version of its row that was planned from (<see cref="GroupRow.Version"/>); Int32 a
-    /// count, and so often Sized configuration of a partition, and behind a count of 0 Text why no plan is possible. Maybe Int32 above all
-    /// numbers that members hold and the catalogue does not know. Each partition gets a number that was never used; those of an offer that
-    /// this one replaces are gone. Answer: Done; No when the row has changed.
+    /// From the root's leader: proposes a placement. Text group; Int64 <see cref="GroupRow.Version"/> on which the plan is based; Int32
+    /// count; each partition's Sized configuration, or after a count of 0, Text why no plan is possible; optionally Int32 above all
+    /// partition numbers that members hold but the catalog does not know. Each partition gets an unused number, and any earlier offer is
+    /// void. Answer: Done, or No if the row has changed.
     /// </summary>
     Offer = 4,
 
     /// <summary>
-    /// Of a member: it has written down that it will hold this partition. Int32 partition; Byte member; UInt64 directory. When all members
-    /// of all partitions of the group have, it is listed. Answer: Done; No when it counts for nothing: the offer was replaced or its
-    /// group deleted, or the partition's configuration does not name this member with this directory.
+    /// From a member: it has durably recorded its assignment. Int32 partition; Byte member; UInt64 directory. The group is listed once all
+    /// members of all its partitions are ready. Answer: Done, or No if the offer was replaced, the group was deleted, or the configuration
+    /// does not list this member and directory.
     /// </summary>
     Ready = 5,
 
     /// <summary>
-    /// Of a member: its replica is over, and it never begins again. As for Ready, then UInt32 an epoch above all of it. Answer: as for
-    /// Ready; Done, too, for a partition that is gone already.
+    /// From a member: its replica has permanently ended. The fields of Ready, then UInt32 an epoch above all that it used. Answer: as for
+    /// Ready, and also Done if the partition is already gone.
     /// </summary>
     Over = 6,
 
     /// <summary>
-    /// Of whoever leads the root: nobody can hold anything in this group any more. Text group; Int64 version as for Offer. A majority of
-    /// each partition's voters must have said Over. Answer: Done; No when the row has changed, or there is none.
+    /// From the root's leader: removes a deleted group in which no client can hold anything. Text group; Int64 version as for Offer. A
+    /// majority of each partition's voters must have reported Over. Answer: Done, or No if the row has changed or is gone.
     /// </summary>
     Forget = 7,
 
     /// <summary>
-    /// Of a member, or of whoever leads the root: a change of the row that says who is primary. Int32 partition; Sized request
-    /// (<see cref="IViewRules"/>). Answer: Done when there is a new row, else No.
+    /// From a member or the root's leader: changes a primary-backup view. Int32 partition; Sized request (<see cref="IViewRules"/>).
+    /// Answer: Done if the view changed, otherwise No.
     /// </summary>
     View = 8,
 
     /// <summary>
-    /// Of whoever leads the root: a replica moves. Int32 partition; Int64 version of its group's row as for Offer; Sized configuration with
-    /// the one that is to come; Byte the one that is to go. An empty configuration calls a move off: the one that was to come goes again.
-    /// From <see cref="RulesLevel.V1"/> on, member 0 as the one to go adds a replica, and an empty configuration with a member that holds
-    /// the partition removes one.
-    /// Answer: Done; No when the row has changed, or there is none.
+    /// From the root's leader: moves a replica. Int32 partition; Int64 version as for Offer; Sized configuration with the incoming member;
+    /// Byte outgoing member. An empty configuration cancels a move, and removes the incoming member again. From <see cref="RulesLevel.V1"/>
+    /// on, outgoing member 0 adds a replica, and an empty configuration with a current member removes one. Answer: Done, or No if the row
+    /// has changed or is gone.
     /// </summary>
     Move = 9,
 
     /// <summary>
-    /// Of whoever leads a partition: this configuration is committed in its log. Int32 partition; Int32 the number of the move that it
-    /// knows (<see cref="GroupPartition.Moves"/>); Int64 its position there; Sized configuration. It counts when it is as the row wants it,
-    /// and newer than what is known; then a move is over, and whoever it took out ends his replica. Answer: Done; No when it does not
-    /// count.
+    /// From a partition's leader: reports a committed configuration. Int32 partition; Int32 the move that it knows
+    /// (<see cref="GroupPartition.Moves"/>); Int64 log position; Sized configuration. If it is the wanted one and newer than the recorded
+    /// one, the move completes and the outgoing member ends its replica. Answer: Done, or No if it is ignored.
     /// </summary>
     Moved = 10,
 
     /// <summary>
-    /// Of a member: its replica is in no configuration that the catalogue knows. As for Ready. Answer: Done when it is to end; No when it
-    /// is wanted, or there is no such partition.
+    /// From a member whose replica is in no configuration of the catalog. The fields of Ready. Answer: Done if the replica must end, or No
+    /// if it is still wanted or the partition does not exist.
     /// </summary>
     Stray = 11,
 
     /// <summary>
-    /// An operator's word at a member. Byte member; Bool: all its replicas are to move to others, and it gets none; or it may have some
-    /// again. Answer: Done.
+    /// From an operator, through a member. Byte member; Bool whether to move all replicas off it or to allow replicas again. Answer: Done.
     /// </summary>
     Drain = 12,
 
     /// <summary>
-    /// An operator's word at a member, and of whoever leads the root when it is done. Bool: replicas are to move until all members have
-    /// about as many. Answer: Done.
+    /// From an operator to start balancing, and from the root's leader to end it. Bool whether to move replicas until all members have
+    /// about the same number. Answer: Done.
     /// </summary>
     Balance = 13,
 
     /// <summary>
-    /// Of whoever leads the root: why moves do not get on. Text group; Int64 version as for Offer; Text why, empty when nothing is wrong.
-    /// Answer: Done; No when the row has changed, or there is none.
+    /// From the root's leader: records why moves are stalled. Text group; Int64 version as for Offer; Text reason, or empty to clear it.
+    /// Answer: Done, or No if the row has changed or is gone.
     /// </summary>
     Explain = 14,
 
     /// <summary>
-    /// Of whoever leads the root: this partition cannot go on, since its members forgot it (partitions.md §4.6).
-    /// Int32 partition; Int64 version as for Offer. It ends as if its group was deleted. Answer: Done; No when the row has changed, or
-    /// somebody can go on.
+    /// From the root's leader: ends a partition whose members lost their data, as if its group were deleted (partitions.md §4.6). Int32
+    /// partition; Int64 version as for Offer. Answer: Done, or No if the row has changed or a replica can continue.
     /// </summary>
     Lost = 15,
 
     /// <summary>
-    /// Of whoever leads the root: nobody can hold anything any more in a partition that was lost. Int32 partition; Int64 version as for
-    /// Offer; Sized configuration; maybe Int32 as for Offer. The same slots get a new partition, which is offered to these members. Said
-    /// again when that is stuck. Answer: Done; No when the row has changed.
+    /// From the root's leader: replaces a lost partition, once no client can hold anything in it, with a new one for the same slots. Int32
+    /// partition; Int64 version as for Offer; Sized configuration; optionally Int32 as for Offer. It is repeated if the offer stalls.
+    /// Answer: Done, or No if the row has changed.
     /// </summary>
     Renew = 16,
 
     /// <summary>
-    /// Of whoever leads a partition: it will soon have named all epochs that are known to be its own. Int32 partition; UInt32 the
-    /// present one. Answer: Done; No when that is no news.
+    /// From a partition's leader: extends its range of reserved epochs before that runs out. Int32 partition; UInt32 current epoch. Answer:
+    /// Done, or No if nothing changes.
     /// </summary>
     Epoch = 17,
 
     /// <summary>
-    /// An operator's word: nobody who has everything of a primary-backup partition comes back, and this member goes on without what it
-    /// lacks. Text group; Int32 partition; Byte member. Answer: Done.
+    /// From an operator: makes a member the primary of a primary-backup partition and accepts the loss of what it lacks, because no
+    /// complete replica will return. Text group; Int32 partition; Byte member. Answer: Done.
     /// </summary>
     Promote = 18,
 
     /// <summary>
-    /// Of `quorate recover`, before there is a log: a new cluster begins with what was left of another one. First with an empty Text:
-    /// Int32 so many numbers of partitions are left out, UInt32 the highest epoch of what is left, UInt32 so many epochs are left out.
-    /// Then for each group: Text group; Int32 a count, and so often what goes on with its state: Int32 partition, Sized configuration,
-    /// UInt64 a term above all of it. What is not named begins again, empty. Answer: Done; No when there is no such group.
+    /// From <c>quorate recover</c>, before a log exists: starts a new cluster from the remains of another. The first request has an empty
+    /// Text; Int32 partition numbers to skip; UInt32 highest surviving epoch; UInt32 epochs to skip. Then one per group: Text group; Int32
+    /// count; for each surviving partition, Int32 partition, Sized configuration and UInt64 a term above all that it used. Other partitions
+    /// restart empty. Answer: Done, or No if the group does not exist.
     /// </summary>
     BeginAnew = 19,
 
     /// <summary>
-    /// Of whoever leads the root: too few members are there to end a partition of a group that was deleted by force. Int32 partition; Int64
-    /// version as for Offer. All are taken to have ended it. Answer: Done; No when the row has changed, or there is none.
+    /// From the root's leader: treats all replicas of a partition as ended, when its group was deleted by force and too few members remain.
+    /// Int32 partition; Int64 version as for Offer. Answer: Done, or No if the row has changed or is gone.
     /// </summary>
     Abandon = 20,
 
@@ -147,40 +142,43 @@ internal enum GroupOperation : byte
     SetReplicas = 21,
 }
 
+/// <summary>The lifecycle state of a group or a partition.</summary>
 internal enum GroupState : byte
 {
     /// <summary>It has no partitions yet.</summary>
     Wanted = 1,
 
-    /// <summary>Its members write down that they will hold it.</summary>
+    /// <summary>Its members are recording their assignments.</summary>
     Offered = 2,
 
     /// <summary>It serves.</summary>
     Listed = 3,
 
-    /// <summary>It was deleted, and its name is not free before its clients know.</summary>
+    /// <summary>It was deleted. Its name stays reserved until its clients must have noticed.</summary>
     Leaving = 4,
 }
 
-/// <summary>A partition of a group.</summary>
-/// <param name="Number">Unique for ever.</param>
-/// <param name="Formed">Its first configuration: for its log what stands at index 0 (partitions.md §4.2).</param>
-/// <param name="Said">The members that have said Ready; once the group is leaving, Over.</param>
+/// <summary>The catalog's record of one partition of a group.</summary>
+/// <param name="Number">The partition's number, which is never reused.</param>
+/// <param name="Formed">Its initial configuration, which is index 0 of its log (partitions.md §4.2).</param>
+/// <param name="Said">The members that reported Ready or, once the group is leaving, Over.</param>
 internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, IReadOnlyList<byte> Said)
 {
-    /// <summary>Who holds it, by the newest word of whoever leads it.</summary>
+    /// <summary>Gets the configuration that the partition's leader last reported.</summary>
     public ClusterConfiguration Present { get; init; } = Formed;
 
-    /// <summary>Where <see cref="Present"/> stands in the partition's log.</summary>
+    /// <summary>Gets the index of <see cref="Present"/> in the partition's log.</summary>
     public long PresentAt { get; init; }
 
-    /// <summary>Moves of its replicas that there were, those that were called off counted twice.</summary>
+    /// <summary>Gets the number of replica moves so far. A canceled move counts twice.</summary>
     public int Moves { get; init; }
 
-    /// <summary>It is to get a replica, and has no vote before the partition's leader gives it one.</summary>
+    /// <summary>Gets the member that is receiving a replica. It does not vote until the partition's leader promotes it.</summary>
     public ConfiguredMember? Coming { get; init; }
 
-    /// <summary>It gives its replica up after the one that comes. It is alone if a move was called off or the group shrinks.</summary>
+    /// <summary>
+    /// Gets the member that gives up its replica once the incoming one votes. It is set alone if a move was canceled or the group shrinks.
+    /// </summary>
     public ConfiguredMember? Going { get; init; }
 
     /// <summary>
@@ -189,25 +187,27 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     /// </summary>
     public IReadOnlyList<(ReplicaId Id, ulong Directory)> Left { get; init; } = [];
 
-    /// <summary>Where it is in its life while its group is listed. Only one that its members forgot is not listed then.</summary>
+    /// <summary>
+    /// Gets the partition's own state while its group is listed. It differs from Listed only after its members lost their data.
+    /// </summary>
     public GroupState State { get; init; } = GroupState.Listed;
 
-    /// <summary>Members that said Over with another directory than the one that is known: what that had kept in memory is gone.</summary>
+    /// <summary>
+    /// Gets the members that reported Over under another directory id than the recorded one, and so lost their in-memory data.
+    /// </summary>
     public IReadOnlyList<byte> Emptied { get; init; } = [];
 
-    /// <summary>Its versions begin in this epoch; 0: in that of its group.</summary>
+    /// <summary>Gets the epoch in which its versions start, or 0 to use the group's epoch.</summary>
     public uint Epoch { get; init; }
 
-    /// <summary>
-    /// Its versions are of no later epoch. When all its replicas are gone nobody could tell any more how far they were.
-    /// </summary>
+    /// <summary>Gets an upper bound of its epochs, which remains known even if all replicas are lost.</summary>
     public uint LastEpoch { get; init; }
 
     public GroupState StateIn(GroupRow group) => group.State == GroupState.Listed ? State : group.State;
 
     public bool IsMoving => Coming is not null || Going is not null;
 
-    /// <summary>Who holds it when nothing moves any more.</summary>
+    /// <summary>Gets the configuration after the current move.</summary>
     public ClusterConfiguration Wanted
     {
         get
@@ -218,8 +218,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     }
 
     /// <summary>
-    /// This configuration is what a move was to lead to. Who votes again with another directory may still be on his way back; whoever came
-    /// must vote, with the directory that was chosen.
+    /// Determines whether a configuration completes the move. An existing member may still be regaining its vote under a new directory id,
+    /// but the incoming member must vote under the chosen one.
     /// </summary>
     public bool IsSettledBy(ClusterConfiguration configuration)
     {
@@ -230,7 +230,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         return Coming is null || configuration.IsVoter(Coming.Id, Coming.Directory);
     }
 
-    /// <summary>It ends a move, or somebody votes with another directory than it is known.</summary>
+    /// <summary>Determines whether a configuration ends a move, or changes a member's vote or directory id.</summary>
     public bool IsNews(ClusterConfiguration configuration)
     {
         if (IsMoving) return true;
@@ -239,15 +239,15 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         return false;
     }
 
-    /// <summary>This member holds it, or is to.</summary>
+    /// <summary>Determines whether a member holds the partition, or is about to.</summary>
     public bool Names(ReplicaId id) => Present.Find(id) is not null || Coming?.Id == id || Going?.Id == id;
 
-    /// <summary>The same, with this very directory.</summary>
+    /// <summary>Determines whether a member holds the partition under this directory id, or is about to.</summary>
     public bool Names(ReplicaId id, ulong directory) => Present.Names(id, directory)
         || (Coming is { } coming && (coming.Id, coming.Directory) == (id, directory))
         || (Going is { } going && (going.Id, going.Directory) == (id, directory));
 
-    /// <summary>Most voters have said it, whichever configuration its log has by now: a move may be anywhere between two.</summary>
+    /// <summary>Gets whether a majority has reported in every configuration that the log may have during the current move.</summary>
     public bool MostHaveSaid
     {
         get
@@ -260,8 +260,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     }
 
     /// <summary>
-    /// Nobody can confirm anything in it any more. Where members come back without their data, a majority of what the catalogue knows is
-    /// not enough: the last one may have become the only voter meanwhile. Then all must have said it.
+    /// Gets whether the partition can no longer commit. If members returned without their data, a majority of the recorded configuration is
+    /// not enough, because the last member may have become the only voter. All must then have reported.
     /// </summary>
     public bool IsLeft
     {
@@ -313,10 +313,10 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         }
     }
 
-    /// <summary>It has something that <see cref="WriteLife"/> writes.</summary>
+    /// <summary>Gets whether any field that <see cref="WriteLife"/> writes differs from its default.</summary>
     internal bool HasLife => State != GroupState.Listed || Emptied.Count > 0 || Epoch != 0 || LastEpoch != 0;
 
-    /// <summary>It ends, and there is nobody any more who could say so.</summary>
+    /// <summary>Gets the partition as ended, with all members treated as having lost their data.</summary>
     public GroupPartition Abandoned => this with
     {
         State = GroupState.Leaving, Said = [],
@@ -334,7 +334,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     internal GroupPartition WithLife(ref ByteReader r) =>
         this with { State = (GroupState)r.Byte(), Emptied = r.Sized().ToArray(), Epoch = r.UInt32(), LastEpoch = r.UInt32() };
 
-    /// <summary>Null when the bytes are none.</summary>
+    /// <summary>Reads a partition, or returns null if the bytes are malformed.</summary>
     internal static GroupPartition? Read(ref ByteReader r)
     {
         int number = r.Int32();
@@ -357,7 +357,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         ClusterConfiguration.Decode(configuration) is { Members: [var member] } ? member : null;
 }
 
-/// <summary>A group as the catalogue has it.</summary>
+/// <summary>The catalog's record of a group: its settings, state and partitions.</summary>
 internal sealed record GroupRow
 {
     public const string CatalogueName = "groups";
@@ -368,12 +368,12 @@ internal sealed record GroupRow
     /// </summary>
     public const string AllWithHealth = "*";
 
-    /// <summary>The protocol whose partitions have a row of their own in the catalogue.</summary>
+    /// <summary>The protocol whose partitions each have a view row in the catalog.</summary>
     public const string PrimaryBackup = "primary-backup";
 
     private const string MultiPaxos = "multi-paxos";
 
-    /// <summary>It has no partitions: every member has all of it (src/Quorate.Primitives/Convergent).</summary>
+    /// <summary>The protocol without partitions, in which every member holds all data (src/Quorate.Primitives/Convergent).</summary>
     public const string Gossip = "gossip";
 
     /// <summary>The levels of <see cref="Storage"/>.</summary>
@@ -382,16 +382,16 @@ internal sealed record GroupRow
     /// <summary><see cref="CatalogueName"/> as UTF-8.</summary>
     public static ReadOnlySpan<byte> CatalogueKey => "groups"u8;
 
-    /// <summary>Partitions of one group, and slots between names and partitions.</summary>
+    /// <summary>The maximum number of partitions per group, and the number of hash slots that map names to partitions.</summary>
     public const int MostPartitions = 64, Slots = 1024;
 
     public const int MostNameBytes = 64;
 
-    /// <summary>Where nobody says something else.</summary>
+    /// <summary>The number of partitions of a group that does not specify one.</summary>
     public const int UsualPartitions = 8;
     public const string UsualProtocol = "raft";
 
-    /// <summary>Groups of a cluster, those that are wanted or leaving included: more than its members could serve.</summary>
+    /// <summary>The maximum number of groups, including wanted and leaving ones. It exceeds what a cluster can serve.</summary>
     public const int MostGroups = 1024;
 
     public const int MostReplicas = Limits.MaxVoters;
@@ -399,16 +399,16 @@ internal sealed record GroupRow
     /// <summary>The number of replicas of a group whose <see cref="Replicas"/> is 0, if the cluster has that many members.</summary>
     public const int DefaultReplicas = 3;
 
-    /// <summary>The group that every client has without asking: the root's own space.</summary>
+    /// <summary>The name of the group that always exists: the root partition's row store.</summary>
     public const string DefaultName = "default";
 
-    /// <summary>Of the row in which the catalogue has it: no part of its bytes, and 0 at clients.</summary>
+    /// <summary>Gets the version of the catalog row. It is not encoded, so it is 0 in clients.</summary>
     public long Version { get; init; }
 
     public required string Name { get; init; }
     public required GroupState State { get; init; }
 
-    /// <summary>As in settings.</summary>
+    /// <summary>Gets the protocol's name, as in the settings.</summary>
     public required string Protocol { get; init; }
     public required int PartitionCount { get; init; }
 
@@ -421,51 +421,51 @@ internal sealed record GroupRow
     /// <summary>Gets a value indicating whether the operator explicitly asked for one replica.</summary>
     public bool IsSingleCopyByRequest => Replicas == 1;
 
-    /// <summary>Where its members keep it (storage.md §5): where they keep everything else, or where less survives.</summary>
+    /// <summary>Gets the group's storage level (storage.md §5).</summary>
     public string Storage { get; init; } = Disk;
 
-    /// <summary>Its members may come back without it, and it begins anew when too many did (partitions.md §4.6).</summary>
+    /// <summary>Gets whether members can lose the data on restart. The group restarts empty if too many do (partitions.md §4.6).</summary>
     public bool IsForgetful => Storage != Disk;
 
     /// <summary>
-    /// Of primary-backup: a primary answers when its own disk has it, and what its backups lack when it dies is lost.
+    /// Gets whether a primary acknowledges writes without waiting for its backups. Unreplicated writes are lost if it fails.
     /// </summary>
     public bool IsAsynchronous { get; init; }
 
-    /// <summary>Its partitions' versions begin in this epoch: above all that an earlier group of this name has given out.</summary>
+    /// <summary>Gets the epoch in which its versions start. It is above every epoch of an earlier group with the same name.</summary>
     public required uint Epoch { get; init; }
 
-    /// <summary>Why it does not get on; empty when nothing is wrong.</summary>
+    /// <summary>Gets the reason why the group makes no progress, or an empty string.</summary>
     public string Trouble { get; init; } = "";
 
-    /// <summary>None while it is wanted.</summary>
+    /// <summary>Gets the partitions. There are none while the group is in the Wanted state.</summary>
     public IReadOnlyList<GroupPartition> Partitions { get; init; } = [];
 
-    /// <summary>Members that are to hold nothing of it, by an operator's word.</summary>
+    /// <summary>Gets the members that an operator has drained.</summary>
     public IReadOnlyList<byte> Drained { get; init; } = [];
 
-    /// <summary>It was deleted by force: nobody waits for members that are gone for good.</summary>
+    /// <summary>Gets whether the group was deleted by force, so that deletion does not wait for lost members.</summary>
     public bool IsForced { get; init; }
 
-    /// <summary>In which epoch the versions of this partition begin.</summary>
+    /// <summary>Gets the epoch in which a partition's versions start.</summary>
     public uint EpochOf(GroupPartition partition) => Math.Max(Epoch, partition.Epoch);
 
     /// <summary>
-    /// Epochs that a partition uses before its leader says so. Each change of leaders takes one; where an epoch is a ballot, with its
-    /// owner in the low byte, it takes 256. When all replicas are gone nobody can say how many there were. There are few to give away:
-    /// JSON's readers see versions exactly up to epoch 2^21.
+    /// Gets the number of epochs that a partition may use before its leader must report them, since the count is unknown once all replicas
+    /// are lost. A leader change takes one epoch, or 256 where the epoch is a ballot with its owner in the low byte. The number is small
+    /// because JSON readers represent versions exactly only up to epoch 2^21.
     /// </summary>
     public uint EpochsAhead => Protocol == MultiPaxos ? 65_536u : FewestEpochsAhead;
 
     /// <summary>The smallest value of <see cref="EpochsAhead"/>. A partition that replaces a lost one begins above this epoch.</summary>
     public const uint FewestEpochsAhead = 4_096;
 
-    /// <summary>No version of this partition is of a later epoch.</summary>
+    /// <summary>Gets an upper bound of the epochs of a partition's versions.</summary>
     public uint LastEpochOf(GroupPartition partition) => Math.Max(partition.LastEpoch, EpochOf(partition) + EpochsAhead);
 
     /// <summary>
-    /// Only members that have these hold it. A release without labels cannot read a row that has some: so they are written when all
-    /// members know them (partitions.md §8).
+    /// Gets the labels that a member needs in order to hold a replica. Older releases cannot read a row with labels, so they are written
+    /// only when all members support them (partitions.md §8).
     /// </summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 
@@ -483,7 +483,7 @@ internal sealed record GroupRow
         return r.Failed || labels is null ? null : wanted with { Labels = labels };
     }
 
-    /// <summary>What <see cref="GroupOperation.Create"/> says has labels behind everything else.</summary>
+    /// <summary>Determines whether the arguments of <see cref="GroupOperation.Create"/> end with labels.</summary>
     public static bool NamesLabels(ReadOnlySpan<byte> create)
     {
         var r = new ByteReader(create);
@@ -495,12 +495,12 @@ internal sealed record GroupRow
         return r.Ok && !r.AtEnd;
     }
 
-    /// <summary>An operator wants its replicas spread evenly.</summary>
+    /// <summary>Gets whether an operator has requested that the replicas be spread evenly.</summary>
     public bool Balances { get; init; }
 
     /// <summary>
-    /// Where a name lives: names with the same word before a colon are together (partitions.md §1). Clients, also in other languages,
-    /// compute the same: CRC-32C of the word as UTF-8, its upper ten bits.
+    /// Gets the hash slot of a name: the upper ten bits of the CRC-32C of its UTF-8 prefix before the first colon, or of the entire name.
+    /// Names with the same prefix therefore share a partition (partitions.md §1). All clients must compute the same value.
     /// </summary>
     public static int SlotOf(ReadOnlySpan<byte> name)
     {
@@ -508,7 +508,7 @@ internal sealed record GroupRow
         return (int)(Crc32C.Of(colon > 0 ? name[..colon] : name) >> 22);
     }
 
-    /// <summary>Which of a group's partitions has a slot, counted from 0.</summary>
+    /// <summary>Gets the zero-based index of the partition that owns a slot.</summary>
     public static int PartitionOf(int slot, int partitions) => slot * partitions / Slots;
 
     public byte[] Encode()
@@ -536,7 +536,7 @@ internal sealed record GroupRow
         return w.Written.ToArray();
     }
 
-    /// <summary>Null when the bytes are none.</summary>
+    /// <summary>Decodes a row, or returns null if the bytes are malformed.</summary>
     public static GroupRow? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

@@ -1,51 +1,49 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// Messages between clients: asked like a primitive whose name is the topic, by <see cref="ClientFrame.Ask"/> with zxid 0. The member
-/// passes them on, and nothing of it is in the log: the zxid of its answers is 0. A release that does not know the kind answers
-/// <see cref="AnswerCode.Invalid"/>. To whom: 0 anybody of the topic, below 256 somebody at that member, else that client
-/// (<see cref="PeerLine.Id"/>).
+/// Operations for messages between clients. They are sent as <see cref="ClientFrame.Ask"/> with zxid 0 and the topic as the name. Members
+/// forward them without logging, so answers have zxid 0, and older releases answer <see cref="AnswerCode.Invalid"/>. A recipient of 0 means
+/// any subscriber, one below 256 any subscriber at that member, and any other value one client (<see cref="PeerLine.Id"/>).
 /// </summary>
 internal enum MessageOperation : byte
 {
-    /// <summary>To all subscribers: the message. Answer when the member has passed it on: Done.</summary>
+    /// <summary>Sends to all subscribers. The argument is the message. Answer: Done, once the member has forwarded it.</summary>
     Publish = 1,
 
-    /// <summary>To one subscriber: UInt64 to whom; then the message. Answer: Done, Byte <see cref="MessageEnd"/>.</summary>
+    /// <summary>Sends to one subscriber. UInt64 recipient; the message. Answer: Done, Byte <see cref="MessageEnd"/>.</summary>
     Send = 2,
 
     /// <summary>
-    /// To one who answers: UInt64 to whom; Int32 milliseconds to wait; then the request. Answer: Done, Byte <see cref="MessageEnd"/>; then
-    /// the reply, or as UTF-8 why there is none.
+    /// Sends a request to one responder. UInt64 recipient; Int32 timeout in milliseconds; the request. Answer: Done, Byte
+    /// <see cref="MessageEnd"/>; the reply, or a UTF-8 reason why there is none.
     /// </summary>
     Ask = 3,
 
     /// <summary>
-    /// Of one who answers: UInt64 the request's ticket; Byte <see cref="MessageEnd.Taken"/> or <see cref="MessageEnd.Failed"/>; then as
-    /// in <see cref="Ask"/>. Answer: Done.
+    /// Replies to a request. UInt64 ticket of the request; Byte <see cref="MessageEnd.Taken"/> or <see cref="MessageEnd.Failed"/>; the
+    /// reply or the reason. Answer: Done.
     /// </summary>
     Reply = 4,
 
     /// <summary>
-    /// UInt64 a number that the client gives to this subscription; Byte <see cref="TopicRole"/>; Bool whether it begins: then the answer
-    /// is empty, and comes when the other members know of it; Int32 how many messages are wanted at most. Else the answer comes when there
-    /// is a message. A member that does not know the subscription begins it.
-    /// Answer: Done, Int32 a count, and so often Int64 how many were lost before this one; Int64 milliseconds of its time; UInt64 the
-    /// ticket of a request, or 0; <see cref="MessageName"/>; Sized the message.
+    /// Receives messages, and creates the subscription if the member does not know it. UInt64 subscription number chosen by the client;
+    /// Byte <see cref="TopicRole"/>; Bool whether this is the first call, which returns no messages and completes once the other members
+    /// know the subscription; Int32 maximum count. Later calls wait for a message. Answer: Done, Int32 count; for each message, Int64
+    /// number lost before it, Int64 time in milliseconds, UInt64 ticket of a request or 0, <see cref="MessageName"/> and Sized message.
     /// </summary>
     Take = 5,
 
-    /// <summary>UInt64 the subscription's number: it ends. Answer: Done.</summary>
+    /// <summary>Ends a subscription. UInt64 subscription number. Answer: Done.</summary>
     Leave = 6,
 }
 
 /// <summary>
-/// Names a message that goes to all members. They have those of one source in their order, and some have them later: whoever goes from one
-/// member to another passes over what he knows by the last name of that source.
+/// Identifies a broadcast message. Members receive the messages of one source in order, but at different times, so a client that switches
+/// members uses the last id of each source to skip duplicates.
 /// </summary>
-/// <param name="Source">Its member; 0: the message goes to one place only, and needs no name.</param>
-/// <param name="Life">In which of its lives.</param>
-/// <param name="Number">Rises in one life.</param>
+/// <param name="Source">The originating member, or 0 for a message with a single recipient, which needs no id.</param>
+/// <param name="Life">The incarnation of that member.</param>
+/// <param name="Number">A number that increases within the incarnation.</param>
 internal readonly record struct MessageName(byte Source, ulong Life, long Number)
 {
     public void Write(ByteWriter into)
@@ -58,50 +56,51 @@ internal readonly record struct MessageName(byte Source, ulong Life, long Number
     public static MessageName Read(ref ByteReader r) => new(r.Byte(), r.UInt64(), r.Int64());
 }
 
-/// <summary>What a client is to a topic.</summary>
+/// <summary>The role of a client on a topic.</summary>
 internal enum TopicRole : byte
 {
-    /// <summary>It hears what is published and sent.</summary>
+    /// <summary>The client receives published and sent messages.</summary>
     Subscriber = 1,
 
-    /// <summary>It answers questions.</summary>
+    /// <summary>The client responds to requests.</summary>
     Answerer = 2,
 }
 
-/// <summary>What became of a message to one.</summary>
+/// <summary>The outcome of a message to a single recipient.</summary>
 internal enum MessageEnd : byte
 {
-    /// <summary>It was put into the queue of one who is there; a question was answered.</summary>
+    /// <summary>The message was queued for a recipient, or the request was answered.</summary>
     Taken = 0,
 
-    /// <summary>Nobody is there, and nobody got it.</summary>
+    /// <summary>There is no recipient, and the message was not delivered.</summary>
     Nobody = 1,
 
-    /// <summary>Whoever had it is gone, and had not answered.</summary>
+    /// <summary>The recipient disconnected before it replied.</summary>
     Gone = 2,
 
-    /// <summary>The time is over.</summary>
+    /// <summary>The request timed out.</summary>
     Late = 3,
 
-    /// <summary>Whoever answers could not; the reason follows.</summary>
+    /// <summary>The responder failed. The reason follows.</summary>
     Failed = 4,
 
-    /// <summary>Its queue was full, and it was dropped unread.</summary>
+    /// <summary>The recipient's queue was full, so the message was dropped.</summary>
     Crowded = 5,
 }
 
+/// <summary>The limits of messages between clients.</summary>
 internal static class MessageLimits
 {
-    /// <summary>Of the primitive that there is not; its kind is in no log.</summary>
+    /// <summary>The pseudo-kind of message requests. It never appears in a log.</summary>
     public const PrimitiveKind Kind = (PrimitiveKind)251;
 
-    /// <summary>The largest message. It shares its way with heartbeats.</summary>
+    /// <summary>The maximum size of a message. It is small because messages share links with heartbeats.</summary>
     public const int MostBytes = 256 * 1024;
 
-    /// <summary>What one client may have on its way to the member before its next message waits: so much, or one message.</summary>
+    /// <summary>The bytes that a client may have in flight before its next message waits. One message is always allowed.</summary>
     public const int AheadBytes = 64 * 1024;
 
-    /// <summary>The same of questions whose replies are open.</summary>
+    /// <summary>The corresponding limit for requests that await a reply.</summary>
     public const int OpenBytes = 1024 * 1024;
     public const int OpenQuestions = 1024;
 }

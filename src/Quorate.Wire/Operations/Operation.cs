@@ -19,6 +19,7 @@ internal enum RequestPath : byte
     Http,
 }
 
+/// <summary>The HTTP methods, which serve as the operation codes of HTTP routes.</summary>
 internal enum HttpVerb : byte
 {
     Get = 1,
@@ -72,6 +73,7 @@ internal enum RoomNeed : byte
     Data,
 }
 
+/// <summary>Describes the arguments of an operation, and the checks that apply to it.</summary>
 [Flags]
 internal enum OperationTraits : ushort
 {
@@ -89,7 +91,7 @@ internal enum OperationTraits : ushort
     /// <summary>It carries <see cref="TransactionPart"/>s, each of which needs its own permission and space.</summary>
     HasParts = 8,
 
-    /// <summary>The arguments begin with a group's name, which permissions and the audit log use in place of the catalogue's.</summary>
+    /// <summary>The arguments begin with a group's name, which permissions and the audit log use instead of the catalog's.</summary>
     NamesGroup = 16,
 
     /// <summary>Its parts only name the rows that the transaction will read or write, so either permission is enough.</summary>

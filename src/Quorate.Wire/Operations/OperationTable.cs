@@ -3,8 +3,8 @@ using static Quorate.Wire.OperationTraits;
 namespace Quorate.Wire;
 
 /// <summary>
-/// Lists every request that a typed, message, gossip or HTTP client can send, with the permission and the space that it needs
-/// (docs/design/access.md). A member refuses a request that has no row, so a new operation starts here.
+/// Lists every request that a typed, message, gossip or HTTP client can send, with the permission and the capacity that it needs
+/// (docs/design/access.md). A member refuses a request that has no row. README.md describes how to add an operation.
 /// </summary>
 internal static class OperationTable
 {
@@ -24,7 +24,7 @@ internal static class OperationTable
     /// <returns>The row, or <see langword="null"/> if this release has no such operation.</returns>
     public static Operation? Find(RequestPath path, PrimitiveKind kind, byte code) => s_index[SlotOf(path, kind)]?[code];
 
-    /// <summary>Gets the word for a kind of primitive that audit lines and refusals use.</summary>
+    /// <summary>Gets the name of a kind of primitive in audit lines and refusals.</summary>
     public static string NameOf(PrimitiveKind kind) =>
         kind == MessageLimits.Kind ? "topic" : kind == PeerLine.Kind ? "peers" : kind.ToString().ToLowerInvariant();
 
@@ -151,7 +151,7 @@ internal static class OperationTable
             Watch(Permission.Read);
         }
 
-        /// <summary>Every client may read the catalogue, because it needs it to find the partition of a name.</summary>
+        /// <summary>Every client may read the catalog, because it needs it to find the partition of a name.</summary>
         private void Groups()
         {
             Command((byte)GroupOperation.Create, "create", Permission.Manage, RoomNeed.Data, NamesGroup);

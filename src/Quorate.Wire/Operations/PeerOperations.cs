@@ -1,22 +1,20 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// Who is there (src/Quorate.Protocols/Gossip): asked like a primitive, by <see cref="ClientFrame.Ask"/>. The member answers by itself, and
-/// nothing of it is in the log: the zxid of its answers is 0. A release that does not know the kind answers
-/// <see cref="AnswerCode.Invalid"/>.
+/// Operations on the membership list (src/Quorate.Protocols/Gossip), sent as <see cref="ClientFrame.Ask"/>. The member answers locally, so
+/// answers have zxid 0. Older releases answer <see cref="AnswerCode.Invalid"/>.
 /// </summary>
 internal enum PeerOperation : byte
 {
     /// <summary>
-    /// The client says what it is: UInt64 the number that it drew when it started; UInt32 how many connections it has had, with this one;
-    /// Text name, Text version, Text labels; Byte load. Answer: Done.
+    /// Announces the client. UInt64 random id chosen at its start; UInt32 number of its connections so far, including this one; Text name;
+    /// Text version; Text labels; Byte load. Answer: Done.
     /// </summary>
     Say = 1,
 
     /// <summary>
-    /// UInt64 the table, Int64 its version: what was told last, or 0 and 0. Answered at once when there is something newer, else when there
-    /// is. Answer: Done, UInt64 table, Int64 version, Bool whether everybody follows (else only who changed), Int32 a count, and so often
-    /// what <see cref="PeerLine"/> writes.
+    /// Waits for a newer list. UInt64 table and Int64 version of the last answer, or zeros. Answer: Done, UInt64 table, Int64 version, Bool
+    /// whether the list is complete or contains only changes, Int32 count; each <see cref="PeerLine"/>.
     /// </summary>
     Watch = 2,
 
@@ -27,20 +25,20 @@ internal enum PeerOperation : byte
     Addresses = 3,
 }
 
-/// <summary>What is told of one peer.</summary>
-/// <param name="Id">A member's number, or what a client drew.</param>
-/// <param name="State">1 here, 2 suspected, 3 dead, 4 left.</param>
-/// <param name="IsMember">Else a client.</param>
-/// <param name="Load">0 to 255.</param>
-/// <param name="Speaker">A member itself; for a client the member that it is connected to.</param>
-/// <param name="Name">For people.</param>
-/// <param name="Address">Where it is.</param>
-/// <param name="Version">Of its software.</param>
-/// <param name="Labels">zone=a, and others.</param>
+/// <summary>One member or client in the membership list.</summary>
+/// <param name="Id">The member's id, or the client's random id.</param>
+/// <param name="State">1 for alive, 2 for suspected, 3 for dead, 4 for left.</param>
+/// <param name="IsMember">Whether it is a member rather than a client.</param>
+/// <param name="Load">Its reported load, from 0 to 255.</param>
+/// <param name="Speaker">The member itself, or the member to which the client is connected.</param>
+/// <param name="Name">Its display name.</param>
+/// <param name="Address">Its network address.</param>
+/// <param name="Version">Its software version.</param>
+/// <param name="Labels">Its labels, such as zone=a.</param>
 internal sealed record PeerLine(
     ulong Id, byte State, bool IsMember, byte Load, ulong Speaker, string Name, string Address, string Version, string Labels)
 {
-    /// <summary>Of the primitive that there is not; its kind is in no log.</summary>
+    /// <summary>The pseudo-kind of membership requests. It never appears in a log.</summary>
     public const PrimitiveKind Kind = (PrimitiveKind)250;
 
     public const byte Here = 1, Suspected = 2, Dead = 3, Left = 4;
@@ -49,7 +47,7 @@ internal sealed record PeerLine(
 
     public bool IsThere => State <= Suspected;
 
-    /// <summary>Each primitive has a name.</summary>
+    /// <summary>Gets the primitive name that membership requests carry.</summary>
     public static ReadOnlySpan<byte> AskedAs => "peers"u8;
 
     public void Write(ByteWriter into)
@@ -65,7 +63,7 @@ internal sealed record PeerLine(
         into.Text(Labels);
     }
 
-    /// <summary>Null: they cannot be read.</summary>
+    /// <summary>Reads a list of peers, or returns null if it is malformed.</summary>
     public static PeerLine[]? ReadAll(ref ByteReader r)
     {
         var lines = new PeerLine[r.Count(LeastBytes)];

@@ -1,58 +1,59 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// Operations on work queues. A taker is named by its session and the number of its Take, as who stands in a line is, so that it can give
-/// up before the answer came. An item is named by its id, and whoever works on it by the token with which it was given out.
-/// All but Leave begin with a <see cref="FenceMark"/>.
+/// Operations on queues and work queues. Like a lock's waiter, a taker is identified by its session and the number of its Take command, so
+/// it can give up before the answer arrives. An item is identified by its id, and its worker by the token issued with it. All operations
+/// except Leave start with a <see cref="FenceMark"/>.
 /// </summary>
 internal enum QueueOperation : byte
 {
     /// <summary>
-    /// <see cref="TakeTerms"/>. Answer: Done, Int64 token (0: it waits), Sized key of its row, to be watched; with a token also what
-    /// <see cref="TakenItem"/> has behind it.
+    /// Takes an item, or waits for one. <see cref="TakeTerms"/>. Answer: Done, Int64 token (0 while waiting), Sized key of the row to
+    /// watch; with a token, the remaining fields of <see cref="TakenItem"/> follow.
     /// </summary>
     Take = LineOperation.Join,
 
     /// <summary>
-    /// Int64 number of the Take; Bool whether the work failed. If not, the item was never taken. Answer: Done, or NotHeld. From
-    /// <see cref="RulesLevel.V2"/> on, Done for a Put is followed by a Bool: whether its item had been added.
+    /// Stops waiting, or returns an item. Int64 number of the Take; Bool whether the work failed (otherwise the attempt is not counted).
+    /// Answer: Done, or NotHeld. From <see cref="RulesLevel.V2"/> on, Done for a Put is followed by a Bool: whether its item had been
+    /// added.
     /// </summary>
     Leave = LineOperation.Leave,
 
     /// <summary>As <see cref="DataOperation.Mark"/>.</summary>
     Mark = DataOperation.Mark,
 
-    /// <summary>Byte <see cref="QueuePart"/>; Int64 milliseconds until it can be taken; Sized value. Answer: Done, Int64 id.</summary>
+    /// <summary>Adds an item. Byte <see cref="QueuePart"/>; Int64 delay in milliseconds; Sized value. Answer: Done, Int64 id.</summary>
     Add = 6,
 
     /// <summary>
-    /// Int64 id; Int64 token. The item is done and gone. That counts also when the session under which it was taken is over, as long as
-    /// nobody else got it. Answer: Done, or No: somebody else did, or it is gone.
+    /// Completes and removes an item. Int64 id; Int64 token. It succeeds even after the taking session has ended, unless another worker has
+    /// received the item. Answer: Done, or No if the item was reassigned or is gone.
     /// </summary>
     Complete = 7,
 
     /// <summary>
-    /// Int64 id; Int64 token; Int64 milliseconds. It is tried again after so long. A dead letter goes back into its queue, as if it was
-    /// new. Answer: Done, or No: it is not held under this token any more.
+    /// Schedules another attempt. Int64 id; Int64 token; Int64 delay in milliseconds. A dead letter returns to its queue as a new item.
+    /// Answer: Done, or No if the item is no longer held under this token.
     /// </summary>
     Retry = 8,
 
-    /// <summary>Int64 id; Int64 token. The time for which it may be held begins anew. Answer as for Retry.</summary>
+    /// <summary>Restarts the time for which an item may be held. Int64 id; Int64 token. Answer as for Retry.</summary>
     Extend = 9,
 
     /// <summary>
-    /// Byte <see cref="QueuePart"/>. Removes items, whoever works on them. Answer: Done, Int64 how many; whoever wants all gone repeats it
+    /// Removes items, including those in progress. Byte <see cref="QueuePart"/>. Answer: Done, Int64 number removed. The client repeats it
     /// until that is 0.
     /// </summary>
     Clear = 10,
 
     /// <summary>
-    /// Int32 capacity; Sized value. Adds an item that can be taken at once, or waits while the queue has so many. Answer: Done, Int64 token
-    /// (0: it waits), Sized key of its row, to be watched: it begins with the token, as a taker's does. There is a row only if it waited.
+    /// Adds an item, or waits while the queue is full. Int32 capacity; Sized value. Answer: Done, Int64 token (0 while waiting), Sized key
+    /// of the row to watch. That row exists only if the call waits, and starts with the token like a taker's row.
     /// </summary>
     Put = 11,
 
-    /// <summary>From here on operations are reads.</summary>
+    /// <summary>The lowest code of a read operation.</summary>
     FirstRead = 128,
 
     /// <summary>Byte <see cref="QueuePart"/>. Answer: Done, Int64 how many items are not completed.</summary>
@@ -62,7 +63,7 @@ internal enum QueueOperation : byte
     Get = 129,
 }
 
-/// <summary>Each part has items and takers of its own.</summary>
+/// <summary>The parts of a queue. Each has its own items and waiters.</summary>
 internal enum QueuePart : byte
 {
     Items = 0,
@@ -70,15 +71,17 @@ internal enum QueuePart : byte
     /// <summary>Items whose work failed too often. They can be taken as well.</summary>
     DeadLetters = 1,
 
-    /// <summary>No items, but who waits to add one.</summary>
+    /// <summary>The producers that wait for capacity. This part has no items.</summary>
     Room = 2,
 }
 
-/// <summary>What holds while a taker works on an item. Members must know it, for the taker may be gone when it counts.</summary>
-/// <param name="Part">From which it takes.</param>
-/// <param name="LifeMillis">After so long the item is taken from it; 0: never.</param>
-/// <param name="MaxAttempts">After so many it becomes a dead letter.</param>
-/// <param name="RetryMillis">Until the second attempt; twice as long until each further one.</param>
+/// <summary>
+/// The terms under which a worker holds an item. Members store them, because the worker may have failed by the time they apply.
+/// </summary>
+/// <param name="Part">The part to take from.</param>
+/// <param name="LifeMillis">The time after which the item is revoked, or 0 for no limit.</param>
+/// <param name="MaxAttempts">The number of attempts after which the item becomes a dead letter.</param>
+/// <param name="RetryMillis">The delay before the second attempt. It doubles with each further attempt.</param>
 internal readonly record struct TakeTerms(QueuePart Part, long LifeMillis, int MaxAttempts, long RetryMillis)
 {
     public void Write(ByteWriter into)
@@ -92,7 +95,7 @@ internal readonly record struct TakeTerms(QueuePart Part, long LifeMillis, int M
     public static TakeTerms Read(scoped ref ByteReader r) => new((QueuePart)r.Byte(), r.Int64(), r.Int32(), r.Int64());
 }
 
-/// <summary>The value of a taker's row: what its client watches.</summary>
+/// <summary>The value of a taker's row, which its client watches.</summary>
 internal readonly ref struct TakenItem
 {
     /// <summary>The version at which it got its item; 0 while it waits.</summary>
@@ -100,10 +103,10 @@ internal readonly ref struct TakenItem
 
     public long Id { get; init; }
 
-    /// <summary>1 at first.</summary>
+    /// <summary>Gets the number of this attempt, starting at 1.</summary>
     public int Attempt { get; init; }
 
-    /// <summary>False: the value is large, and to be read by <see cref="QueueOperation.Get"/>.</summary>
+    /// <summary>Gets whether the value is included. A large value must be read with <see cref="QueueOperation.Get"/>.</summary>
     public bool HasValue { get; init; }
 
     public ReadOnlySpan<byte> Value { get; init; }
@@ -121,33 +124,33 @@ internal readonly ref struct TakenItem
 
     public static TakenItem Read(scoped ref ByteReader r) => ReadBehind(r.Int64(), ref r);
 
-    /// <summary>The same where the token was read already.</summary>
+    /// <summary>Reads the fields that follow the token.</summary>
     public static TakenItem ReadBehind(long token, scoped ref ByteReader r) => new()
     {
         Token = token, Id = r.Int64(), Attempt = r.Int32(), HasValue = r.Bool(), Value = r.Sized(), Terms = TakeTerms.Read(ref r),
     };
 }
 
-/// <summary>Operations on barriers. Who arrives is named as who stands in a line is.</summary>
+/// <summary>Operations on barriers. A participant is identified by its session and the number of its Arrive command.</summary>
 internal enum BarrierOperation : byte
 {
     /// <summary>
-    /// Int32 participants. Answer: Done, Int64 0, Sized key of its row, to be watched. The row's value is an Int64: 0 while it waits, then
-    /// the number of the phase, which is the same for all that go on together and greater than any before.
+    /// Arrives at the barrier. Int32 participants. Answer: Done, Int64 0, Sized key of the row to watch. The row holds an Int64: 0 while
+    /// waiting, then the phase number, which is equal for all participants of a phase and increases with each phase.
     /// </summary>
     Arrive = LineOperation.Join,
 
-    /// <summary>Int64 number of the Arrive. Who waits no longer is not counted. Answer: Done, or NotHeld.</summary>
+    /// <summary>Withdraws a participant, which then no longer counts. Int64 number of the Arrive. Answer: Done, or NotHeld.</summary>
     Leave = LineOperation.Leave,
 }
 
-/// <summary>Logs and topics have all that data has (<see cref="DataOperation"/>), and one more.</summary>
+/// <summary>The operation that logs and topics support in addition to <see cref="DataOperation"/>.</summary>
 internal enum RecordOperation : byte
 {
     /// <summary>
-    /// After the mark: Sized value. Answer: Done, Int64 its position, from 1 on without holes. A log's records are rows: Byte 1 and the
-    /// position, big-endian, with Int64 log time in milliseconds since 1970 and the value behind it; the row with the key 0 has the last
-    /// position. A topic has one row, with an empty key: Int64 position, Int64 time, and the value behind it. Who follows it hears of each.
+    /// Appends a record. After the fence mark: Sized value. Answer: Done, Int64 position, counted from 1 without gaps. A log stores each
+    /// record under Byte 1 and its big-endian position, as Int64 log time in Unix milliseconds and the value; key 0 holds the last
+    /// position. A topic has one row under the empty key (Int64 position, Int64 time, value), whose followers receive every record.
     /// </summary>
     Append = 6,
 }

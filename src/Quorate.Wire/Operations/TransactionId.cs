@@ -1,8 +1,8 @@
 namespace Quorate.Wire;
 
-/// <summary>A transaction that spans partitions.</summary>
-/// <param name="Session">Identifies the one session of the root that may decide it, as Begin returned it.</param>
-/// <param name="Number">Unique in that session.</param>
+/// <summary>Identifies a transaction that spans partitions.</summary>
+/// <param name="Session">The only root session that may decide it, as returned by Begin.</param>
+/// <param name="Number">A number that is unique within that session.</param>
 internal readonly record struct TransactionId(long Session, long Number)
 {
     public void Write(ByteWriter into)

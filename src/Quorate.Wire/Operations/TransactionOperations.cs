@@ -1,62 +1,62 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// What happens together to several primitives. A transaction is a command of the kind <see cref="PrimitiveKind.Transaction"/> whose name
-/// is that of one of them, or <see cref="TransactionLog"/>.
+/// Operations that change several primitives atomically. They have the kind <see cref="PrimitiveKind.Transaction"/>, and the name of one of
+/// those primitives or of the <see cref="TransactionLog"/>.
 /// </summary>
 internal enum TransactionOperation : byte
 {
     /// <summary>
-    /// Int32 a count, and so often a <see cref="TransactionPart"/>. Each part sees what those before it have changed: so whoever says what
-    /// it has read says that first. Answer: Done: all of them. No: Int32 the first part that could not be done, Byte its answer's
-    /// <see cref="AnswerCode"/>; then nothing was. A transaction that has reserved rows appends Int64 its ticket. A part whose row an older
-    /// transaction has reserved ends with <see cref="AnswerCode.Busy"/>.
+    /// Runs a transaction in one partition. Int32 count; each <see cref="TransactionPart"/>; Int64 ticket if it has reserved rows. Each
+    /// part sees the changes of earlier parts, so checks of what was read must come first. Answer: Done; or No, Int32 index of the first
+    /// failed part and Byte its <see cref="AnswerCode"/>, and nothing changes. A part whose row an older transaction has reserved fails
+    /// with <see cref="AnswerCode.Busy"/>.
     /// </summary>
     Run = 1,
 
-    // One that spans partitions has an id, prepares in each of them but the root, and is decided in the root (transactions.md §2).
+    // A cross-partition transaction prepares in each partition except the root, and is decided in the root (transactions.md §2).
 
     /// <summary>
-    /// In a partition. <see cref="TransactionId"/>; Bool whether it waits for others that have its rows; then as for Run. Nothing happens
-    /// yet, and until Finish nobody changes what it has read, nor reads what it will change. Answer: as for Run; a part that another
-    /// transaction has in hand ends with <see cref="AnswerCode.Busy"/>.
+    /// Prepares in one partition. <see cref="TransactionId"/>; Bool whether to wait for locked rows; then as for Run. Until Finish, the
+    /// rows that it read cannot be changed, and the rows that it will change cannot be read. Answer: as for Run. A part that another
+    /// transaction has locked fails with <see cref="AnswerCode.Busy"/>.
     /// </summary>
     Prepare = 2,
 
     /// <summary>
-    /// Of the session that prepared it. <see cref="TransactionId"/>; Bool whether it happens. Answer: Done, also when it is over already;
-    /// No when another session prepared it, or when it needs more than one log entry: then the members will finish it.
+    /// Commits or aborts, from the preparing session. <see cref="TransactionId"/>; Bool commit. Answer: Done, also if it has already
+    /// finished; No if another session prepared it, or if it needs more than one log entry, in which case the members finish it.
     /// </summary>
     Finish = 3,
 
-    /// <summary>Of whoever leads the partition, with what the root has decided. As for Finish.</summary>
+    /// <summary>From the partition's leader: applies the root's decision. The fields are those of Finish.</summary>
     Resolve = 4,
 
-    /// <summary>In the root: this session will decide transactions. No arguments. Answer: Done, Int64 its decider.</summary>
+    /// <summary>Registers this root session as a decider. No arguments. Answer: Done, Int64 decider id.</summary>
     Begin = 5,
 
     /// <summary>
-    /// In the root. <see cref="TransactionId"/>; Bool whether somebody may ask for its outcome although it was heard; Int32 a count, and so
-    /// often Int32 a partition that has prepared; then as for Run, with no part at least: what happens in the root. Answer: Done: it
-    /// happens, everywhere. No: as for Run; the part is -1 when it was aborted before, or when one of the partitions is gone.
+    /// Decides in the root. <see cref="TransactionId"/>; Bool whether its outcome may still be queried after the client has received it;
+    /// Int32 count; each prepared Int32 partition; then zero or more parts for the root, as for Run. Answer: Done if it commits everywhere;
+    /// No as for Run, with part -1 if it was already aborted or one of the partitions is gone.
     /// </summary>
     Decide = 6,
 
     /// <summary>
-    /// In the root, of the session that decided. Int32 a count, and so often <see cref="TransactionId"/>: all their partitions have
-    /// finished, and their client has heard it. Answer: Done.
+    /// From the deciding session: reports that all partitions have finished and the client knows the outcome. Int32 count; each
+    /// <see cref="TransactionId"/>. Answer: Done.
     /// </summary>
     Settle = 7,
 
     /// <summary>
-    /// In the root. <see cref="TransactionId"/>; maybe Int64 a version of the root from before its decision. Answer: Done: it happens. No,
-    /// Bool false: it never does. No, Bool true: it is too long ago to tell; said only where that version stands. After a No whoever wants
-    /// to decide it is refused.
+    /// Queries the outcome in the root. <see cref="TransactionId"/>; optionally Int64 a root version from before the decision. Answer: Done
+    /// if it committed; No and Bool false if it never will; No and Bool true if it is too old to tell, which requires that version. After
+    /// No, attempts to decide it are refused.
     /// </summary>
     Ask = 8,
 
     /// <summary>
-    /// In the root, of whoever leads a partition: it has finished. <see cref="TransactionId"/>; Int32 partition. Answer: Done.
+    /// From a partition's leader to the root: the partition has finished. <see cref="TransactionId"/>; Int32 partition. Answer: Done.
     /// </summary>
     Finished = 9,
 
@@ -72,8 +72,8 @@ internal enum TransactionOperation : byte
 }
 
 /// <summary>
-/// A command to one primitive: <see cref="DataOperation.Change"/> of whatever has it, or <see cref="QueueOperation.Add"/> of a work queue,
-/// which takes one item a transaction.
+/// One command within a transaction: a <see cref="DataOperation.Change"/>, or a <see cref="QueueOperation.Add"/> on a work queue. A
+/// transaction can add one item to each work queue.
 /// </summary>
 internal readonly ref struct TransactionPart
 {
@@ -81,7 +81,7 @@ internal readonly ref struct TransactionPart
     public ReadOnlySpan<byte> Name { get; init; }
     public byte Operation { get; init; }
 
-    /// <summary>As the operation has them alone, the <see cref="FenceMark"/> first.</summary>
+    /// <summary>Gets the arguments as they would be outside a transaction, starting with the <see cref="FenceMark"/>.</summary>
     public ReadOnlySpan<byte> Arguments { get; init; }
 
     public void Write(ByteWriter into)
@@ -92,7 +92,7 @@ internal readonly ref struct TransactionPart
         into.Sized(Arguments);
     }
 
-    /// <summary>Of a command that has parts: what reads their count, and then them. Of another one: a count of 0.</summary>
+    /// <summary>Returns a reader positioned at the command's count of parts. For a command without parts, the count is 0.</summary>
     public static ByteReader FirstOf(in SpaceRequest command)
     {
         var r = new ByteReader(command.Arguments);
@@ -120,10 +120,10 @@ internal readonly ref struct TransactionPart
     };
 }
 
-/// <summary>A transaction that happens, and a partition that has not finished it.</summary>
+/// <summary>A committed transaction, and one partition that has not finished it.</summary>
 internal readonly record struct Decided(TransactionId Id, int Partition);
 
-/// <summary>Where the root keeps what was decided of transactions that span partitions.</summary>
+/// <summary>The primitive in which the root stores the decisions of cross-partition transactions.</summary>
 internal static class TransactionLog
 {
     public const string Name = "transactions";

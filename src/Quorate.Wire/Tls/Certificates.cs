@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Quorate.Wire.Tls;
 
 /// <summary>
-/// The certificate in use, read again when its files change. Whoever shakes hands takes <see cref="Present"/>; a file that cannot be used
-/// leaves the one before in its place.
+/// Holds the current TLS identity, and reloads it when its files change. Handshakes use <see cref="Present"/>. If the new files cannot be
+/// used, the previous identity stays in use.
 /// </summary>
 internal sealed class Certificates
 {
@@ -14,22 +14,23 @@ internal sealed class Certificates
     private string _read, _seen, _reported = "";
     private volatile TlsIdentity _present;
 
-    /// <summary>Throws <see cref="TlsException"/> with one clear line.</summary>
-    /// <param name="files">They.</param>
-    /// <param name="note">A level (1 information, 2 warning) and a line.</param>
+    /// <summary>Loads the files.</summary>
+    /// <param name="files">The certificate, key and CA files.</param>
+    /// <param name="note">Receives a level (1 for information, 2 for warning) and a log line.</param>
+    /// <exception cref="TlsException">A file cannot be used.</exception>
     public Certificates(TlsFiles files, Action<int, string> note)
     {
         (_files, _note) = (files, note);
         _read = _seen = Stamps();
         _present = TlsIdentity.Read(files);
-        if (Expired(_present) is { } late) note(2, $"{files.Certificate}: {late}: whoever connects will refuse it");
+        if (Expired(_present) is { } late) note(2, $"{files.Certificate}: {late}: peers and clients will reject it");
     }
 
     public TlsIdentity Present => _present;
 
     /// <summary>
-    /// Now and then, on any thread but the strand. Files are read when they have not changed since the last look: certificate and key are
-    /// seldom written in the same moment.
+    /// Reloads changed files once they have been stable since the previous call, because certificate and key are rarely written at the same
+    /// instant. Call it periodically, outside the event loop.
     /// </summary>
     public void Look()
     {
@@ -58,13 +59,13 @@ internal sealed class Certificates
             var next = TlsIdentity.Read(_files);
             if (Expired(next) is { } late) throw new TlsException($"{_files.Certificate}: {late}");
             (_present, _read) = (next, stamps);
-            _note(1, "the certificates were read again" + (next.Own is { } own
+            _note(1, "the certificates were reloaded" + (next.Own is { } own
                 ? string.Create(CultureInfo.InvariantCulture, $": {own.Subject}, valid until {own.NotAfter.ToUniversalTime():yyyy-MM-dd}")
                     : ""));
         }
         catch (TlsException no)
         {
-            if (_reported != stamps) _note(2, $"a new certificate cannot be used, and the one before stays in use: {no.Message}");
+            if (_reported != stamps) _note(2, $"a new certificate cannot be used, so the previous one stays in use: {no.Message}");
             _reported = stamps;
         }
     }
@@ -72,7 +73,9 @@ internal sealed class Certificates
     private static string? Expired(TlsIdentity identity) => identity.Own is { } own && own.NotAfter < DateTime.Now
         ? string.Create(CultureInfo.InvariantCulture, $"this certificate expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd}") : null;
 
-    /// <summary>Of the files behind links, too: orchestrators replace a link.</summary>
+    /// <summary>
+    /// Describes the state of the files. It follows symbolic links, because orchestrators rotate certificates by replacing a link.
+    /// </summary>
     private string Stamps() => string.Join('|', _files.Paths.Select(Stamp));
 
     private static string Stamp(string path)

@@ -3,17 +3,16 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Wire.Tls;
 
 /// <summary>
-/// A TLS connection that works on tasks: they encrypt, decrypt and wait for the socket. The thread that serves only copies plain bytes in
-/// and out, and never waits. Two pipes stand between them; each takes <see cref="Room"/> bytes, so a slow end holds the other one back.
+/// Gives the event loop nonblocking access to a TLS stream. Background tasks encrypt, decrypt and wait for the socket, while the event loop
+/// only copies plaintext through two pipes. Each pipe holds <see cref="Room"/> bytes, which provides backpressure.
 /// </summary>
 internal sealed class SecureStream
 {
-    /// <summary>What a call says beside a number of bytes.</summary>
+    /// <summary>The results that Read and Write can return instead of a byte count.</summary>
     public const int WouldBlock = -1, Failed = -2;
 
     private const int Room = 128 * 1024, RecordBytes = 16 * 1024;
@@ -26,23 +25,21 @@ internal sealed class SecureStream
     private int _waiting, _wantsRoom;
     private volatile string? _failure;
 
-    /// <param name="stream">Behind its handshake; closed with this.</param>
-    /// <param name="ready">Called on any thread: there may be something to read, or room to write.</param>
+    /// <summary>Wraps a stream.</summary>
+    /// <param name="stream">An authenticated stream, which this object then owns.</param>
+    /// <param name="ready">Called on any thread when reading or writing may be possible.</param>
     public SecureStream(SslStream stream, Action ready) => (_stream, _ready) = (stream, ready);
 
-    /// <summary>The certificate that the other end showed; null for none.</summary>
-    public X509Certificate2? Shown => _stream.RemoteCertificate as X509Certificate2;
-
-    /// <summary>The last read took everything: <c>ready</c> is called when there is more.</summary>
+    /// <summary>Gets whether the last read took all available data. The ready callback is called when more arrives.</summary>
     public bool IsDry { get; private set; }
 
-    /// <summary>It broke, whether or not everything was read.</summary>
+    /// <summary>Gets whether the connection has failed, even if unread data remains.</summary>
     public bool IsBroken => _failure is not null;
 
-    /// <summary>The words for the last Failed.</summary>
+    /// <summary>Gets the reason for the last Failed result.</summary>
     public string FailureText => _failure ?? "";
 
-    /// <summary>Once, when whoever hears <c>ready</c> can bear it.</summary>
+    /// <summary>Starts the background tasks. Call it once, when the ready callback can be handled.</summary>
     public void Begin()
     {
         _receiving = Task.Run(ReceiveAsync);
@@ -67,7 +64,9 @@ internal sealed class SecureStream
         return IsDry ? WouldBlock : _failure is null ? 0 : Failed;
     }
 
-    /// <summary>A count, WouldBlock or Failed. After less than was offered <c>ready</c> is called when there is room.</summary>
+    /// <summary>
+    /// Returns a byte count, WouldBlock or Failed. After a partial write, the ready callback is called when there is capacity.
+    /// </summary>
     public int Write(ReadOnlySpan<byte> bytes)
     {
         if (_failure is not null) return Failed;
@@ -85,7 +84,7 @@ internal sealed class SecureStream
         return count > 0 ? count : WouldBlock;
     }
 
-    /// <summary>Lets it go; with <paramref name="orderly"/>, what was written still arrives.</summary>
+    /// <summary>Closes the stream. With <paramref name="orderly"/>, written data is still delivered.</summary>
     public void Close(bool orderly)
     {
         _in.Reader.Complete();
@@ -122,7 +121,7 @@ internal sealed class SecureStream
         }
     }
 
-    /// <summary>Nobody reads any more: what still comes is dropped.</summary>
+    /// <summary>Discards incoming data after the reader has closed.</summary>
     private async Task HearOutAsync()
     {
         byte[] drop = new byte[RecordBytes];
@@ -166,8 +165,8 @@ internal sealed class SecureStream
     }
 
     /// <summary>
-    /// Closing with unread bytes resets the connection, and may take from the other end what was sent last: so it is heard out for a
-    /// moment.
+    /// Closes gracefully. Closing with unread data resets the connection, which may discard the last data sent, so input is drained briefly
+    /// first.
     /// </summary>
     private async Task EndAsync()
     {

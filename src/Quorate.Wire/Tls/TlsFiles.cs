@@ -1,17 +1,19 @@
 namespace Quorate.Wire.Tls;
 
-/// <summary>Where a certificate stands, and whom it believes. Every path may be empty.</summary>
-/// <param name="Certificate">PEM (the own certificate first, those between it and the authority behind it) or PKCS12.</param>
-/// <param name="Key">PEM; empty: it stands in the certificate's file.</param>
-/// <param name="Password">Of the key, or of the PKCS12 file.</param>
-/// <param name="Authority">Certificates of authorities, PEM or PKCS12; empty: those that the system knows.</param>
-/// <param name="AuthorityPassword">Of a PKCS12 file of authorities.</param>
+/// <summary>The files that hold a certificate, its key and the trusted CAs. Any path may be empty.</summary>
+/// <param name="Certificate">A PEM file with the certificate followed by its intermediates, or a PKCS12 file.</param>
+/// <param name="Key">A PEM key file, or empty if the certificate file contains the key.</param>
+/// <param name="Password">The password of the key or of the PKCS12 file.</param>
+/// <param name="Authority">A PEM or PKCS12 file of trusted CA certificates, or empty to use the system's trust store.</param>
+/// <param name="AuthorityPassword">The password of a PKCS12 CA file.</param>
 internal sealed record TlsFiles(string Certificate, string Key = "", string Password = "", string Authority = "",
     string AuthorityPassword = "")
 {
-    /// <summary>The files that there are.</summary>
+    /// <summary>Gets the paths that are not empty.</summary>
     public IEnumerable<string> Paths => new[] { Certificate, Key, Authority }.Where(static p => p.Length > 0);
 }
 
-/// <summary>A certificate, a key or an authority cannot be used. One line that names the file and says what to do.</summary>
+/// <summary>
+/// The exception that is thrown when a TLS file cannot be used or a handshake fails. Its message is one line for an operator.
+/// </summary>
 internal sealed class TlsException(string message, Exception? inner = null) : Exception(message, inner);

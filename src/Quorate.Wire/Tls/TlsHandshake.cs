@@ -5,18 +5,18 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Wire.Tls;
 
-/// <summary>Whether whoever connects has to show a certificate.</summary>
+/// <summary>Specifies whether a connecting client must present a certificate.</summary>
 internal enum AskedCertificate : byte
 {
     None,
 
-    /// <summary>One that is shown must be good.</summary>
+    /// <summary>A certificate is optional, but must be valid if presented.</summary>
     Want,
     Need,
 }
 
 /// <summary>
-/// The beginning of a TLS connection, on tasks. A failure is a <see cref="TlsException"/> that says in an operator's words what the other
+/// Performs TLS handshakes asynchronously. A failure is a <see cref="TlsException"/> whose message explains to an operator what the remote
 /// end did.
 /// </summary>
 internal static class TlsHandshake
@@ -24,7 +24,7 @@ internal static class TlsHandshake
     private const byte Greeting = 0x16;
     private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
-    /// <summary>Somebody connected. On a failure the socket is closed.</summary>
+    /// <summary>Performs the server handshake. The socket is closed on failure.</summary>
     public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, AskedCertificate asked,
         CancellationToken patience)
     {
@@ -43,7 +43,7 @@ internal static class TlsHandshake
         return await AcceptAsync(new NetworkStream(socket, ownsSocket: true), certificates, asked, patience).ConfigureAwait(false);
     }
 
-    /// <summary>The same over whatever carries the bytes. On a failure that is closed.</summary>
+    /// <summary>Performs the server handshake over any stream. The stream is closed on failure.</summary>
     public static async Task<SslStream> AcceptAsync(Stream wire, Certificates certificates, AskedCertificate asked,
         CancellationToken patience)
     {
@@ -71,13 +71,13 @@ internal static class TlsHandshake
         }
     }
 
-    /// <summary>
-    /// We connected. <paramref name="options"/> may name a callback of its own, which judges then. On a failure the wire is closed.
-    /// </summary>
-    /// <param name="wire">Connected.</param>
-    /// <param name="host">Whom the other end's certificate has to name.</param>
-    /// <param name="options">Of the caller; copied.</param>
-    /// <param name="patience">Ends it.</param>
+    /// <summary>Performs the client handshake. The stream is closed on failure.</summary>
+    /// <param name="wire">The connected stream.</param>
+    /// <param name="host">The name that the server's certificate must contain.</param>
+    /// <param name="options">
+    /// The caller's options, which are copied. A validation callback in them decides whether the server is trusted.
+    /// </param>
+    /// <param name="patience">Cancels the handshake.</param>
     public static Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
         CancellationToken patience) => options is TlsFileOptions files
         ? ConnectAsync(wire, host, files.Certificates.Refresh(), patience) : ConnectAsync(wire, host, options, null, patience);
@@ -85,7 +85,7 @@ internal static class TlsHandshake
     public static Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
         CancellationToken patience) => ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, options, patience);
 
-    /// <summary>The same with a certificate and authorities that were read from files.</summary>
+    /// <summary>Performs the client handshake with an identity that was loaded from files.</summary>
     public static Task<SslStream> ConnectAsync(Socket socket, string host, TlsIdentity identity, CancellationToken patience) =>
         ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, identity, patience);
 
@@ -116,7 +116,7 @@ internal static class TlsHandshake
                 {
                     if (judge is not null && judge(sender, shown, chain, errors)) return true;
                     refused = TlsTrust.WhyNot(errors, shown, chain, named, authorities)
-                        ?? (judge is null ? null : "its certificate is refused by the program's own check");
+                        ?? (judge is null ? null : "its certificate is refused by the validation callback");
                     return refused is null;
                 },
             }, patience).ConfigureAwait(false);

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Wire.Tls;
 
-/// <summary>What was read from <see cref="TlsFiles"/>: the own certificate with its key, and the authorities.</summary>
+/// <summary>The local certificate with its key, and the trusted CAs, as loaded from <see cref="TlsFiles"/>.</summary>
 internal sealed class TlsIdentity
 {
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1", ClientAuth = "1.3.6.1.5.5.7.3.2";
@@ -15,13 +15,13 @@ internal sealed class TlsIdentity
         Context = own is null ? null : SslStreamCertificateContext.Create(own, between, offline: true);
     }
 
-    /// <summary>Null: none was named.</summary>
+    /// <summary>Gets the local certificate, or null if none is configured.</summary>
     public X509Certificate2? Own { get; }
 
-    /// <summary>The same with what stands between it and its authority, ready to be shown.</summary>
+    /// <summary>Gets the local certificate with its intermediates.</summary>
     public SslStreamCertificateContext? Context { get; }
 
-    /// <summary>Null: those that the system knows.</summary>
+    /// <summary>Gets the trusted CAs, or null to use the system's trust store.</summary>
     public X509Certificate2Collection? Authorities { get; }
 
     /// <summary>Whether the extended key usage of the own certificate, if it has one, allows both ends of a connection.</summary>
@@ -32,7 +32,7 @@ internal sealed class TlsIdentity
     public bool TrustsRootOfIntermediate =>
         Authorities is { } all && all.Any(c => c.Issuer != c.Subject && all.Any(issuer => issuer.Subject == c.Issuer));
 
-    /// <summary>How the other end's certificate is judged.</summary>
+    /// <summary>Creates the policy that validates the remote certificate.</summary>
     public X509ChainPolicy Policy()
     {
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
@@ -64,7 +64,7 @@ internal sealed class TlsIdentity
         try
         {
             var own = IsPem(bytes) ? ReadPem(files, between) : ReadPkcs12(files, bytes, between);
-            // Windows cannot show a certificate whose key stands in no store.
+            // Windows cannot present a certificate whose key is not in a store.
             return OperatingSystem.IsWindows()
                 ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;
         }
@@ -78,8 +78,8 @@ internal sealed class TlsIdentity
     {
         string key = files.Key.Length > 0 ? files.Key : files.Certificate;
         if (!Text(key).Contains("PRIVATE KEY-----", StringComparison.Ordinal))
-            throw new TlsException(files.Key.Length == 0 ? $"{key} has no private key: name the file that has it"
-                : $"{key} is no private key in PEM");
+            throw new TlsException(files.Key.Length == 0 ? $"{key} has no private key: specify the key file"
+                : $"{key} is not a PEM private key");
         between.ImportFromPemFile(files.Certificate);
         if (between.Count > 0) between.RemoveAt(0);
         return files.Password.Length > 0 && Text(key).Contains("ENCRYPTED", StringComparison.Ordinal)
@@ -107,20 +107,20 @@ internal sealed class TlsIdentity
         }
         catch (CryptographicException no)
         {
-            throw new TlsException($"{files.Authority}: no authority can be read from it: {no.Message}", no);
+            throw new TlsException($"{files.Authority}: cannot read CA certificates from this file: {no.Message}", no);
         }
-        return found.Count > 0 ? found : throw new TlsException($"{files.Authority} has no certificate of an authority");
+        return found.Count > 0 ? found : throw new TlsException($"{files.Authority} contains no CA certificate");
     }
 
-    private const string JavaOnly = "this is Java's own format (JKS), which only Java reads: "
-        + "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12 makes one for everybody";
+    private const string JavaOnly = "Java keystores (JKS) are not supported; convert the file with: "
+        + "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12";
 
     private static string Why(TlsFiles files, byte[] bytes, Exception no)
     {
         if (IsJavas(bytes)) return JavaOnly;
         if (no is CryptographicException && !IsPem(bytes))
-            return files.Password.Length == 0 ? "it is no PEM; if it is PKCS12, it needs its password"
-                : "it is no PKCS12 file, or the password is wrong";
+            return files.Password.Length == 0 ? "it is not a PEM file; a PKCS12 file needs its password"
+                : "it is not a PKCS12 file, or the password is wrong";
         if (no.Message.Contains("match", StringComparison.OrdinalIgnoreCase))
             return $"the key in {files.Key} belongs to another certificate";
         return files.Password.Length == 0

@@ -4,7 +4,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Wire.Tls;
 
-/// <summary>Decides whether the certificate of the other end is trusted. Corrects the framework's verdict in two cases.</summary>
+/// <summary>
+/// Decides whether the remote certificate is trusted. It corrects the framework's result in two cases: an intermediate CA as the trust
+/// anchor, and an IP address in the common name.
+/// </summary>
 internal static class TlsTrust
 {
     private const X509ChainStatusFlags NoTrustedRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;

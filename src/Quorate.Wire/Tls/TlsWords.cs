@@ -4,56 +4,56 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Wire.Tls;
 
-/// <summary>Why a handshake failed, in an operator's words. "it" is the other end.</summary>
+/// <summary>Describes TLS failures for operators. In these messages, "it" is the remote end.</summary>
 internal static class TlsWords
 {
-    public const string Plain = "it speaks without TLS; this port speaks TLS only", Silent = "it went before it was greeted",
-        Gone = "it went right behind the greeting: perhaps it does not believe this end's certificate",
-        Late = "it did not finish the greeting in time";
+    public const string Plain = "it connected without TLS, but this port requires TLS", Silent = "it disconnected before the handshake",
+        Gone = "it disconnected right after the handshake: it may not trust the local certificate",
+        Late = "it did not finish the handshake in time";
 
-    private const string NotBelieved = "it refuses this end's certificate: perhaps it does not know its authority";
+    private const string NotBelieved = "it refuses the local certificate: it may not trust the issuing CA";
 
-    /// <summary>What the libraries say, in English whatever the machine's language is, and what it means.</summary>
+    /// <summary>Maps fragments of the TLS libraries' messages, which are never localized, to explanations.</summary>
     private static readonly (string Said, string Means)[] s_alerts =
     [
-        ("unknown ca", "it does not know the authority of this end's certificate: give it the authority's file"),
-        ("certificate expired", "it says that this end's certificate has expired"),
-        ("certificate required", "it wants a certificate, and this end showed none"),
+        ("unknown ca", "it does not trust the CA of the local certificate: add the CA file to its configuration"),
+        ("certificate expired", "it reports that the local certificate has expired"),
+        ("certificate required", "it requires a client certificate, but none was presented"),
         ("certificate unknown", NotBelieved),
         ("certificate_unknown", NotBelieved),
-        ("bad certificate", "it refuses this end's certificate"),
-        ("peer did not return a certificate", "it shows no certificate"),
-        ("unsupported protocol", "it has no version of TLS that is spoken here: 1.2 and 1.3 are"),
-        ("protocol version", "it has no version of TLS that is spoken here: 1.2 and 1.3 are"),
-        ("no shared cipher", "it has no cipher that is spoken here"),
-        ("handshake failure", "it found no common way to speak, or it wants a certificate and got none"),
+        ("bad certificate", "it refuses the local certificate"),
+        ("peer did not return a certificate", "it presented no certificate"),
+        ("unsupported protocol", "it offers no supported TLS version: use TLS 1.2 or 1.3"),
+        ("protocol version", "it offers no supported TLS version: use TLS 1.2 or 1.3"),
+        ("no shared cipher", "it offers no supported cipher suite"),
+        ("handshake failure", "it found no common TLS parameters, or it requires a client certificate and received none"),
         ("Cannot determine the frame size", "it does not speak TLS"),
-        ("unexpected EOF", "it closed the connection in the middle of the greeting: perhaps this port speaks without TLS"),
+        ("unexpected EOF", "it closed the connection during the handshake: the port may not use TLS"),
         ("wrong version number", "it does not speak TLS"),
     ];
 
-    /// <summary>Why this certificate is not believed; null when it is.</summary>
-    /// <param name="errors">What the framework found.</param>
-    /// <param name="shown">It.</param>
-    /// <param name="found">The faults of its chain.</param>
-    /// <param name="host">Whom it had to name; empty: nobody.</param>
+    /// <summary>Returns why a certificate is rejected, or null if it is trusted.</summary>
+    /// <param name="errors">The errors that the framework found.</param>
+    /// <param name="shown">The certificate.</param>
+    /// <param name="found">The errors of its chain.</param>
+    /// <param name="host">The name that it must contain, or empty if any name is accepted.</param>
     public static string? WhyNot(SslPolicyErrors errors, X509Certificate? shown, X509ChainStatusFlags found, string host)
     {
         if (errors == SslPolicyErrors.None) return null;
         if (shown is not X509Certificate2 certificate || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
-            return "it shows no certificate";
+            return "it presented no certificate";
         const X509ChainStatusFlags Foreign =
             X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
         if ((found & X509ChainStatusFlags.NotValidForUsage) != 0)
             return $"its certificate is not valid for this use: its extended key usage needs {(host is "" ? "clientAuth" : "serverAuth")}";
-        if ((found & Foreign) != 0) return $"its certificate is of an authority that is unknown here: {certificate.Issuer}";
+        if ((found & Foreign) != 0) return $"its certificate was issued by an untrusted CA: {certificate.Issuer}";
         if ((found & X509ChainStatusFlags.NotTimeValid) != 0) return Time(certificate);
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             return $"its certificate is not for {host}: it names {Names(certificate)}";
         return $"its certificate is refused: {found}";
     }
 
-    /// <summary>What an exception of a handshake, or of a connection soon after it, means.</summary>
+    /// <summary>Explains an exception thrown during or shortly after a handshake.</summary>
     public static string Of(Exception failed)
     {
         string all = "";
@@ -63,7 +63,9 @@ internal static class TlsWords
         return failed.GetBaseException().Message.ReplaceLineEndings(" ");
     }
 
-    /// <summary>The other end said that it does not like this one, rather than that the wire broke.</summary>
+    /// <summary>
+    /// Determines whether a reason means that the remote end rejected the connection, rather than that the network failed.
+    /// </summary>
     public static bool IsRefusal(string reason) => Array.Exists(s_alerts, a => a.Means == reason);
 
     private static string Time(X509Certificate2 certificate)
@@ -71,8 +73,9 @@ internal static class TlsWords
         var (from, until, now) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime(), DateTime.UtcNow);
         if (until < now) return string.Create(CultureInfo.InvariantCulture, $"its certificate expired on {until:yyyy-MM-dd}");
         return from > now
-            ? string.Create(CultureInfo.InvariantCulture, $"its certificate is valid from {from:yyyy-MM-dd HH:mm} (UTC) on: a wrong clock?")
-            : "the certificate of its authority has expired";
+            ? string.Create(CultureInfo.InvariantCulture,
+                $"its certificate is not valid until {from:yyyy-MM-dd HH:mm} UTC: check the clock")
+            : "the certificate of its CA has expired";
     }
 
     private static string Names(X509Certificate2 certificate)

@@ -1,0 +1,11 @@
+namespace Quorate.Wire;
+
+/// <summary>Operations on user-defined primitives. Their names have the form kind/name, and the kind contains no slash.</summary>
+internal enum OwnOperation : byte
+{
+    /// <summary>
+    /// Calls the function that the application registered on the members. <see cref="FenceMark"/>; Sized request. Answer: Done, Sized
+    /// response.
+    /// </summary>
+    Ask = 1,
+}

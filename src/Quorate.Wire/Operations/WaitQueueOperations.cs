@@ -1,0 +1,72 @@
+namespace Quorate.Wire;
+
+/// <summary>
+/// Operations on the wait queues of locks, read-write locks, semaphores and elections. A waiter is identified by its session and the number
+/// of its Join command, so it can leave before the answer arrives.
+/// </summary>
+internal enum LineOperation : byte
+{
+    /// <summary>
+    /// Requests a grant. Int32 permits and Int32 capacity (both 1 except for a semaphore); Bool shared; Bool wait; Text description of the
+    /// requester. Answer: Done, Int64 token (0 while waiting), Sized key of the row to watch; or No if it is held and wait is false.
+    /// </summary>
+    Join = 1,
+
+    /// <summary>Releases a grant, or stops waiting. Int64 number of the Join. Answer: Done, or NotHeld.</summary>
+    Leave = 2,
+
+    /// <summary>Atomically downgrades a write lock to a read lock. Int64 number of the Join. Answer: Done, or NotHeld.</summary>
+    Share = 3,
+
+    /// <summary>Reads the holders, oldest first. Answer: Done, Int32 count; each <see cref="LineEntry"/>.</summary>
+    Holders = 4,
+
+    /// <summary>
+    /// Detaches a held lock from its session, and makes it expire instead. Int64 number of the Join; Int64 token; Int64 milliseconds.
+    /// Answer: Done, or No if it is not held.
+    /// </summary>
+    Lease = 5,
+
+    /// <summary>Renews a leased lock, from any session. Int64 token; Int64 milliseconds from now. Answer as for Lease.</summary>
+    Renew = 6,
+
+    /// <summary>Releases a leased lock, from any session. Int64 token. Answer as for Lease.</summary>
+    Return = 7,
+}
+
+/// <summary>The value of a waiter's row, which its client watches and other clients can read.</summary>
+internal readonly ref struct LineEntry
+{
+    /// <summary>Gets the version at which it was granted, or 0 while it waits. Tokens increase from holder to holder.</summary>
+    public long Token { get; init; }
+
+    public int Permits { get; init; }
+    public bool Shared { get; init; }
+    public long Session { get; init; }
+
+    /// <summary>The number of its Join.</summary>
+    public long Number { get; init; }
+
+    /// <summary>Log time of the grant, milliseconds since 1970.</summary>
+    public long SinceMillis { get; init; }
+
+    /// <summary>Gets a human-readable description of the requester, in UTF-8.</summary>
+    public ReadOnlySpan<byte> Who { get; init; }
+
+    public void Write(ByteWriter into)
+    {
+        into.Int64(Token);
+        into.Int32(Permits);
+        into.Bool(Shared);
+        into.Int64(Session);
+        into.Int64(Number);
+        into.Int64(SinceMillis);
+        into.Sized(Who);
+    }
+
+    public static LineEntry Read(scoped ref ByteReader r) => new()
+    {
+        Token = r.Int64(), Permits = r.Int32(), Shared = r.Bool(), Session = r.Int64(), Number = r.Int64(), SinceMillis = r.Int64(),
+        Who = r.Sized(),
+    };
+}
