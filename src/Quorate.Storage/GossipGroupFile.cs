@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// The names and epochs of the gossip groups, saved so that a member that restarts without a quorum can serve them. The file only repeats
-/// what the catalogue said, so a damaged one is ignored.
+/// The names and epochs of the gossip groups, saved so that a member that restarts without a quorum can serve them. The file only caches
+/// the catalog, so a damaged one is ignored.
 /// </summary>
 internal sealed class GossipGroupFile(IDisk disk, string folder, INotes notes)
 {
@@ -13,7 +13,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, INotes notes)
     private bool _isUnsaved;
     private long _retryAt;
 
-    /// <summary>Gets the version of the catalogue that listed <see cref="Groups"/>, or 0 if nothing was saved.</summary>
+    /// <summary>Gets the version of the catalog that listed <see cref="Groups"/>, or 0 if nothing was saved.</summary>
     public long CatalogueVersion { get; private set; }
 
     public IReadOnlyList<(string Name, uint Epoch)> Groups { get; private set; } = [];
@@ -59,7 +59,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, INotes notes)
         _saving = null;
         if (work.Failure is not { } failure) return true;
         (_isUnsaved, _retryAt) = (true, now.Micros + RetryMicros);
-        notes.Note(NoteKind.DiskFailed, 2, $"{FilePath} could not be written: {failure.Message}; it is tried again");
+        notes.Note(NoteKind.DiskFailed, 2, $"{FilePath} could not be written: {failure.Message}; retrying");
         return true;
     }
 

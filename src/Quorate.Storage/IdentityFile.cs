@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Who this directory is (storage.md §6.1): two checksummed 4 KiB slots. Every change is written and synced to one and then to the other and acted on only after both,
-/// so that a bad slot never hides a run that was used; a full disk cannot stop it, because nothing grows.
+/// The identity of a data directory, in two checksummed 4 KiB slots (storage.md §6.1). Each change is synced to one slot and then the other
+/// before it takes effect, so a damaged slot never hides a run that was used. The file never grows, so a full disk cannot block it.
 /// </summary>
 internal sealed class IdentityFile : IDisposable
 {
@@ -27,7 +27,7 @@ internal sealed class IdentityFile : IDisposable
 
     private IdentityFile(IDiskFile file) => _file = file;
 
-    /// <summary>The directory's random id, drawn once.</summary>
+    /// <summary>Gets the directory's random id.</summary>
     public ulong Directory { get; private set; }
     public ulong ClusterId { get; private set; }
     public ReplicaId Self { get; private set; }
@@ -37,34 +37,34 @@ internal sealed class IdentityFile : IDisposable
     /// </summary>
     public ulong Run { get; private set; }
 
-    /// <summary>How many times it was started.</summary>
+    /// <summary>Gets the number of starts.</summary>
     public ulong Starts => Level == StorageLevel.Memory ? Run : Run % DirectoryIds.OneLoss;
 
-    /// <summary>The directory id of what is kept beside it at level mapped.</summary>
+    /// <summary>Gets the directory id of the companion store at level mapped.</summary>
     public ulong Mapped => DirectoryIds.Mapped(Directory, Run);
     public StorageLevel Level { get; private set; }
     public string BootId { get; private set; } = "";
 
-    /// <summary>The journal of this directory id was begun: no header in it is then a loss, not a new journal.</summary>
+    /// <summary>Gets whether the journal has been started. From then on, a journal without headers is lost, not new.</summary>
     public bool Begun { get; private set; }
 
-    /// <summary>The offer or the formed list; opaque here.</summary>
+    /// <summary>Gets the bootstrap offer or the initial member list, which this class does not interpret.</summary>
     public ReadOnlyMemory<byte> Formation => _formation;
     public bool Formed { get; private set; }
 
-    /// <summary>The cluster has partition groups, or had: no release without them opens this directory.</summary>
+    /// <summary>Gets whether the cluster has ever had partition groups. Releases without groups then refuse this directory.</summary>
     public bool KnowsGroups => _format >= GroupsFormat;
 
     /// <summary>Gets the level of rules that a release must implement to open this directory.</summary>
     public RulesLevel Rules => (RulesLevel)Math.Max(_format - GroupsFormat, 0);
 
-    /// <summary>How far the others' directories had come.</summary>
+    /// <summary>Gets the last known progress of the other members' directories.</summary>
     public SeenDirectories Seen { get; } = new();
 
-    /// <summary>128 random bits that begin every header of the journal; in no message, page or log line (storage.md §1.3).</summary>
+    /// <summary>Gets the 128 random bits that start every journal header. They must never be sent or logged (storage.md §1.3).</summary>
     internal ReadOnlySpan<byte> Key => _key;
 
-    /// <summary>Replaces what formation knows; durable in both slots when it returns.</summary>
+    /// <summary>Replaces the bootstrap state. It is durable in both slots on return.</summary>
     public void Save(ulong clusterId, ReadOnlySpan<byte> formation, bool formed)
     {
         if (formation.Length > MaxFormationBytes) throw new StorageRefusal($"the list of members is longer than {MaxFormationBytes} bytes");
@@ -76,8 +76,8 @@ internal sealed class IdentityFile : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    /// <summary>What a data directory has, which is left as it is; null when it has none. Throws <see cref="StorageRefusal"/> when it
-    /// cannot be read.</summary>
+    /// <summary>Reads the identity of a data directory without changing it, or returns null if there is none.</summary>
+    /// <exception cref="StorageRefusal">The identity cannot be read.</exception>
     public static IdentityFile? Look(IDisk disk, string dataDirectory, StorageLevel level)
     {
         string path = StorePaths.Identity(StorePaths.Root(new StorageOptions { DataDirectory = dataDirectory, Self = ReplicaId.None,
@@ -87,7 +87,7 @@ internal sealed class IdentityFile : IDisposable
         return identity ?? throw new StorageRefusal($"{path}: the identity is damaged, or written by a newer version; restore the file");
     }
 
-    /// <summary>Read and left as it is; null when it cannot be read.</summary>
+    /// <summary>Opens the file without changing it, or returns null if it is unreadable.</summary>
     internal static IdentityFile? Open(IDisk disk, string path)
     {
         var identity = new IdentityFile(disk.Open(path, create: false));
@@ -96,7 +96,7 @@ internal sealed class IdentityFile : IDisposable
         return null;
     }
 
-    /// <summary>Makes the file whole under another name, then gives it its own (§6.1).</summary>
+    /// <summary>Writes a new identity under a temporary name, and then renames it (§6.1).</summary>
     internal static IdentityFile Create(IDisk disk, string root, string path, StorageOptions options, ISeed seed)
     {
         string part = path + StorePaths.Part;
@@ -118,7 +118,7 @@ internal sealed class IdentityFile : IDisposable
         }
     }
 
-    /// <summary>Reads the newer whole slot and makes both equal to it.</summary>
+    /// <summary>Reads the newer valid slot, and makes both slots equal to it.</summary>
     internal static IdentityFile Load(IDisk disk, string root, StorageOptions options)
     {
         string path = StorePaths.Identity(root);
@@ -126,9 +126,9 @@ internal sealed class IdentityFile : IDisposable
         try
         {
             if (identity.Newer() is not { } newer) throw new StorageRefusal($"{path}: both copies of the identity are damaged; restore " +
-                $"the file, or empty {options.DataDirectory} and let this member join anew");
+                $"the file, or empty {options.DataDirectory} and let this member rejoin");
             if ((identity.Parse(newer) ?? identity.RefusalOf(options)) is { } bad) throw new StorageRefusal($"{path}: {bad}");
-            // 1. the newer one may stand in the page cache only (killed before its sync): make it durable while the other is still whole; 2. then the other may be overwritten.
+            // The newer slot may exist only in the page cache, after a kill before its sync. Make it durable before overwriting the other.
             identity.WriteSlot(newer);
 #if MUTANTS
             if (Mutants.On(Mutant.IdentityOneSlot)) return identity;
@@ -151,14 +151,14 @@ internal sealed class IdentityFile : IDisposable
         SaveBoth();
     }
 
-    /// <summary>What was not synced is lost though the machine was not down.</summary>
+    /// <summary>Records that unsynced data was lost although the machine did not reboot.</summary>
     internal void CountLoss()
     {
         Run += DirectoryIds.OneLoss;
         SaveBoth();
     }
 
-    /// <summary>At level memory a run is random: nothing remembers the last one (DESIGN §3).</summary>
+    /// <summary>Chooses a random run, because at level memory the previous one is unknown (DESIGN §3).</summary>
     internal void DrawRun(ISeed seed)
     {
         Span<byte> bytes = stackalloc byte[8];
@@ -167,14 +167,14 @@ internal sealed class IdentityFile : IDisposable
         SaveBoth();
     }
 
-    /// <summary>Of a store that stands beside another one, and ends with its process.</summary>
+    /// <summary>Sets the derived directory id and run of a companion store.</summary>
     internal void TakeFrom((ulong Directory, ulong Run) own)
     {
         (Directory, Run) = own;
         SaveBoth();
     }
 
-    /// <summary>A new directory id and key: the old journal's votes and entries are this member's no more (§2.1, §5).</summary>
+    /// <summary>Generates a new directory id and key, which disowns the votes and entries of the old journal (§2.1, §5).</summary>
     internal void DrawAnew(ISeed seed)
     {
         Draw(seed);
@@ -222,7 +222,7 @@ internal sealed class IdentityFile : IDisposable
         WriteSlot(1);
     }
 
-    /// <summary>All that is known now, to be written off the strand. Nothing else of the identity may change before that is done.</summary>
+    /// <summary>Captures the identity for a background write. No other field may change until that completes.</summary>
     internal SaveIdentity BeginSave(string path)
     {
         _sequence++;
@@ -259,14 +259,14 @@ internal sealed class IdentityFile : IDisposable
         System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(_slot.AsSpan(SlotBytes - 4), Crc32C.Of(_slot.AsSpan(0, SlotBytes - 4)));
     }
 
-    /// <summary>The newer whole slot; null when neither is whole.</summary>
+    /// <summary>Returns the newer valid slot, or null if both are damaged.</summary>
     private int? Newer()
     {
         ulong first = SequenceOf(0), second = SequenceOf(1);
         return first == 0 && second == 0 ? null : second > first ? 1 : 0;
     }
 
-    /// <summary>0 when the slot is not whole.</summary>
+    /// <summary>Returns the sequence number of a slot, or 0 if it is damaged.</summary>
     private ulong SequenceOf(int slot)
     {
         if (!ReadSlot(slot)) return 0;
@@ -310,14 +310,14 @@ internal sealed class IdentityFile : IDisposable
         BootId = r.Text();
         _formation = r.Sized().ToArray();
         Seen.Read(ref r); // zeros, where the first release wrote it
-        return r.Failed ? "the identity does not parse" : null;
+        return r.Failed ? "the identity cannot be parsed" : null;
     }
 
     private string? RefusalOf(StorageOptions options)
     {
         if (Self != options.Self)
             return $"the directory belongs to member {Self.Value}, not to member {options.Self.Value}: "
-                + $"start it with --id {Self.Value}, or name another one with --data";
-        return Level == options.Level ? null : $"the directory is of storage level {Level}, not {options.Level}";
+                + $"start it with --id {Self.Value}, or choose another directory with --data";
+        return Level == options.Level ? null : $"the directory uses storage level {Level}, not {options.Level}";
     }
 }

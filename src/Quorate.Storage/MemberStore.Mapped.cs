@@ -3,23 +3,19 @@ using System.Buffers.Binary;
 namespace Quorate.Storage;
 
 /// <summary>
-/// A store of level mapped beside this one (partitions.md §4.6): the same journal, whose writes wait for no sync. It is pumped, closed and
-/// disposed with this one, and has the same disk.
-/// <code>
-/// 1. Its directory id follows from this store's identity, and is another one after a reboot. Then nothing that lies there counts.
-/// 2. When it has its identity and a list of seats, this store's folder says under which id that is. Only then anything is promised there.
-///    So a start knows what must be there.
-/// 3. What must be there and cannot be read is lost. The identity counts that like a reboot, before anybody is greeted.
-/// </code>
+/// Manages a companion store at level mapped, which shares this store's disk and lifetime but never syncs (partitions.md §4.6). Its
+/// directory id derives from this store's identity and changes after a reboot, which invalidates its files. Once its identity and
+/// assignments exist, a marker in this store's folder records that id, and only then may it promise anything. If the marker exists but the
+/// store is unreadable, the identity counts the loss like a reboot, before any handshake.
 /// </summary>
 internal sealed partial class MemberStore
 {
     private UnsyncedDisk? _mappedDisk;
 
-    /// <summary>Null: nothing was ever kept there, since the machine's last boot.</summary>
+    /// <summary>Gets the companion store, or null if it has not been used since the machine booted.</summary>
     public MemberStore? Mapped { get; private set; }
 
-    /// <summary>With what this store was opened.</summary>
+    /// <summary>Gets the arguments with which this store was opened.</summary>
     private (StorageOptions Options, ISeed Seed) Opening { get; init; }
 
     private string MappedRoot => StorePaths.MappedBeside(_root, Path.GetFileName(Folder));
@@ -28,7 +24,7 @@ internal sealed partial class MemberStore
 
     private string MappedFolder => StorePaths.Folder(MappedRoot, Identity.Mapped);
 
-    /// <summary>Opens it at first use. Throws as <see cref="Open"/> does; nothing was promised then, so it may be tried again.</summary>
+    /// <summary>Opens the companion store on first use. It throws like <see cref="Open"/>, and can then be retried.</summary>
     public MemberStore OpenMapped()
     {
         if (Mapped is not null) return Mapped;
@@ -41,13 +37,13 @@ internal sealed partial class MemberStore
         return Mapped = Recover(disk, identity, isNew: true);
     }
 
-    /// <summary>At a start. False: it must be there, and is lost.</summary>
+    /// <summary>Reopens the companion store at startup. Returns false if it should exist but is lost.</summary>
     private bool TryReopenMapped()
     {
         if (_disk.Exists(StorePaths.FormerMappedMark(_root)))
         {
-            _notes.Note(NoteKind.Damage, 3, "what this member kept at storage level mapped was written by an earlier build, and comes back "
-                + "from the members that have it");
+            _notes.Note(NoteKind.Damage, 3, "this member's data at storage level mapped was written by an earlier build, and will be "
+                + "restored from other members");
             foreach (string file in FilesBeside(_disk, _root, "")) _disk.Delete(file);
             _disk.Delete(StorePaths.FormerMappedMark(_root));
             return false;
@@ -67,20 +63,23 @@ internal sealed partial class MemberStore
         }
         catch (StorageRefusal refusal)
         {
-            _notes.Note(NoteKind.Damage, 3, "what this member kept at storage level mapped is lost, and comes back from the "
-                + $"members that have it: {refusal.Message}");
+            _notes.Note(NoteKind.Damage, 3, "this member's data at storage level mapped is lost, and will be restored from "
+                + $"other members: {refusal.Message}");
             return false;
         }
     }
 
-    /// <summary>Null: its journal was never begun. Throws <see cref="StorageRefusal"/> when something is not there that must be.</summary>
+    /// <summary>
+    /// Reads the companion's identity, or returns null if its journal was never started. Throws <see cref="StorageRefusal"/> if a file is
+    /// missing.
+    /// </summary>
     private IdentityFile? ReadMappedIdentity(UnsyncedDisk disk)
     {
         string path = StorePaths.Identity(MappedRoot), seats = StorePaths.Seats(MappedFolder);
         var identity = (_disk.Exists(path) ? IdentityFile.Open(disk, path) : null)
-            ?? throw new StorageRefusal($"{path} is not there, or damaged");
-        string? missing = identity.Directory != Identity.Mapped ? $"{path} is that of other data" : _disk.Exists(seats) ? null
-            : $"{seats} is not there";
+            ?? throw new StorageRefusal($"{path} is missing or damaged");
+        string? missing = identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id" : _disk.Exists(seats) ? null
+            : $"{seats} is missing";
         if (identity.Begun && missing is null) return identity;
         bool isBegun = identity.Begun;
         identity.Dispose();
@@ -110,7 +109,7 @@ internal sealed partial class MemberStore
         }
     }
 
-    /// <summary>A finished work of the store beside this one, which shares its disk.</summary>
+    /// <summary>Forwards finished work that belongs to the companion store.</summary>
     private bool GiveMapped(DiskWork work)
     {
         if (_mappedDisk is null || !UnsyncedDisk.IsOne(work)) return false;
@@ -133,14 +132,14 @@ internal sealed partial class MemberStore
         return file.Read(0, mark) == mark.Length ? BinaryPrimitives.ReadUInt64LittleEndian(mark) : 0;
     }
 
-    /// <summary>Of an id that nobody has any more. The mark goes last: a start that is cut short does this again.</summary>
+    /// <summary>Deletes an obsolete companion store. The marker is deleted last, so an interrupted start repeats this.</summary>
     private void RemoveMapped()
     {
         foreach (string file in FilesBeside(_disk, _root, Path.GetFileName(Folder))) _disk.Delete(file);
         if (_disk.Exists(MappedMark)) _disk.Delete(MappedMark);
     }
 
-    /// <summary>All that was kept at level mapped beside a directory id, which is named as its folder is.</summary>
+    /// <summary>Lists the files of the companion store of a directory id.</summary>
     private static string[] FilesBeside(IDisk disk, string root, string folderName)
     {
         string beside = StorePaths.MappedBeside(root, folderName);

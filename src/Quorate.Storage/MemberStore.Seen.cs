@@ -1,13 +1,15 @@
 namespace Quorate.Storage;
 
-/// <summary>What is known of the others' directories goes to the disk beside the work, one write at a time.</summary>
+/// <summary>Saves the progress of the other members' directories in the background, one write at a time.</summary>
 internal sealed partial class MemberStore
 {
     private SaveIdentity? _saving;
     private DiskException? _unsaved;
 
-    /// <summary>The journal of this directory id promised things that nobody may count on any more: the next start begins under another
-    /// one (storage.md §2.1). False while something is being written: ask again.</summary>
+    /// <summary>
+    /// Abandons the directory id, whose promises can no longer be relied on, so that the next start uses a new one (storage.md §2.1).
+    /// Returns false while a write is in progress; the caller must retry.
+    /// </summary>
     public bool TryGiveDirectoryUp(ISeed seed)
     {
         if (_saving is not null) return false;

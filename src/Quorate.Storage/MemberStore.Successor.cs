@@ -1,18 +1,18 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// A store that is made beside the one that a data directory has, and takes its place in one step when it is whole. Until then, and
-/// afterwards too, the former one is as it was:
-/// its identity is kept under another name, and its journal as long as that is there.
+/// Builds a successor store next to the current one, and activates it in one atomic step. The former store is never modified: its identity
+/// is kept under another name, and its journal is kept as long as that file exists.
 /// </summary>
 internal sealed partial class MemberStore
 {
-    /// <summary>Nobody else may use the data directory until it is disposed. Throws <see cref="StorageRefusal"/> with one clear
-    /// line.</summary>
+    /// <summary>Locks the data directory until the result is disposed. Throws <see cref="StorageRefusal"/> if it is in use.</summary>
     public static IDisposable Hold(IDisk disk, StorageOptions options) => TakeLock(disk, StorePaths.Root(options));
 
-    /// <summary>Opens what the data directory has, as <see cref="Open"/> does, for a caller who holds it. Nothing is created where there
-    /// is nothing, and what is lost beside it is not made anew.</summary>
+    /// <summary>
+    /// Opens the store like <see cref="Open"/>, for a caller that already holds the lock. It does not create the root folder, or replace a
+    /// lost companion store.
+    /// </summary>
     public static MemberStore OpenHeld(IDisk disk, StorageOptions options, ISeed seed, INotes notes)
     {
         disk = AtLevel(disk, options.Level);
@@ -31,12 +31,12 @@ internal sealed partial class MemberStore
         }
     }
 
-    /// <summary>An entry of a partition's log, read from the disk while the caller waits. False when it is not there, or not
-    /// whole.</summary>
+    /// <summary>Reads a log entry with a blocking call. Returns false if it is missing or damaged.</summary>
     public bool TryReadNow(int partition, long index, out EntryView entry) => Journal.Partition(partition).TryReadNow(index, out entry);
 
-    /// <summary>Begins a successor, with a directory id and a journal of its own. The caller holds the directory. An attempt that came to
-    /// nothing is removed.</summary>
+    /// <summary>
+    /// Creates a successor with its own directory id and journal, and removes any unfinished attempt. The caller must hold the lock.
+    /// </summary>
     public static MemberStore BeginSuccessor(IDisk disk, StorageOptions options, ISeed seed, INotes notes)
     {
         string root = StorePaths.Root(options), path = StorePaths.NextIdentity(root);
@@ -55,15 +55,15 @@ internal sealed partial class MemberStore
         }
     }
 
-    /// <summary>The successor, which is closed by now, takes the place of the present store. Returns the file that keeps the former
-    /// identity: given back its name, it brings everything back.</summary>
+    /// <summary>Replaces the current store with the closed successor.</summary>
+    /// <returns>The path of the former identity. Renaming it back restores the former store.</returns>
     public static string Succeed(IDisk disk, StorageOptions options)
     {
         string root = StorePaths.Root(options), present = StorePaths.Identity(root);
         disk = AtLevel(disk, options.Level);
         var former = IdentityFile.Look(disk, options.DataDirectory, options.Level)!;
         string kept = StorePaths.FormerIdentity(root, Path.GetFileName(StorePaths.Folder(root, former.Directory)));
-        // 1. The former identity stands under another name as well, durably. 2. One rename, and the directory is the successor's.
+        // First copy the former identity durably. A single rename then switches to the successor.
         Copy(disk, present, kept);
         disk.SyncDirectory(root);
         disk.Rename(StorePaths.NextIdentity(root), present);

@@ -1,7 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// All that a member keeps on one data directory at one level (storage.md): identity, journal, snapshots. Pumped by the member's strand; the disk door does the waiting.
+/// Everything that a member stores in one data directory at one storage level: identity, journal and snapshots (storage.md). The event loop
+/// polls it, and <see cref="IDisk"/> does the blocking work.
 /// </summary>
 internal sealed partial class MemberStore : IDisposable
 {
@@ -27,35 +28,36 @@ internal sealed partial class MemberStore : IDisposable
     public Journal Journal { get; }
     public SnapshotStore Snapshots { get; }
 
-    /// <summary>Where an operator finds it.</summary>
+    /// <summary>Gets the path of the data directory.</summary>
     public string DataDirectory => Path.GetDirectoryName(_root)!;
 
-    /// <summary>The directory id was drawn at this start: nothing of before counts.</summary>
+    /// <summary>Gets whether the directory id was generated at this start, so that no earlier state counts.</summary>
     public bool Fresh { get; }
 
-    /// <summary>What recovery found damaged and still needed, by file and offset (§2.1). The marks that Start is told come from it.</summary>
+    /// <summary>Gets the damaged data that recovery found and that is still needed, by file and offset (§2.1).</summary>
     public IReadOnlyList<StorageDamage> Damage => Journal.Damage;
 
-    /// <summary>The newest configuration that a partition's journal or snapshot knows, applied or not; null while that is the formed
-    /// list.</summary>
+    /// <summary>Gets a partition's newest configuration, applied or not, or null if it still has the initial one.</summary>
     public ClusterConfiguration? LatestConfiguration(int partition) =>
         Journal.Partition(partition).Configurations is { Count: > 0 } known ? known[^1].Configuration
         : Snapshots.ConfigurationOf(partition, Snapshots.Newest(partition))?.Configuration;
 
-    /// <summary>A failed write or sync of the journal or of the identity: the member stops (storage.md §2.5, §6.1).</summary>
+    /// <summary>Gets the failure of a journal or identity write, after which the member must stop (storage.md §2.5, §6.1).</summary>
     public DiskException? Failed => Journal.Failed ?? _unsaved ?? Mapped?.Failed;
 
-    /// <summary>The newest batch of the journal that is durable: it only grows, also over a restart.</summary>
+    /// <summary>Gets the number of the newest durable batch. It only increases, even across restarts.</summary>
     public ulong Written => Journal.DurableNumber;
 
-    /// <summary>When Pump has something to do without a bell.</summary>
+    /// <summary>Gets the time at which the store must be polled even without a wakeup.</summary>
     public long NextWake => _disk is MemoryDisk { HasDone: true } ? _now.Micros
         : Math.Min(Math.Min(Journal.NextWake, Snapshots.NextWake(_now)), Mapped?.NextWake ?? Instant.Never);
 
     /// <summary>
-    /// Opens or creates: lock, identity, run raised, journal recovered, snapshots chosen, opening written; all of it durable when it returns. Throws <see cref="StorageRefusal"/> with one clear line, or
-    /// <see cref="DiskException"/> when the disk says no.
+    /// Opens or creates the store: takes the lock, increments the run, recovers the journal, chooses snapshots and writes the opening.
+    /// Everything is durable on return.
     /// </summary>
+    /// <exception cref="StorageRefusal">The data directory cannot be used.</exception>
+    /// <exception cref="DiskException">A disk operation failed.</exception>
     public static MemberStore Open(IDisk disk, StorageOptions options, ISeed seed, INotes notes)
     {
         var store = OpenAlone(disk, options, seed, notes);
@@ -112,33 +114,39 @@ internal sealed partial class MemberStore : IDisposable
         _ => disk,
     };
 
-    /// <summary>Each level has a state of its own (<see cref="StorePaths"/>): whoever changes the level of a member that is alone would else find an empty tree, and no word why.</summary>
+    /// <summary>
+    /// Warns if the directory holds data of another storage level. Otherwise a single member would start empty without explanation.
+    /// </summary>
     private static void NoteOtherLevel(IDisk disk, StorageOptions options, INotes notes)
     {
         foreach (var level in new[] { StorageLevel.Disk, StorageLevel.Mapped })
         {
             if (level == options.Level || !disk.Exists(StorePaths.Identity(StorePaths.Root(options with { Level = level })))) continue;
-            notes.Note(NoteKind.DataDirectory, 2, $"{options.DataDirectory} holds what this member kept at storage level {Name(level)}; at level {Name(options.Level)} it begins without that. Nothing of it is touched: it is there again with storage={Name(level)}");
+            notes.Note(NoteKind.DataDirectory, 2, $"{options.DataDirectory} holds data of storage level {Name(level)}; "
+                + $"at level {Name(options.Level)} this member starts without it. "
+                + $"The data is left unchanged; to use it again, set storage={Name(level)}");
         }
     }
 
     private static string Name(StorageLevel level) => level.ToString().ToLowerInvariant();
 
     /// <summary>
-    /// Makes the identity and nothing else, before the first start: the others must know the directory's id by then. Returns it. Throws as <see cref="Open"/> does, also when the directory is somebody's already.
+    /// Creates only the identity before the first start, and returns the directory id that the other members must know. It throws like
+    /// <see cref="Open"/>, and also if an identity already exists.
     /// </summary>
     public static ulong Prepare(IDisk disk, StorageOptions options, ISeed seed)
     {
-        if (options.Level == StorageLevel.Memory) throw new StorageRefusal("at storage level memory a directory lasts for one run: nobody can know it beforehand");
+        if (options.Level == StorageLevel.Memory)
+            throw new StorageRefusal("a directory cannot be prepared at storage level memory, because its id changes with every start");
         string root = StorePaths.Root(options);
         CreateRoot(disk, options, root);
         using var held = TakeLock(disk, root);
-        if (disk.Exists(StorePaths.Identity(root))) throw new StorageRefusal($"{options.DataDirectory} is a member's already");
+        if (disk.Exists(StorePaths.Identity(root))) throw new StorageRefusal($"{options.DataDirectory} already belongs to a member");
         using var identity = OpenIdentity(disk, root, options with { Prepared = false }, seed, out _);
         return identity.Directory;
     }
 
-    /// <summary>Takes what the disk finished, seals and submits the next batch, makes segments ahead, moves snapshots on.</summary>
+    /// <summary>Completes finished disk work, submits the next batch, creates spare segments and advances snapshots.</summary>
     public void Pump(Instant now)
     {
         _now = now;
@@ -152,7 +160,7 @@ internal sealed partial class MemberStore : IDisposable
         Snapshots.Pump(now);
     }
 
-    /// <summary>From now on everything gathered goes out at once, and the empty batch behind it (§1.6); pump until <see cref="IsClosed"/>.</summary>
+    /// <summary>Starts a clean shutdown (§1.6). The caller keeps polling until <see cref="IsClosed"/>.</summary>
     public void BeginClose()
     {
         Journal.BeginClose();
@@ -164,7 +172,8 @@ internal sealed partial class MemberStore : IDisposable
         && _gossipGroups is not { IsSaving: true } && Mapped is not { IsClosed: false };
 
     /// <summary>
-    /// The line with which a group of one voter stops (§2.4): nobody else holds what is lost. Null when this partition has no damage.
+    /// Gets the error with which a sole voter stops, because no peer can repair its damage (§2.4). Returns null if the partition is
+    /// undamaged.
     /// </summary>
     public StorageRefusal? RefusalAlone(int partition)
     {
@@ -174,13 +183,14 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     private static StorageRefusal AloneInGroup(StorageDamage d) =>
-        new($"{d.What}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete its group and make it again, " +
-            "or put back a copy of this member's whole data directory");
+        new($"{d.What}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete its group and create it again, " +
+            "or restore this member's entire data directory from a backup");
 
     private static StorageRefusal Alone(StorageDamage d) =>
-        new($"{d.What}: file {d.File}, offset {d.Offset}. This member is the only voter, so nobody else holds it. Choices: restore {d.File} from a backup and start again; or start with an empty data directory and lose everything");
+        new($"{d.What}: file {d.File}, offset {d.Offset}. This member is the only voter, so there is no other copy. "
+            + $"Restore {d.File} from a backup and start again, or start with an empty data directory and lose all data");
 
-    /// <summary>The member is caught up and votes again: journals of directory ids that it gave up may go (§2.1).</summary>
+    /// <summary>Deletes the journals of abandoned directory ids, once the member has caught up and votes again (§2.1).</summary>
     public void RemoveOldDirectories()
     {
         string own = Path.GetFileName(StorePaths.Folder(_root, Identity.Directory));
@@ -192,7 +202,7 @@ internal sealed partial class MemberStore : IDisposable
             if (files.Length == 0) continue;
             foreach (string file in FilesBeside(_disk, _root, name).Concat(files))
                 _disk.Submit(DiskQueue.Background, new RemoveFile(file, null)); // whole segments: not while clients wait
-            _notes.Note(NoteKind.DataDirectory, 1, $"the old journal in {folder} is not needed any more: its {files.Length} files are removed");
+            _notes.Note(NoteKind.DataDirectory, 1, $"the old journal in {folder} is no longer needed: removing its {files.Length} files");
         }
     }
 
@@ -217,7 +227,7 @@ internal sealed partial class MemberStore : IDisposable
     {
         disk.CreateDirectory(root);
         if (options.Level != StorageLevel.Disk) return;
-        // The names on the way to the identity must be as durable as it is. The data directory's own parent may be out of our reach; then its name is the operator's.
+        // The directories on the path to the identity must be durable too. If the parent is inaccessible, that is left to the operator.
         disk.SyncDirectory(options.DataDirectory);
         if (Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(options.DataDirectory)) is not { Length: > 0 } parent) return;
         try
@@ -230,9 +240,12 @@ internal sealed partial class MemberStore : IDisposable
         }
     }
 
-    /// <summary>For a member whom the others know by its directory (<see cref="StorageOptions.Prepared"/>): it never comes back under another one by itself.</summary>
+    /// <summary>
+    /// Creates the error for a member with a <see cref="StorageOptions.Prepared"/> identity, which cannot rejoin under a new directory id.
+    /// </summary>
     private static StorageRefusal Forgotten(string why) =>
-        new($"{why}: what this member promised is forgotten, so it may not speak under this name again. Make a new key in an empty directory, and let it be put in this one's place");
+        new($"{why}: this member has lost its votes and promises, so it cannot rejoin under the same identity. "
+            + "Create a new key in an empty directory, and replace this member with the new one");
 
     private static IDisposable TakeLock(IDisk disk, string root)
     {
@@ -252,7 +265,7 @@ internal sealed partial class MemberStore : IDisposable
         if (fresh && options.Prepared) throw Forgotten($"{options.DataDirectory} holds no identity");
         if (fresh)
         {
-            // Segments or snapshots without an identity: whose they are, and what they promised, nobody knows (§6.1).
+            // Without an identity, the owner and the promises of existing segments and snapshots are unknown (§6.1).
             foreach (string name in disk.ListDirectories(root))
                 if (disk.List(Path.Join(root, name)).Length > 0) throw new StorageRefusal($"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}");
             var made = IdentityFile.Create(disk, root, StorePaths.Identity(root), options, seed);
@@ -313,7 +326,7 @@ internal sealed partial class MemberStore : IDisposable
         }
         if (recovery.Damage.Count > 0 && options.IsAlone?.Invoke(new LostJournal(recovery.Damage, Known(recovery), identity)) == true)
         {
-            // Before the opening, which would write the mark down: a file that is put back is whole again.
+            // Refuse before the opening records the mark, so that restoring the file from a backup repairs the member.
             journal.Dispose();
             snapshots.Dispose();
             throw Alone(recovery.Damage[0]);
@@ -329,8 +342,8 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     /// <summary>
-    /// Something of unknown content was lost: the member may begin anew under another directory id and come back through its peers; when for even one partition the other voters are no quorum it stops,
-    /// naming file and offset, and draws no id (§2.1).
+    /// Handles a loss of unknown content (§2.1). The member may rejoin under a new directory id only if the other voters form a quorum in
+    /// every partition. Otherwise this throws, naming the file and offset.
     /// </summary>
     private static void JudgeLoss(JournalRecovery recovery, IReadOnlyList<StorageDamage> lost, StorageOptions options, IdentityFile identity, INotes notes)
     {
@@ -355,15 +368,18 @@ internal sealed partial class MemberStore : IDisposable
         if (!may)
         {
             recovery.CloseFiles();
-            throw new StorageRefusal($"{first.What}: file {first.File}, offset {first.Offset}. What it held is not known, and the other voters are no quorum, so nobody can tell. Choices: restore {first.File} from a backup and start again; or start with an empty data directory");
+            throw new StorageRefusal($"{first.What}: file {first.File}, offset {first.Offset}. "
+                + "The lost content is unknown, and the other voters are not a quorum, so it cannot be recovered. "
+                + $"Restore {first.File} from a backup and start again, or start with an empty data directory");
         }
         foreach (var d in lost) notes.Note(NoteKind.Damage, 3, d.ToString());
-        notes.Note(NoteKind.Damage, 3, $"the journal lost a part {(options.OwnRecords ? "that no other member has" : "of unknown content")}: this member draws a new directory id and comes back as a learner; its old files are kept until it is caught up");
+        notes.Note(NoteKind.Damage, 3,
+            $"the journal lost data {(options.OwnRecords ? "that no other member has" : "of unknown content")}: "
+            + "this member generates a new directory id and rejoins as a learner; its old files are kept until it has caught up");
     }
 
     /// <summary>
-    /// The last configuration of each partition that the journal knows, else the one that its seat was written down with. The root's first
-    /// one stands in the identity.
+    /// Gets each partition's last configuration from the journal, or else from its assignment. The root's initial one is in the identity.
     /// </summary>
     private static List<(int Partition, ClusterConfiguration Configuration)> Known(JournalRecovery recovery)
     {

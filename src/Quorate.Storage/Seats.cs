@@ -1,24 +1,25 @@
 namespace Quorate.Storage;
 
+/// <summary>The lifecycle state of a replica assignment.</summary>
 internal enum SeatState : byte
 {
-    /// <summary>Written down; whether the partition began is not known here yet.</summary>
+    /// <summary>The assignment is recorded, but the partition is not known to have started.</summary>
     Offered = 1,
 
-    /// <summary>It began, and goes on after each start without asking anybody.</summary>
+    /// <summary>The replica has started, and resumes after each restart without consulting the catalog.</summary>
     Begun = 2,
 
     /// <summary>Given up: this incarnation never starts again, and recovery ignores its records.</summary>
     Over = 3,
 }
 
-/// <summary>A replica that this directory holds, beside that of the root (partitions.md §4).</summary>
-/// <param name="Partition">Its number, which no other one ever has.</param>
-/// <param name="State">How far it is.</param>
+/// <summary>The assignment of a replica, other than the root's, to this directory (partitions.md §4).</summary>
+/// <param name="Partition">The partition's number, which is never reused.</param>
+/// <param name="State">The state of the assignment.</param>
 /// <param name="Group">The group's name.</param>
-/// <param name="Protocol">As in settings.</param>
-/// <param name="Epoch">In which its versions begin.</param>
-/// <param name="Formed">What stands at index 0 of its log for ever. Who has lost it holds no seat, and never votes.</param>
+/// <param name="Protocol">The protocol's name, as in the settings.</param>
+/// <param name="Epoch">The epoch in which its versions start.</param>
+/// <param name="Formed">The initial configuration, at index 0 of its log. A replica that has lost it must not vote.</param>
 internal sealed record Seat(int Partition, SeatState State, string Group, string Protocol, uint Epoch, ClusterConfiguration Formed)
 {
     /// <summary>As <see cref="StorageOptions.EntriesAreVotes"/>, for its log.</summary>
@@ -34,7 +35,7 @@ internal sealed record Seat(int Partition, SeatState State, string Group, string
     public static uint? IncarnationOf(ulong replica, ulong store) => replica - store < 1 << 24 ? (uint)(replica - store) : null;
 }
 
-/// <summary>All seats of a directory, in one small file that is replaced whole.</summary>
+/// <summary>All replica assignments of a directory, stored in one small file that is replaced atomically.</summary>
 internal sealed class Seats
 {
     private const ulong Magic = 0x3154_4145_5352_5551; // "QURSEAT1"
@@ -50,17 +51,14 @@ internal sealed class Seats
 
     public Seat? Find(int partition) => _seats.GetValueOrDefault(partition);
 
-    /// <summary>It counts when <see cref="Saved"/> has come to the version that is returned.</summary>
+    /// <summary>Adds or replaces an assignment. It is durable once <see cref="Saved"/> reaches the returned version.</summary>
     public long Set(Seat seat)
     {
         _seats[seat.Partition] = seat;
         return ++Version;
     }
 
-    /// <summary>
-    /// A directory that takes the place of a former one, whose journal is lost, goes on with its partitions. What that had given up, this
-    /// one never had.
-    /// </summary>
+    /// <summary>Takes over the active assignments of a former directory whose journal is lost.</summary>
     internal void TakeFrom(Seats former)
     {
         foreach (var seat in former.All)
@@ -102,7 +100,8 @@ internal sealed class Seats
     }
 
     /// <summary>
-    /// Throws <see cref="StorageRefusal"/> when the file cannot be read: without it nobody knows what this member may do.
+    /// Loads the file. Throws <see cref="StorageRefusal"/> if it is damaged, because the member then cannot know which partitions it may
+    /// serve.
     /// </summary>
     internal static Seats Load(IDisk disk, string path)
     {
@@ -112,8 +111,8 @@ internal sealed class Seats
         var bytes = new byte[file.Length];
         int length = file.Read(0, bytes);
         if (length < 16 || !seats.Decode(bytes.AsSpan(0, length)))
-            throw new StorageRefusal($"{path} is damaged: it says which partitions this member holds. Restore the file, or start with an " +
-                "empty data directory; what was here comes back from the other members");
+            throw new StorageRefusal($"{path} is damaged: it lists the partitions of this member. Restore the file, or start with an " +
+                "empty data directory; the data is then restored from the other members");
         return seats;
     }
 
@@ -141,7 +140,7 @@ internal sealed class Seats
     }
 }
 
-/// <summary>Writes one version of the seats.</summary>
+/// <summary>Writes one version of the replica assignments.</summary>
 internal sealed class SaveSeats(string folder, byte[] bytes, long version) : ReplaceFile(folder, StorePaths.Seats(folder), bytes)
 {
     public long Version { get; } = version;

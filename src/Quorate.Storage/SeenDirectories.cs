@@ -1,13 +1,12 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// What a member remembers of the others' directories, in the rest of its identity's slots: the first release writes zeros there, and
-/// passes over them.
-/// Saved beside the work: a disk that is slow must not hold up the member that restarts, nor the one that sees it.
+/// The last known progress of the other members' directories. It is stored in the unused part of the identity's slots, which the first
+/// release zeroes and ignores. It is saved in the background, so that a slow disk delays neither member.
 /// </summary>
 internal sealed class SeenDirectories
 {
-    /// <summary>As many as the rest of a slot has room for; voters are fewer.</summary>
+    /// <summary>The number of entries that fit in a slot, which exceeds the number of voters, and the size of each.</summary>
     private const int Most = 40, Bytes = 33;
 
     private readonly List<SeenDirectory> _seen = [];
@@ -25,8 +24,10 @@ internal sealed class SeenDirectories
         return null;
     }
 
-    /// <summary>Takes the place of what was known of that member. <paramref name="save"/>: it is to be written down; else it may go
-    /// with what is written next.</summary>
+    /// <summary>
+    /// Replaces the entry of a member. With <paramref name="save"/>, a write is scheduled; otherwise the entry is included in the next
+    /// write.
+    /// </summary>
     public void Set(in SeenDirectory seen, bool save)
     {
         var member = seen.Member;
@@ -57,7 +58,7 @@ internal sealed class SeenDirectories
     }
 }
 
-/// <summary>Writes both slots of the identity, one after the other (storage.md §6.1), off the strand.</summary>
+/// <summary>Writes both slots of the identity, one after the other, outside the event loop (storage.md §6.1).</summary>
 internal sealed class SaveIdentity(string path, byte[] slot, long version) : DiskWork
 {
     public long Version { get; } = version;

@@ -1,10 +1,12 @@
 namespace Quorate.Storage;
 
-/// <summary>How far another member's data directory had come when it was last heard of. A directory that begins behind it is an older
-/// copy (storage.md §6.5).</summary>
-/// <param name="Member">Whose.</param>
-/// <param name="Directory">Its id: another one is another directory, and nothing can be said of it.</param>
-/// <param name="Run">How often it had been started.</param>
-/// <param name="Life">Which life of a process that was: two copies of one directory can be started equally often.</param>
-/// <param name="Written">The newest batch of its journal that was known to be durable.</param>
+/// <summary>
+/// The last known progress of another member's data directory. A directory that starts from an earlier state is an older copy (storage.md
+/// §6.5).
+/// </summary>
+/// <param name="Member">The member.</param>
+/// <param name="Directory">The directory id. Progress is comparable only under the same id.</param>
+/// <param name="Run">The number of starts.</param>
+/// <param name="Life">The process incarnation, which distinguishes two copies that were started equally often.</param>
+/// <param name="Written">The newest journal batch known to be durable.</param>
 internal readonly record struct SeenDirectory(ReplicaId Member, ulong Directory, ulong Run, ulong Life, ulong Written);

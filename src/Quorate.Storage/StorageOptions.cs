@@ -1,19 +1,19 @@
 namespace Quorate.Storage;
 
-/// <summary>How much of a failure the bytes survive (storage.md §5).</summary>
+/// <summary>Specifies which failures the stored data survives (storage.md §5).</summary>
 internal enum StorageLevel : byte
 {
-    /// <summary>Nothing under the data directory is touched; a new directory id at each start.</summary>
+    /// <summary>Data is kept only in memory, and every start uses a new directory id.</summary>
     Memory = 1,
 
     /// <summary>Written to the page cache and not synced: survives the process, not the machine.</summary>
     Mapped = 2,
 
-    /// <summary>Synced before it counts.</summary>
+    /// <summary>Data is synced to disk before it counts as durable.</summary>
     Disk = 3,
 }
 
-/// <summary>What a member's storage is told.</summary>
+/// <summary>The options of a <see cref="MemberStore"/>.</summary>
 internal sealed record StorageOptions
 {
     public required string DataDirectory { get; init; }
@@ -29,11 +29,12 @@ internal sealed record StorageOptions
     public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
 
     /// <summary>
-    /// Each entry of a log is a vote of its own (Multi-Paxos): a snapshot that the log contradicts takes nothing above it away. Else what stands above is of no leader and goes with it (Raft).
+    /// Gets whether each log entry is a separate vote, as in Multi-Paxos. Entries after a snapshot that contradicts the log are then kept;
+    /// otherwise, as in Raft, they are discarded.
     /// </summary>
     public bool EntriesAreVotes { get; init; }
 
-    /// <summary>The smallest segment that one partition can live with, for entries of so many bytes.</summary>
+    /// <summary>Gets the minimum segment size for one partition with the specified maximum entry size.</summary>
     public static long LeastSegmentBytes(int maxEntryBytes) => Journal.LeastSegmentBytes(maxEntryBytes, 1);
 
     /// <summary>Bytes of the newest batches that stay in memory; older entries are read from their segments.</summary>
@@ -48,56 +49,62 @@ internal sealed record StorageOptions
     /// <summary>Gets the bytes that one read of old entries may take ahead of the entry that is needed.</summary>
     public int ReadAheadBytes { get; init; } = 1024 * 1024;
 
-    /// <summary>Bytes of snapshot handed to the disk in a second (§4.2: a limited rate, so that the journal's syncs on the same disk stay short).</summary>
+    /// <summary>Gets the rate limit of snapshot writes, which keeps journal syncs on the same disk short (§4.2).</summary>
     public long SnapshotBytesPerSecond { get; init; } = 400L * 1024 * 1024;
 
     /// <summary>
-    /// Judges whether a member whose journal lost a part of unknown content may draw a new directory id and come back through its peers (§2.1).
-    /// Null: it may when in the last known configuration of every partition the other voters are a majority.
+    /// Gets the function that decides whether a member may rejoin under a new directory id after a loss of unknown content (§2.1). By
+    /// default it may if the other voters are a majority in every partition's last known configuration.
     /// </summary>
     public Func<LostJournal, bool>? MayBeginAnew { get; init; }
 
     /// <summary>
-    /// No other member has what is kept here (a register's promises and votes): nobody can repair it, so any damage is treated as damage of unknown content, and the member begins anew under another directory id or refuses (§2.1).
+    /// Gets whether the store holds data that no peer can repair, such as a register's promises and votes. Any damage is then treated as a
+    /// loss of unknown content (§2.1).
     /// </summary>
     public bool OwnRecords { get; init; }
 
     /// <summary>
-    /// The identity was made beforehand (<see cref="MemberStore.Prepare"/>), and others know the directory by it: a data directory without one has forgotten what it promised, and nothing is begun in it.
+    /// Gets whether the identity was created by <see cref="MemberStore.Prepare"/> and is known to the other members. A data directory
+    /// without an identity has then lost its promises, and is refused.
     /// </summary>
     public bool Prepared { get; init; }
 
     /// <summary>
-    /// Directory id and run of a store that a member has beside its own, at level memory or mapped: they follow from those of its own, so
-    /// that whoever knows those knows these (partitions.md §4.6). Null: they are drawn.
+    /// Gets the directory id and run of a memory or mapped companion store, which derive from those of the main store (partitions.md §4.6).
+    /// If null, they are generated.
     /// </summary>
     public (ulong Directory, ulong Run)? Beside { get; init; }
 
     /// <summary>
-    /// Judges whether this member is the only voter of a partition that holds damage: then nobody else has what is lost, and it stops before anything is written (§2.4). Null: it never is.
+    /// Gets the function that decides whether this member is the only voter of a damaged partition, and must stop before writing anything
+    /// (§2.4). By default it is not.
     /// </summary>
     public Func<LostJournal, bool>? IsAlone { get; init; }
 }
 
-/// <summary>The data directory cannot be used and nothing was changed: one clear line for standard error, exit code 2.</summary>
-#pragma warning disable CA1710 // the house calls it a refusal: it is an outcome of starting, said to a person
+/// <summary>
+/// The exception that is thrown when the data directory cannot be used. Nothing was changed. The command prints the one-line message and
+/// exits with code 2.
+/// </summary>
+#pragma warning disable CA1710 // an expected outcome of starting, reported to the operator
 internal sealed class StorageRefusal(string message) : Exception(message);
 #pragma warning restore CA1710
 
-/// <summary>Something that was durable cannot be read whole any more (storage.md §2.1): named, never guessed.</summary>
-/// <param name="File">Full path of the file.</param>
-/// <param name="Offset">Byte offset of the bad batch or block in it.</param>
-/// <param name="Partition">Whose, or -1 when that is not known.</param>
-/// <param name="First">First damaged index, 0 when not known.</param>
-/// <param name="Last">Last damaged index, 0 when not known.</param>
-/// <param name="What">One line that says it.</param>
+/// <summary>Describes durable data that can no longer be read intact (storage.md §2.1).</summary>
+/// <param name="File">The full path of the file.</param>
+/// <param name="Offset">The byte offset of the damaged batch or block.</param>
+/// <param name="Partition">The affected partition, or -1 if unknown.</param>
+/// <param name="First">The first damaged index, or 0 if unknown.</param>
+/// <param name="Last">The last damaged index, or 0 if unknown.</param>
+/// <param name="What">A one-line description.</param>
 internal sealed record StorageDamage(string File, long Offset, int Partition, long First, long Last, string What)
 {
     public override string ToString() => $"{What} (file {File}, offset {Offset})";
 }
 
-/// <summary>A journal that lost something of unknown content, as the caller judges it (<see cref="StorageOptions.MayBeginAnew"/>).</summary>
-/// <param name="Damage">What is lost, by file and offset.</param>
-/// <param name="Configurations">The last configuration that could be read, by partition.</param>
-/// <param name="Identity">The identity, for its formation.</param>
+/// <summary>Describes a damaged journal for <see cref="StorageOptions.MayBeginAnew"/> and <see cref="StorageOptions.IsAlone"/>.</summary>
+/// <param name="Damage">The damage, by file and offset.</param>
+/// <param name="Configurations">The last readable configuration of each partition.</param>
+/// <param name="Identity">The identity, which holds the bootstrap state.</param>
 internal sealed record LostJournal(IReadOnlyList<StorageDamage> Damage, IReadOnlyList<(int Partition, ClusterConfiguration Configuration)> Configurations, IdentityFile Identity);

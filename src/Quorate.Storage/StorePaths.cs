@@ -3,22 +3,22 @@ using System.Globalization;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Names under the data directory:
+/// Builds the paths within a data directory. A member that generates a new directory id (storage.md §2.1) uses a new folder, and keeps the
+/// old one until it has caught up.
 /// <code>
-/// DATA/disk/identity                          two slots (storage.md §6.1); DATA/mapped/ beside it: one of everything for each (data directory, level)
-/// DATA/disk/identity.next                     of a new cluster that is being made from this member's data
-/// DATA/disk/identity.DIRECTORY-ID             what the identity was before: as long as it is there, its journal is kept
+/// DATA/disk/identity                          two slots (storage.md §6.1); level mapped uses DATA/mapped/ instead
+/// DATA/disk/identity.next                     the identity of a cluster being recovered from this member's data
+/// DATA/disk/identity.DIRECTORY-ID             a former identity; its journal is kept while this file exists
 /// DATA/disk/DIRECTORY-ID/NUMBER.segment       the ring (§1)
-/// DATA/disk/DIRECTORY-ID/seats                partitions of groups that this directory holds (partitions.md §4)
+/// DATA/disk/DIRECTORY-ID/seats                the replica assignments (partitions.md §4)
 /// DATA/disk/DIRECTORY-ID/gossip               names of the gossip groups, for a start without a quorum
-/// DATA/disk/DIRECTORY-ID/reserve              room for the next snapshot (§3.3)
-/// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.snapshot             written here
-/// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.installed.snapshot   a leader's (§4.4)
-/// DATA/disk/DIRECTORY-ID/mapped               under which id there is a store of level mapped beside it, for groups (partitions.md §4.6)
-/// DATA/disk.mapped/DIRECTORY-ID/              that store: identity, seats and journal as here
-/// *.part                                      not finished: removed at start
+/// DATA/disk/DIRECTORY-ID/reserve              disk space for the next snapshot (§3.3)
+/// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.snapshot             a local snapshot
+/// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.installed.snapshot   a snapshot received from a leader (§4.4)
+/// DATA/disk/DIRECTORY-ID/mapped               the id of the companion store at level mapped (partitions.md §4.6)
+/// DATA/disk.mapped/DIRECTORY-ID/              that store, with the same layout
+/// *.part                                      unfinished files, removed at startup
 /// </code>
-/// A member that must begin anew (§2.1) draws a new directory id, and so reads a new folder; the old one is kept until it is caught up.
 /// </summary>
 internal static class StorePaths
 {
@@ -32,13 +32,13 @@ internal static class StorePaths
 
     public static string Identity(string root) => Path.Join(root, "identity");
 
-    /// <summary>Of a store that is made beside the present one, and takes its place when it is whole.</summary>
+    /// <summary>Gets the path of a successor store's identity.</summary>
     public static string NextIdentity(string root) => Identity(root) + ".next";
 
-    /// <summary>Of a directory id that gave its place to another one, and is kept.</summary>
+    /// <summary>Gets the path at which a replaced identity is kept.</summary>
     public static string FormerIdentity(string root, string folderName) => Identity(root) + "." + folderName;
 
-    /// <summary>Of the store of level mapped that a member has beside the one with this root and folder.</summary>
+    /// <summary>Gets the root of the companion store at level mapped.</summary>
     public static string MappedBeside(string root, string folderName) => Path.Join(root + ".mapped", folderName);
 
     public static string MappedMark(string folder) => Path.Join(folder, "mapped");

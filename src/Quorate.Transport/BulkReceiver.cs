@@ -1,6 +1,6 @@
 namespace Quorate.Transport;
 
-/// <summary>The body that one peer is sending us, and what we have to confirm of it.</summary>
+/// <summary>Receives one peer's bulk transfer, and tracks how much of it must be confirmed.</summary>
 internal sealed class BulkReceiver
 {
     private uint _number;
@@ -10,10 +10,10 @@ internal sealed class BulkReceiver
     /// <summary>Something should be confirmed as soon as the handler's backlog allows.</summary>
     public bool ConfirmDue => _wholeDue || (_active && _received - _confirmed >= LinkLimits.BulkConfirmBytes);
 
-    /// <summary>A whole body waits for its confirmation: no backlog holds that back.</summary>
+    /// <summary>Gets whether a completed transfer awaits its confirmation, which is sent regardless of the backlog.</summary>
     public bool WholeDue => _wholeDue;
 
-    /// <summary>Takes a frame; false when it does not follow.</summary>
+    /// <summary>Handles a frame, or returns false if it is malformed or out of sequence.</summary>
     public bool Take(Sender from, ReadOnlySpan<byte> body, IMeshHandler handler)
     {
         var reader = new ByteReader(body);
@@ -59,7 +59,7 @@ internal sealed class BulkReceiver
         _wholeDue = false;
     }
 
-    /// <summary>The link that carried it is gone.</summary>
+    /// <summary>Aborts the transfer because its link was closed.</summary>
     public void BreakOff(Sender from, IMeshHandler handler)
     {
         _wholeDue = false;

@@ -1,5 +1,6 @@
 namespace Quorate.Transport;
 
+/// <summary>The kinds of frame within a bulk transfer.</summary>
 internal enum BulkStep : byte
 {
     Begin = 1,
@@ -9,9 +10,9 @@ internal enum BulkStep : byte
 }
 
 /// <summary>
-/// Bodies to one peer, one at a time. A chunk is pulled only when little else is unsent on the link, so that no heartbeat waits behind more than one,
-/// only while the peer has read most of what went before (<see cref="LinkPace"/>), and only within a window that the receiver confirms,
-/// so that a receiver with a slow disk is not flooded.
+/// Sends bulk transfers to one peer, one at a time. A chunk is added only while little else is unsent, so a heartbeat waits for at most one
+/// chunk. Sending also pauses while the peer has much unread data (<see cref="LinkPace"/>) or the confirmation window is full, which
+/// protects a receiver with a slow disk.
 /// </summary>
 internal sealed class BulkSender
 {
@@ -26,7 +27,7 @@ internal sealed class BulkSender
 
     public void Add(IBulkSource source) => _waiting.Add(source);
 
-    /// <summary>Adds at most one chunk. Returns in how many micros it wants to be asked again, or Never.</summary>
+    /// <summary>Adds at most one chunk. Returns the microseconds until the next poll, or Never.</summary>
     public long Pump(OutgoingLink link)
     {
         var connection = link.Connection!;
@@ -55,7 +56,7 @@ internal sealed class BulkSender
         return LinkLimits.BulkPaceMicros;
     }
 
-    /// <summary>What the receiver says of a body; false when it cannot be true.</summary>
+    /// <summary>Handles the receiver's confirmation, or returns false if it is impossible.</summary>
     public bool Confirmed(uint number, long received, bool whole)
     {
         if (_current == null || number != _number) return true;     // of a body that was broken off meanwhile
@@ -65,7 +66,10 @@ internal sealed class BulkSender
         return true;
     }
 
-    /// <summary>A half of the link dropped, so confirmations may be lost: whatever is under way or waits is not known to be delivered. <paramref name="standing"/> is our outgoing half when that still stands.</summary>
+    /// <summary>
+    /// Fails all current and queued transfers, because a direction of the link broke and confirmations may be lost.
+    /// <paramref name="standing"/> is the outgoing link, if it is still established.
+    /// </summary>
     public void Fail(OutgoingLink? standing)
     {
         int waiting = _waiting.Count;
@@ -83,7 +87,7 @@ internal sealed class BulkSender
         }
     }
 
-    /// <summary>What clients wait for goes first, and the others do not starve (partitions.md §5).</summary>
+    /// <summary>Prefers transfers that clients are waiting for, without starving the others (partitions.md §5).</summary>
     private IBulkSource TakeNext()
     {
         int at = _passed < Limits.PressingInARow ? Math.Max(0, _waiting.FindIndex(static source => source.IsPressing)) : 0;
@@ -108,7 +112,7 @@ internal sealed class BulkSender
         link.Connection.Flush();
     }
 
-    /// <summary>False when the source has nothing yet, or failed; the body is then broken off on both sides.</summary>
+    /// <summary>Sends one chunk. Returns false if the source has no data yet, or if it failed, which aborts the transfer.</summary>
     private bool Chunk(OutgoingLink link, IBulkSource source, out bool later)
     {
         var output = link.Connection!.Output;

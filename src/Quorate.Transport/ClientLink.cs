@@ -1,12 +1,13 @@
 namespace Quorate.Transport;
 
 /// <summary>
-/// The link of a direct client to a member that need not be believed (pbft.md §7, §17 H11), at either end. Requests are signed and go as they are; what the member says is sealed, so that nobody on the way answers in its place.
-/// The greetings are those of members' links: a card each, and the member's proof that it can seal with its own.
+/// Either end of the link between a direct client and an untrusted member (pbft.md §7, §17 H11). Requests are signed and sent as they are,
+/// while responses are sealed so that they cannot be forged in transit. As between members, the handshake exchanges cards, and the member
+/// proves that it holds its card's key.
 /// </summary>
 internal sealed class ClientLink : IDisposable
 {
-    /// <summary>What a connection to the client port begins with, where ZooKeeper's have a length or a word of its own.</summary>
+    /// <summary>Gets the first four bytes that a direct client sends to the client port.</summary>
     public static ReadOnlySpan<byte> Word => "pbft"u8;
 
     private const int ProofBytes = 32, LongestGreeting = 1024;
@@ -15,10 +16,10 @@ internal sealed class ClientLink : IDisposable
     private LinkSeal? _seal;
     private bool _opens;
 
-    /// <summary>Both cards were seen: messages may follow.</summary>
+    /// <summary>Gets whether the handshake is complete.</summary>
     public bool Stands => _seal is not null;
 
-    /// <summary>Reads the frame at the front. Returns how many bytes it took; 0: it is not whole yet; -1: these are no frames of such a link.</summary>
+    /// <summary>Reads the first frame. Returns its size, 0 if it is incomplete, or -1 if it is invalid.</summary>
     public int Read(ReadOnlySpan<byte> bytes, out ReadOnlySpan<byte> body)
     {
         var verdict = Frame.Read(bytes, Stands ? Limits.MaxFrameBytes : LongestGreeting, out var kind, out body, out int size);
@@ -42,10 +43,11 @@ internal sealed class ClientLink : IDisposable
 
     // ---- The client's end
 
-    /// <param name="output">Of the new connection.</param>
-    /// <param name="key">Signed the card.</param>
-    /// <param name="card">Of this run.</param>
-    /// <param name="number">Of the connection in this run.</param>
+    /// <summary>Starts the handshake.</summary>
+    /// <param name="output">The output of the new connection.</param>
+    /// <param name="key">The key that signed the card.</param>
+    /// <param name="card">The card of this run.</param>
+    /// <param name="number">The number of the connection within this run.</param>
     public void Greet(ByteWriter output, in PublicKey key, ReadOnlySpan<byte> card, long number)
     {
         output.Bytes(Word);
@@ -56,7 +58,7 @@ internal sealed class ClientLink : IDisposable
         Say(output, _hello = greeting.Written.ToArray());
     }
 
-    /// <summary>The member's greeting, which <see cref="Read"/> gave: whose it says it is, and the card that its key must have signed.</summary>
+    /// <summary>Parses the member's response: its claimed identity, and the card that its key must have signed.</summary>
     public static CardQuestion? Answerer(ReadOnlySpan<byte> answer)
     {
         var r = new ByteReader(answer);
@@ -67,7 +69,7 @@ internal sealed class ClientLink : IDisposable
         return r.Ok && r.Remaining == ProofBytes ? new CardQuestion(id, directory, card) : null;
     }
 
-    /// <summary>False: it shows a card that it cannot seal with.</summary>
+    /// <summary>Verifies that the member holds the key of its card.</summary>
     public bool Believe(byte[] secret, ReadOnlySpan<byte> answer)
     {
         _seal = new LinkSeal(secret, _hello, answer[..^ProofBytes]);
@@ -77,7 +79,7 @@ internal sealed class ClientLink : IDisposable
 
     // ---- The member's end
 
-    /// <summary>Whose card the greeting shows; null when the bytes are none.</summary>
+    /// <summary>Parses the client's hello into a card to verify, or returns null if it is malformed.</summary>
     public CardQuestion? Greeted(ReadOnlySpan<byte> greeting, Action<CardQuestion> answered)
     {
         if (greeting.Length < PublicKey.Bytes) return null;
@@ -89,7 +91,7 @@ internal sealed class ClientLink : IDisposable
         return r.Ok && r.AtEnd && !key.IsNone ? new CardQuestion(default, key.Number, card) { Key = key, Answered = answered } : null;
     }
 
-    /// <summary>Says who answers, and proves it.</summary>
+    /// <summary>Sends the member's identity and proof.</summary>
     public void Answer(ByteWriter output, byte[] secret, ReplicaId self, ulong directory, ReadOnlySpan<byte> card, long number)
     {
         var answer = new ByteWriter(256);

@@ -2,19 +2,19 @@ using System.Buffers.Binary;
 
 namespace Quorate.Transport;
 
-/// <summary>What a frame between members carries.</summary>
+/// <summary>The kinds of frame between members.</summary>
 internal enum FrameKind : byte
 {
     /// <summary>Messages of protocol cores.</summary>
     Protocol = 1,
 
-    /// <summary>Numbered streams, touches, verdicts (sessions.md §4, §6).</summary>
+    /// <summary>Numbered write streams, session activity and its confirmations (sessions.md §4, §6).</summary>
     Session = 2,
 
-    /// <summary>Offers and lists before a cluster exists (storage.md §6.2).</summary>
+    /// <summary>Offers and member lists during bootstrap (storage.md §6.2).</summary>
     Formation = 3,
 
-    // The mesh's own from here on: nobody else may begin one.
+    // Only the mesh itself sends the kinds from Ping to SealedWelcome.
     Ping = 4,
     Pong = 5,
     Bulk = 6,
@@ -23,46 +23,41 @@ internal enum FrameKind : byte
     Welcome = 9,
     Refusal = 10,
 
-    // The two greetings of a group with keys.
+    // The handshake of a group with keys.
     SealedHello = 11,
     SealedWelcome = 12,
 
-    /// <summary>What a member says of itself beyond its greeting; free for the mesh's handler, like the first three. The first release passes over it.</summary>
+    /// <summary>Member information beyond the handshake. The first release ignores this and all later kinds.</summary>
     Facts = 13,
 
-    /// <summary>How much a member has to do, and its room on disk; about once a second. The first release passes over it.</summary>
+    /// <summary>A member's load and free disk space, sent about once per second.</summary>
     Load = 14,
 
-    /// <summary>
-    /// Of a partition of a group: Int32 its number, Byte the kind of frame that follows. The first release passes over it, and is in no
-    /// such partition.
-    /// </summary>
+    /// <summary>A frame for a partition of a group: Int32 partition, Byte kind of the enclosed frame.</summary>
     Partition = 15,
 
-    /// <summary>To whoever leads the root: replicas of primary-backup partitions say that they live. Passed over as above.</summary>
+    /// <summary>Liveness reports of primary-backup replicas, sent to the root's leader.</summary>
     Reports = 16,
 
     /// <summary>
-    /// To whoever leads the root: Int32 a count, and so often Int32 a partition that this member kept in memory and cannot go on with.
-    /// Passed over as above.
+    /// In-memory partitions that this member has lost, sent to the root's leader: Int32 count, then each Int32 partition.
     /// </summary>
     Losses = 17,
 
-    /// <summary>Who is there (src/Quorate.Protocols/Gossip). Passed over as above.</summary>
+    /// <summary>Membership gossip (src/Quorate.Protocols/Gossip).</summary>
     Peers = 18,
 
-    /// <summary>
-    /// Of a group of protocol `gossip`: Text its name, UInt32 its epoch; then what its replicas say to each other. Passed over as above.
-    /// </summary>
+    /// <summary>A message between replicas of a gossip group: Text name, UInt32 epoch, then the message.</summary>
     Convergent = 19,
 
-    /// <summary>Messages between clients. Nobody is sent one who has not said that he knows them (MemberFeatures.Messages).</summary>
+    /// <summary>Messages between clients, sent only to members that announced MemberFeatures.Messages.</summary>
     Messages = 20,
 
     /// <summary>Questions and answers about the floor of a lock, for fences in other partitions. Older releases ignore it.</summary>
     Fences = 24,
 }
 
+/// <summary>The result of parsing a frame.</summary>
 internal enum FrameVerdict
 {
     Whole,
@@ -72,7 +67,8 @@ internal enum FrameVerdict
 }
 
 /// <summary>
-/// A frame: length (4) of what follows the checksum, CRC-32C (4) over that, kind (1), body. Little-endian. The length is judged before anything is believed or allocated.
+/// Reads and writes frames between members: length (4 bytes) and CRC-32C (4 bytes) of the remainder, kind (1 byte) and body, little-endian.
+/// The length is validated before anything is allocated.
 /// </summary>
 internal static class Frame
 {
@@ -97,7 +93,7 @@ internal static class Frame
         return FrameVerdict.Whole;
     }
 
-    /// <summary>Leaves room for the header and writes the kind. Returns where the frame starts.</summary>
+    /// <summary>Reserves the header and writes the kind. Returns the offset of the frame.</summary>
     public static int Begin(ByteWriter into, FrameKind kind)
     {
         int start = into.Length;

@@ -5,26 +5,28 @@ namespace Quorate.Transport;
 /// <summary>Why a handshake failed.</summary>
 internal enum RefusalReason : byte
 {
-    /// <summary>Both are formed, and into different clusters.</summary>
+    /// <summary>The members belong to different clusters.</summary>
     OtherCluster = 1,
 
-    /// <summary>The other end has the id of the one that judges, or an id that lives elsewhere.</summary>
+    /// <summary>The remote member has this member's id, or the id of another connected member.</summary>
     DuplicateId = 2,
 
     /// <summary>The other end speaks a newer format.</summary>
     NewerFormat = 3,
 
-    /// <summary>The dialler believes that somebody else answers here.</summary>
+    /// <summary>The dialing member expected a different member at this address.</summary>
     WrongTarget = 4,
 
-    /// <summary>One end has keys and the other has none, or its key is not that of the member that it says to be.</summary>
+    /// <summary>Only one end has keys, or a key does not belong to the claimed member.</summary>
     WrongKey = 5,
 }
 
-/// <summary>What both ends say first. The fields before <see cref="Cluster"/> never change their place, whatever the format becomes.</summary>
+/// <summary>
+/// The first message in each direction of a link. The fields before <see cref="Cluster"/> keep their position in all formats.
+/// </summary>
 internal readonly record struct Greeting(ushort Format, ulong Cluster, ReplicaId Id, ReplicaId Target, ulong Directory, ulong Run, long Link, string Address, string Http)
 {
-    /// <summary>"QRM1": tells a member's bytes from a stranger's at once.</summary>
+    /// <summary>"QRM1", which distinguishes members from other clients of the port.</summary>
     private const uint Magic = 0x314D5251;
 
     public void Write(ByteWriter into, FrameKind kind)
@@ -48,7 +50,7 @@ internal readonly record struct Greeting(ushort Format, ulong Cluster, ReplicaId
         WriteText(into, Http);
     }
 
-    /// <summary>False when it is no greeting. Of a newer format only <see cref="Format"/> is read.</summary>
+    /// <summary>Parses a handshake, or returns false if it is malformed. For a newer format, only <see cref="Format"/> is read.</summary>
     public static bool TryRead(ReadOnlySpan<byte> body, ushort newest, out Greeting greeting)
     {
         greeting = default;
@@ -98,7 +100,7 @@ internal readonly record struct Greeting(ushort Format, ulong Cluster, ReplicaId
         into.Sized(utf8[..length]);
     }
 
-    /// <summary>What a stranger wrote may stand in a note, so control characters are taken out.</summary>
+    /// <summary>Reads untrusted text that may be logged. Text with control characters is dropped.</summary>
     private static string ReadText(ref ByteReader reader)
     {
         var bytes = reader.Sized();

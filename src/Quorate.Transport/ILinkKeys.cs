@@ -1,36 +1,39 @@
 namespace Quorate.Transport;
 
 /// <summary>
-/// The door of a group with keys, as links need it: a *card* is a key for one run of a process, signed with the member's own. Whoever shows a card and can seal with it is that member.
+/// The cryptography that the links of a group with keys need. A card is a key for one run of a process, signed with the member's long-term
+/// key. A peer authenticates by presenting its card and proving that it holds the card's private key.
 /// </summary>
 internal interface ILinkKeys
 {
-    /// <summary>The own one, shown in every greeting. At most <see cref="LinkLimits.MaxCardBytes"/>.</summary>
+    /// <summary>Gets the local card, of at most <see cref="LinkLimits.MaxCardBytes"/>, which every handshake includes.</summary>
     ReadOnlyMemory<byte> Card { get; }
 
-    /// <summary>Asks for the secret that this member shares with the owner of a card. It takes as long as two signatures, so it is found off the strand.</summary>
+    /// <summary>
+    /// Starts verifying a card and deriving the shared secret. This costs as much as two signatures, so it runs outside the event loop.
+    /// </summary>
     void Ask(CardQuestion question);
 
     bool TryComplete(out CardQuestion answered);
 }
 
-/// <summary>Whether a card is this member's, and what is shared with whoever holds it.</summary>
-/// <param name="id">Whose it is said to be.</param>
-/// <param name="directory">With which directory.</param>
-/// <param name="card">As it came.</param>
+/// <summary>A request to verify a card, and to derive the secret shared with its holder.</summary>
+/// <param name="id">The claimed member.</param>
+/// <param name="directory">The claimed directory id.</param>
+/// <param name="card">The card as received.</param>
 internal sealed class CardQuestion(ReplicaId id, ulong directory, byte[] card)
 {
     public ReplicaId Id { get; } = id;
     public ulong Directory { get; } = directory;
     public ReadOnlyMemory<byte> Card { get; } = card;
 
-    /// <summary>Whoever is no member brings the key that must have signed it.</summary>
+    /// <summary>Gets the key that must have signed the card, if the sender is a client.</summary>
     public PublicKey Key { get; init; }
 
-    /// <summary>Hears of the answer, when it is no link between members that waits.</summary>
+    /// <summary>Gets the completion callback, if the request is not for a link between members.</summary>
     public Action<CardQuestion>? Answered { get; init; }
 
-    /// <summary>The answer: null when that member's key did not sign the card, or nobody knows such a member.</summary>
+    /// <summary>Gets or sets the shared secret. It is null if the signature is invalid or the member is unknown.</summary>
     public byte[]? Secret { get; set; }
 
     /// <summary>The link that waits for it.</summary>

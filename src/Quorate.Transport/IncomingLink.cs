@@ -1,27 +1,27 @@
 namespace Quorate.Transport;
 
-/// <summary>A connection that dialled us: a stranger until its greeting was accepted, then the one that carries all frames of its peer.</summary>
+/// <summary>An accepted connection. Once its handshake is accepted, it carries all frames from that peer.</summary>
 internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnectionOwner
 {
     public readonly Connection Connection = connection;
     public LinkStage Stage = LinkStage.Greeting;
 
-    /// <summary>Null before the greeting was accepted.</summary>
+    /// <summary>The peer, or null until the handshake is accepted.</summary>
     public Peer? Peer;
     public Sender Sender;
     public ulong Run;
 
-    /// <summary>Who it says to be, and the greeting's own bytes: in a group with keys both wait until that is proven.</summary>
+    /// <summary>The received handshake, parsed and raw. In a group with keys, both are kept until the peer is authenticated.</summary>
     public Greeting Theirs;
     public byte[] Hello = [];
 
-    /// <summary>Of a group with keys: opens every frame behind the greeting.</summary>
+    /// <summary>Decrypts the frames after the handshake, in a group with keys.</summary>
     public LinkSeal? Seal;
 
-    /// <summary>For a stranger: when it is closed; set by the first pump that sees it.</summary>
+    /// <summary>The handshake deadline, which the first poll sets.</summary>
     public long Deadline = Instant.Never;
 
-    /// <summary>A frame came since the last pump; when the last one did.</summary>
+    /// <summary>Whether a frame arrived since the last poll, and when the last one arrived.</summary>
     public bool Heard;
     public long HeardAt;
 
@@ -55,8 +55,8 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
 
     private static string Complaint(FrameVerdict verdict, bool standing) => (verdict, standing) switch
     {
-        (FrameVerdict.BadLength, true) => "sent a frame of an impossible length; the link is closed",
-        (_, true) => "sent a frame whose checksum does not fit; the link is closed",
-        _ => "connected to our members' port with bytes that are not a member's; closed",
+        (FrameVerdict.BadLength, true) => "sent a frame with an invalid length; the link is closed",
+        (_, true) => "sent a frame with a bad checksum; the link is closed",
+        _ => "sent unrecognized data to the member port; connection closed",
     };
 }

@@ -1,12 +1,12 @@
 namespace Quorate.Transport;
 
-/// <summary>Limits of links between members (DESIGN §9.7); the sizes that other rooms know too stand in <see cref="Limits"/>.</summary>
+/// <summary>The limits of links between members (DESIGN §9.7). Limits that other projects also need are in <see cref="Limits"/>.</summary>
 internal static class LinkLimits
 {
-    /// <summary>Bytes of a frame before the handshake is done: a stranger makes us hold no more.</summary>
+    /// <summary>The maximum frame size before the handshake completes, which bounds the memory of an unknown peer.</summary>
     public const int MaxGreetingBytes = 1024;
 
-    /// <summary>Bytes of the card that a member of a group with keys shows in its greeting.</summary>
+    /// <summary>The maximum size of the card in a sealed handshake.</summary>
     public const int MaxCardBytes = 160;
 
     /// <summary>UTF-8 bytes of an address or of a refusal's reason in a handshake.</summary>
@@ -18,7 +18,7 @@ internal static class LinkLimits
     /// <summary>Microseconds that an incoming connection has for its handshake.</summary>
     public const long StrangerMicros = 5_000_000;
 
-    /// <summary>Microseconds that our own dial has, from connecting to the answer.</summary>
+    /// <summary>Microseconds that a dial may take, from connecting to the handshake response.</summary>
     public const long DialMicros = 2_000_000;
 
     /// <summary>Microseconds before the first redial.</summary>
@@ -27,52 +27,51 @@ internal static class LinkLimits
     /// <summary>Microseconds between redials at most.</summary>
     public const long RedialMostMicros = 500_000;
 
-    /// <summary>Microseconds between the pings of a standing link.</summary>
+    /// <summary>Microseconds between pings on an established link.</summary>
     public const long PingMicros = 1_000_000;
 
-    /// <summary>Microseconds without an answer to a ping after which a link is taken for dead and dialled anew.</summary>
+    /// <summary>Microseconds without a pong after which a link is closed and redialed.</summary>
     public const long PongMicros = 4_000_000;
 
     /// <summary>Microseconds without any frame after which an incoming connection is closed.</summary>
     public const long SilentMicros = 10_000_000;
 
     /// <summary>
-    /// Microseconds without a link after which the log says that a member is gone: a link that only broke is back within two redials.
+    /// Microseconds without a link before a member is logged as gone. A link that merely broke recovers within two redials.
     /// </summary>
     public const long GoneMicros = 500_000;
 
     /// <summary>
-    /// Microseconds after a start before the log says who was never there: members that are started together come one after the other.
+    /// Microseconds after startup before an unreachable member is logged, because members that start together come up one by one.
     /// </summary>
     public const long AbsentMicros = 3_000_000;
 
     /// <summary>Microseconds within which a frame proves that the other holder of an id lives, so that a second one is a duplicate and not its successor.</summary>
     public const long DuplicateMicros = 1_500_000;
 
-    /// <summary>Microseconds after which a link that was reported down, but whose outgoing half stands, is reported up again although its incoming half is missing.</summary>
+    /// <summary>Microseconds after which a link that lost only its incoming direction is reported up again.</summary>
     public const long HalfLinkMicros = 500_000;
 
-    /// <summary>Bytes written to a link between two of the pings by which its peer says how far it has read.</summary>
+    /// <summary>Bytes written to a link between two pings that measure how far the peer has read.</summary>
     public const int MarkBytes = 128 * 1024;
 
     /// <summary>
-    /// Bytes that a peer may have left unread before large messages to it wait: at first, and the bounds within which the link's own
-    /// speed moves it.
+    /// The initial window of unread bytes, above which large messages wait. It adapts between the two bounds that follow.
     /// </summary>
     public const long FirstWindowBytes = 512 * 1024;
     public const long LeastWindowBytes = 256 * 1024;
     public const long MostWindowBytes = 8L * 1024 * 1024;
 
-    /// <summary>Microseconds within which a peer reads what it was sent, for the window to grow.</summary>
+    /// <summary>The window grows if the peer reads what was sent within this many microseconds.</summary>
     public const long SoonReadMicros = 30_000;
 
     /// <summary>
-    /// Microseconds at which the window shrinks. Four such waits, there and back twice, prove that a member may serve, and they must fit
-    /// <see cref="Limits.ServeWithoutLeaderMicros"/>.
+    /// The window shrinks if reading takes this many microseconds. A proof of serving needs two round trips, so four such delays must fit
+    /// in <see cref="Limits.ServeWithoutLeaderMicros"/>.
     /// </summary>
     public const long SlowReadMicros = 80_000;
 
-    /// <summary>Unsent bytes of a link at which no chunk of a body is added: what is urgent waits behind one chunk at most.</summary>
+    /// <summary>No bulk chunk is added while this many bytes are unsent, so urgent frames wait for at most one chunk.</summary>
     public const int BulkBelowBytes = 64 * 1024;
 
     /// <summary>Bytes of a body that its receiver has not confirmed.</summary>
@@ -84,7 +83,7 @@ internal static class LinkLimits
     /// <summary>Bytes that a receiver of bodies may have waiting for its disk before it confirms nothing more.</summary>
     public const long BulkBacklogBytes = 8L * 1024 * 1024;
 
-    /// <summary>Microseconds until the next chunk when nothing else wakes the strand.</summary>
+    /// <summary>Microseconds until the next chunk when nothing else wakes the event loop.</summary>
     public const long BulkPaceMicros = 1_000;
 
     /// <summary>Microseconds until a body that is held up by its window or by a slow link is looked at again.</summary>

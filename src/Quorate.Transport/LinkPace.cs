@@ -1,11 +1,9 @@
 namespace Quorate.Transport;
 
 /// <summary>
-/// How much of what a link was given its peer has read. What waits in the buffers of both systems counts too: a heartbeat would stand
-/// behind all of it.
-/// A ping goes out behind every <see cref="LinkLimits.MarkBytes"/>; its pong says that the peer has read everything before it.
-/// The window is what may be unread before large messages wait: it grows while marks come back soon and shrinks when they take long, so
-/// that the delay is bounded and not the bytes.
+/// Tracks how many sent bytes the peer has read, including those in both kernels' buffers, because a heartbeat would wait for all of them.
+/// A ping follows every <see cref="LinkLimits.MarkBytes"/>, and its pong confirms everything before it. Large messages wait while the
+/// unread bytes exceed a window that adapts to the round-trip time, which bounds delay rather than bytes.
 /// </summary>
 internal sealed class LinkPace
 {
@@ -13,11 +11,8 @@ internal sealed class LinkPace
     private long _written, _read, _marked, _window = LinkLimits.FirstWindowBytes;
     private bool _wasFull;
 
-    /// <summary>Bytes that the peer has not said to have read.</summary>
+    /// <summary>Gets the bytes that the peer has not confirmed reading.</summary>
     public long Unread => _written - _read;
-
-    /// <summary>What may be unread before large messages wait.</summary>
-    public long Window => _window;
 
     public bool WantsMark => _written - _marked >= LinkLimits.MarkBytes;
 
@@ -34,7 +29,7 @@ internal sealed class LinkPace
 
     public void Wrote(int bytes) => _written += bytes;
 
-    /// <summary>This ping stands behind everything that was written up to now.</summary>
+    /// <summary>Records a ping that follows all bytes written so far.</summary>
     public void Marked(ulong ping, long now)
     {
         _marked = _written;

@@ -1,9 +1,6 @@
 namespace Quorate.Transport;
 
-/// <summary>
-/// Why there is no link to a member, in words that do not depend on the system below: they are compared, and a new one is a new line in the
-/// log.
-/// </summary>
+/// <summary>Normalizes the reasons why a link is down across operating systems. Reasons are compared, and each new one is logged.</summary>
 internal static class LinkReasons
 {
     public const string NoHost = "no such host", NoAnswer = "no answer";

@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 namespace Quorate.Transport;
 
 /// <summary>
-/// Seals the frames of one link, or opens them at its other end: AES-GCM under a key that no other connection has, so that a frame's place in the order is nonce enough. The kind of a frame stays readable and is sealed with it.
-/// A frame that was changed, left out, doubled or moved does not open.
+/// Encrypts or decrypts the frames of one link with AES-GCM. The key is unique to the connection, so the frame's sequence number serves as
+/// the nonce. The kind is authenticated but not encrypted. A modified, dropped, duplicated or reordered frame fails authentication.
 /// </summary>
 internal sealed class LinkSeal : IDisposable
 {
@@ -18,9 +18,12 @@ internal sealed class LinkSeal : IDisposable
     private readonly byte[] _nonce = new byte[NonceBytes];
     private ulong _number;
 
-    /// <param name="secret">Shared by the two members.</param>
-    /// <param name="hello">The dialler's greeting as it went over the link: with the number of the link in its run.</param>
-    /// <param name="welcome">The answer, without its proof: with the number of the answer in its run. So no two connections of two runs have one key, and nothing can be played again.</param>
+    /// <summary>
+    /// Derives the keys of a link. Both handshakes contain numbers that are unique within a run, which prevents key reuse and replay.
+    /// </summary>
+    /// <param name="secret">The secret that the two ends share.</param>
+    /// <param name="hello">The dialer's handshake, as sent.</param>
+    /// <param name="welcome">The response, without its proof.</param>
     public LinkSeal(byte[] secret, ReadOnlySpan<byte> hello, ReadOnlySpan<byte> welcome)
     {
         _transcript = [.. SHA256.HashData(hello), .. SHA256.HashData(welcome)];
@@ -29,12 +32,12 @@ internal sealed class LinkSeal : IDisposable
         _proofKey = keys[KeyBytes..];
     }
 
-    /// <summary>What only the two of them can say of these greetings.</summary>
+    /// <summary>Gets a MAC of both handshakes that only the two ends can compute.</summary>
     public byte[] Proof => HMACSHA256.HashData(_proofKey, _transcript);
 
     public bool IsProof(ReadOnlySpan<byte> said) => CryptographicOperations.FixedTimeEquals(Proof, said);
 
-    /// <summary>Seals the frame that begins there and ends here: header, kind, body. It grows by <see cref="TagBytes"/>.</summary>
+    /// <summary>Encrypts the frame from <paramref name="start"/> to the end of the output, and appends <see cref="TagBytes"/>.</summary>
     public void Seal(ByteWriter output, int start)
     {
         var tag = output.Take(TagBytes);
@@ -42,7 +45,7 @@ internal sealed class LinkSeal : IDisposable
         _cipher.Encrypt(NextNonce(), content[1..], content[1..], tag, content[..1]);
     }
 
-    /// <summary>Appends the opened body to <paramref name="into"/>; false when the seal does not hold.</summary>
+    /// <summary>Appends the decrypted body to <paramref name="into"/>, or returns false if authentication fails.</summary>
     public bool TryOpen(FrameKind kind, ReadOnlySpan<byte> body, ByteWriter into)
     {
         if (body.Length < TagBytes) return false;

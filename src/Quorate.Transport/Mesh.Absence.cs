@@ -1,11 +1,11 @@
 namespace Quorate.Transport;
 
-// Who is not there, and why: for the log, and for whoever waits for others.
+// Tracks and logs which members are unreachable, and why.
 internal sealed partial class Mesh
 {
     /// <summary>
-    /// `member 2 (10.0.0.2:7101: connection refused)`: the member, where it was looked for, and why there is no link, as far as that is
-    /// known.
+    /// Describes a member with its address and the reason why its link is down, such as <c>member 2 (10.0.0.2:7101: connection
+    /// refused)</c>.
     /// </summary>
     public string Describe(ReplicaId id)
     {
@@ -13,7 +13,7 @@ internal sealed partial class Mesh
         string name = NameOf(id);
         if (peer?.Address is not { } address) return peer is { Listed.Length: > 0 } ? $"{name} ({peer.Listed[0]})" : name;
         if (peer.Standing || peer.Why.Length == 0) return $"{name} ({address})";
-        // A port says nothing about a host that is not there.
+        // The port is irrelevant if the host does not exist.
         return $"{name} ({(peer.Why == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : peer.WhyAt)}: {peer.Why})";
     }
 
@@ -25,7 +25,7 @@ internal sealed partial class Mesh
     /// <summary>As lines name a member.</summary>
     private static string NameOf(ReplicaId id) => $"member {id.Value}";
 
-    /// <summary>There is no link to this peer, for a reason that the log will have if it lasts.</summary>
+    /// <summary>Records why the link is down. The reason is logged if the outage lasts.</summary>
     private static void Missed(Peer peer, string why)
     {
         peer.Why = LinkReasons.Plain(why);
@@ -33,8 +33,8 @@ internal sealed partial class Mesh
     }
 
     /// <summary>
-    /// A member that is gone for longer than a restart of the link takes is in the log once, and again when the reason changes. While no
-    /// cluster is formed nobody is gone: then formation says for whom it waits.
+    /// Logs an outage that lasts longer than a reconnect, and logs it again when its reason changes. Before the cluster exists, bootstrap
+    /// reports the missing members instead.
     /// </summary>
     private void PumpAbsence(Peer peer)
     {
@@ -56,7 +56,7 @@ internal sealed partial class Mesh
     {
         if (peer.SaidGone)
         {
-            string what = peer.WasUp ? $"is back after {(_now - peer.DownAt + 500_000) / 1_000_000} s" : "is there now";
+            string what = peer.WasUp ? $"is back after {(_now - peer.DownAt + 500_000) / 1_000_000} s" : "is now reachable";
             _notes.Say(NoteKind.MemberLinked, 1, peer.Name, what,
                 $"{peer.Name} ({peer.Address}) {what}{Behind(_handler.AttendanceWith(peer.Id))}");
         }

@@ -1,6 +1,6 @@
 namespace Quorate.Transport;
 
-// What arrives, and what each pump looks at.
+// Handles received frames, and polls the timers of each link.
 internal sealed partial class Mesh
 {
     internal void Deliver(IncomingLink link, FrameKind kind, ReadOnlySpan<byte> body)
@@ -38,7 +38,7 @@ internal sealed partial class Mesh
                 if (!_handler.OnFrame(From(link, peer), kind, body)) break;
                 return;
         }
-        if (link.Stage == LinkStage.Standing) Reject(link, $"sent a frame of kind {(byte)kind} that does not fit; the link is closed");
+        if (link.Stage == LinkStage.Standing) Reject(link, $"sent an invalid frame of kind {(byte)kind}; the link is closed");
     }
 
     /// <summary>The sender as every frame names it; old until the ping that followed a gap has come back.</summary>
@@ -51,7 +51,7 @@ internal sealed partial class Mesh
             var link = _strangers[i];
             if (link.Deadline == Instant.Never) link.Deadline = _now + LinkLimits.StrangerMicros;
             else link.Deadline += late;
-            if (_now >= link.Deadline) Reject(link, "connected to our members' port and said nothing; closed");
+            if (_now >= link.Deadline) Reject(link, "connected to the member port but sent no handshake; connection closed");
             else WakeAt(link.Deadline);
         }
     }
@@ -73,7 +73,7 @@ internal sealed partial class Mesh
     {
         if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Greeting } dial && _now >= dial.Deadline)
         {
-            Missed(peer, dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it takes the connection and does not answer");
+            Missed(peer, dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
             DropOutgoing(peer);
             Later(peer);
         }

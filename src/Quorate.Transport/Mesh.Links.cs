@@ -1,6 +1,6 @@
 namespace Quorate.Transport;
 
-// How links come and go: dialling with back-off, greetings judged on both sides, breaks.
+// The lifecycle of links: dialing with backoff, handshakes and failures.
 internal sealed partial class Mesh
 {
     private void Dial(Peer peer)
@@ -32,7 +32,10 @@ internal sealed partial class Mesh
         WakeAt(peer.RedialAt);
     }
 
-    /// <summary>Where to look for a peer that was not where we dialled it: at its other places, then where it says itself that it is, as long as it dials us.</summary>
+    /// <summary>
+    /// Gets the next address to try: the peer's other listed addresses, then the one that it advertises while it is connected to this
+    /// member.
+    /// </summary>
     private string? NextPlace(Peer peer)
     {
         int at = Array.IndexOf(peer.Listed, peer.Address);
@@ -40,7 +43,7 @@ internal sealed partial class Mesh
         return Told(peer) is { } told && Array.IndexOf(peer.Listed, told) < 0 ? told : peer.Listed.Length == 0 ? null : peer.Listed[0];
     }
 
-    /// <summary>What one of our own cluster that dials us says of its place; null when there is none.</summary>
+    /// <summary>Gets the address that a connected peer of this cluster advertises, or null.</summary>
     private string? Told(Peer peer) =>
         peer.In?.Theirs is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId ? theirs.Address : null;
 
@@ -56,14 +59,15 @@ internal sealed partial class Mesh
     private Greeting Mine(ReplicaId target, long link) =>
         new(_identity.FormatNumber, _identity.ClusterId, _identity.Self, target, _identity.Directory, _identity.Run, link, _identity.Address, _identity.Http);
 
-    /// <summary>The peer accepted our greeting and says who it is.</summary>
+    /// <summary>Handles the peer's response to the handshake.</summary>
     internal void Welcomed(OutgoingLink link, ReadOnlySpan<byte> body)
     {
-        if (_keys is not null || !Greeting.TryRead(body, _identity.FormatNumber, out var theirs)) Reject(link, "answered our greeting with bytes that are not a member's");
+        if (_keys is not null || !Greeting.TryRead(body, _identity.FormatNumber, out var theirs))
+            Reject(link, "sent an invalid handshake response");
         else if (IsExpected(link.Peer, theirs)) Stand(link, theirs);
     }
 
-    /// <summary>Whether it is whom we meant to dial; if not, that is said, and it is dialled again later.</summary>
+    /// <summary>Checks that the expected member responded. Otherwise logs the mismatch and schedules a redial.</summary>
     private bool IsExpected(Peer peer, in Greeting theirs)
     {
         string? wrong =
@@ -131,17 +135,20 @@ internal sealed partial class Mesh
         return link;
     }
 
-    /// <summary>A stranger greets: it becomes its peer's incoming link, or is refused. In a group with keys it has to prove first who it is.</summary>
+    /// <summary>
+    /// Handles the hello of an incoming connection, and admits or refuses it. In a group with keys, the peer must authenticate first.
+    /// </summary>
     internal void Greeted(IncomingLink link, FrameKind kind, ReadOnlySpan<byte> body)
     {
         if (kind is not (FrameKind.Hello or FrameKind.SealedHello) || link.Hello.Length > 0)
         {
-            Reject(link, "began with a frame that is no greeting");
+            Reject(link, "did not begin with a handshake");
             return;
         }
         ReadOnlySpan<byte> greeting = body, card = default;
         if (kind == FrameKind.SealedHello) ReadSealed(body, out greeting, out card);
-        if (!Greeting.TryRead(greeting, _identity.FormatNumber, out link.Theirs)) Reject(link, "connected to our members' port with bytes that are not a member's; closed");
+        if (!Greeting.TryRead(greeting, _identity.FormatNumber, out link.Theirs))
+            Reject(link, "sent unrecognized data to the member port; connection closed");
         else if (Judge(link.Theirs) is var (reason, text) && reason != 0) Refuse(link, reason, text);
         else if (kind == FrameKind.SealedHello != _keys is not null) Refuse(link, RefusalReason.WrongKey, _keys is null
             ? $"it was started with keys, {NameOf(_identity.Self)} without"
@@ -164,7 +171,7 @@ internal sealed partial class Mesh
         link.Connection.Close();
     }
 
-    /// <summary>It is who it says to be, or is believed.</summary>
+    /// <summary>Makes an authenticated or trusted connection the peer's incoming link.</summary>
     private void Admit(IncomingLink link)
     {
         var theirs = link.Theirs;
@@ -198,13 +205,13 @@ internal sealed partial class Mesh
             return (RefusalReason.NewerFormat,
             $"it speaks format {theirs.Format}, {NameOf(_identity.Self)} speaks up to {_identity.FormatNumber}");
         if (theirs.Id == _identity.Self)
-            return (RefusalReason.DuplicateId, theirs.Directory == _identity.Directory ? $"the address that it dialled is its own"
+            return (RefusalReason.DuplicateId, theirs.Directory == _identity.Directory ? $"the address that it dialed is its own"
                 : $"its id is that of {NameOf(_identity.Self)}, which answers here with another data directory");
         if (theirs.Target != _identity.Self)
             return (RefusalReason.WrongTarget,
-            $"it dialled {NameOf(theirs.Target)}, but {NameOf(_identity.Self)} answers here: the member lists differ");
+            $"it dialed {NameOf(theirs.Target)}, but {NameOf(_identity.Self)} answers here: the member lists differ");
         if (OtherCluster(theirs)) return (RefusalReason.OtherCluster, "it " + OtherClusterText(theirs));
-        // A wiped member comes back with another directory; but while the former one is still talking, there are two of them.
+        // A wiped member returns with a new directory id. If the former directory is still sending, the id is a duplicate.
         if (_byId[theirs.Id.Value]?.In is { } other && other.Sender.Directory != theirs.Directory && _now - other.HeardAt < LinkLimits.DuplicateMicros && _handler.Admits(theirs.Id, other.Sender.Directory))
             return (RefusalReason.DuplicateId,
                 $"another {NameOf(theirs.Id)} with another data directory is connected to {NameOf(_identity.Self)}");
@@ -212,8 +219,8 @@ internal sealed partial class Mesh
     }
 
     /// <summary>
-    /// A peer that dials us is there: dial it at once, and drop a link to what it was before. One of our cluster that nobody has named to us says itself where it is:
-    /// it joined while we were away, and when it leads we learn of it by nobody else (storage.md §6.4).
+    /// Dials a peer at once after it has connected, and drops any link to its previous run. An unlisted peer of this cluster is dialed at
+    /// its advertised address: it joined while this member was down, and may be the leader (storage.md §6.4).
     /// </summary>
     private void DialBack(Peer peer, in Greeting theirs)
     {
@@ -235,7 +242,7 @@ internal sealed partial class Mesh
         peer.RedialAt = Peer.Soon;
     }
 
-    /// <summary>What came is no member's, or none that can be read here: it is counted, and the link closed.</summary>
+    /// <summary>Counts a protocol violation, and closes the link.</summary>
     internal void Reject(OutgoingLink link, string complaint)
     {
         Refusals++;
@@ -289,7 +296,7 @@ internal sealed partial class Mesh
         peer.Sending.Fail(null);
     }
 
-    /// <summary>Closes an incoming connection with a note (none when there is nothing to say).</summary>
+    /// <summary>Closes an incoming connection, and logs the reason if there is one.</summary>
     private void BreakIncoming(IncomingLink link, string? complaint)
     {
         if (complaint != null) _notes.Say(2, link.Peer?.Name ?? Host(link.Connection), complaint);
@@ -320,7 +327,7 @@ internal sealed partial class Mesh
         _strangers.Remove(link);
     }
 
-    /// <summary>The peer dialled again: what it sends comes on the new one, and what was under way on the old one is broken off.</summary>
+    /// <summary>Closes an incoming link that a newer one replaces, and aborts its transfers.</summary>
     private void Replace(IncomingLink link)
     {
         link.Connection.Abort();

@@ -24,7 +24,7 @@ internal sealed partial class Mesh
         into.Sized(keys.Card.Span);
     }
 
-    /// <summary>Both are empty when the bytes are none. Returns how many bytes they took.</summary>
+    /// <summary>Reads a handshake and its card, and returns their size. Both are empty if the bytes are malformed.</summary>
     private static int ReadSealed(ReadOnlySpan<byte> body, out ReadOnlySpan<byte> greeting, out ReadOnlySpan<byte> card)
     {
         var r = new ByteReader(body);
@@ -35,7 +35,7 @@ internal sealed partial class Mesh
         return 0;
     }
 
-    /// <summary>A card that was looked at before needs no second look: a link that breaks is back within a round trip.</summary>
+    /// <summary>Verifies a card. A known card is accepted at once, so a broken link recovers within a round trip.</summary>
     private void Ask(ILinkKeys keys, in Greeting theirs, ReadOnlySpan<byte> card, object link)
     {
         if (_byId[theirs.Id.Value]?.Card is { } known && known.Directory == theirs.Directory && known.Card.Span.SequenceEqual(card)) Answered(keys, known, link);
@@ -62,7 +62,7 @@ internal sealed partial class Mesh
         }
     }
 
-    /// <summary>The answer proves who we are; the first frame that opens proves who dialled.</summary>
+    /// <summary>Sends the response that authenticates this member. The dialer's first valid frame then authenticates the dialer.</summary>
     private void AnswerSealed(ILinkKeys keys, IncomingLink link, CardQuestion card)
     {
         Known(card.Id).Card = card;
@@ -78,7 +78,8 @@ internal sealed partial class Mesh
     internal void WelcomedSealed(OutgoingLink link, ReadOnlySpan<byte> body)
     {
         int read = ReadSealed(body, out var greeting, out var card);
-        if (_keys is null || read != body.Length - ProofBytes || !Greeting.TryRead(greeting, _identity.FormatNumber, out var theirs)) Reject(link, "answered our greeting with bytes that are not a member's");
+        if (_keys is null || read != body.Length - ProofBytes || !Greeting.TryRead(greeting, _identity.FormatNumber, out var theirs))
+            Reject(link, "sent an invalid handshake response");
         else if (IsExpected(link.Peer, theirs))
         {
             link.Answer = body.ToArray();
@@ -94,7 +95,7 @@ internal sealed partial class Mesh
         link.Seal = new LinkSeal(card.Secret!, link.Hello, answer[..^ProofBytes]);
         if (!link.Seal.IsProof(answer[^ProofBytes..]))
         {
-            RefuseAnswer(link.Peer, $"was refused: it shows the card of {NameOf(card.Id)} and cannot seal with it");
+            RefuseAnswer(link.Peer, $"was refused: it presented the card of {NameOf(card.Id)} but cannot prove that it holds the key");
             return;
         }
         link.Peer.Card = card;
@@ -102,13 +103,13 @@ internal sealed partial class Mesh
         Ping(link.Peer); // the first frame that opens there
     }
 
-    /// <summary>Opens a frame behind the greeting. The first one makes a stranger its peer's incoming link. False when the link is closed now.</summary>
+    /// <summary>Decrypts a frame, and admits the link on the first one. Returns false if the link is now closed.</summary>
     internal bool TryOpen(IncomingLink link, FrameKind kind, ref ReadOnlySpan<byte> body)
     {
         _opened.Clear();
         if (!link.Seal!.TryOpen(kind, body, _opened))
         {
-            Reject(link, "sent a frame whose seal does not hold; the link is closed");
+            Reject(link, "sent a frame that failed authentication; the link is closed");
             return false;
         }
         body = _opened.Written;

@@ -3,8 +3,9 @@ using System.Buffers.Binary;
 namespace Quorate.Transport;
 
 /// <summary>
-/// Links between members, pumped: no I/O, no clock. Each member dials every peer, and its outgoing connection carries all its frames to that peer, so that there is one ordered channel a direction
-/// with a link number that its sender counts. README.md tells the order of things; this file is what the member calls, Mesh.Links.cs how links come and go, Mesh.Frames.cs what arrives.
+/// Maintains the links between members, without performing I/O or reading a clock itself. Each member dials every peer and sends all its
+/// frames on that connection, so each direction is one ordered channel with a number that its sender assigns. README.md describes the
+/// protocol.
 /// </summary>
 internal sealed partial class Mesh
 {
@@ -19,11 +20,12 @@ internal sealed partial class Mesh
     private Prng _jitter;
     private long _links, _now, _turn, _nextWake;
 
-    /// <param name="network">The door of peers.</param>
-    /// <param name="notes">What an operator should hear.</param>
-    /// <param name="identity">Who this member is.</param>
-    /// <param name="handler">Hears what comes.</param>
-    /// <param name="keys">Of a group whose members prove who they are and seal what they send; null: links are believed, and speak as they always did.</param>
+    /// <summary>Creates a mesh without peers.</summary>
+    /// <param name="network">The network to use.</param>
+    /// <param name="notes">The log for operators.</param>
+    /// <param name="identity">This member's identity.</param>
+    /// <param name="handler">Receives frames and link events.</param>
+    /// <param name="keys">The keys that authenticate and encrypt links, or null to trust all peers.</param>
     public Mesh(INetwork network, INotes notes, MeshIdentity identity, IMeshHandler handler, ILinkKeys? keys = null)
     {
         Invariant.That(identity.Self.Value is > 0 and < 255, "MeshIdentity", "the own id must be 1 to 254");
@@ -40,20 +42,20 @@ internal sealed partial class Mesh
     /// <summary>When <see cref="Pump"/> must be called at the latest. Read it after whatever else was called in this turn.</summary>
     public long NextWake => _nextWake;
 
-    /// <summary>Members' frames accepted and whole, since the start.</summary>
+    /// <summary>Gets the number of valid frames received since startup.</summary>
     public long FramesReceived { get; private set; }
 
     public long FramesSent { get; private set; }
 
-    /// <summary>Handshakes that were refused, and links that were closed because of what came on them.</summary>
+    /// <summary>Gets the number of refused handshakes, and of links closed because of invalid data.</summary>
     public long Refusals { get; private set; }
 
     /// <summary>Listens for the other members; returns the bound address. Throws <see cref="NetworkException"/>.</summary>
     public string Listen(string address) => _network.Listen(address, Accept);
 
     /// <summary>
-    /// Who belongs to the mesh and where to dial them; without us. Who may be at several places is named with each, the likeliest first. Links to whom is not named any more are closed,
-    /// who is named at other places is dialled anew, and so is whoever was replaced (<see cref="IMeshHandler.Admits"/>).
+    /// Sets the peers and their addresses. A peer may be listed with several addresses, the most likely first. Links to removed peers are
+    /// closed, and peers that moved or were replaced (<see cref="IMeshHandler.Admits"/>) are redialed.
     /// </summary>
     public void SetPeers(IReadOnlyList<(ReplicaId Id, string Address)> peers)
     {
@@ -87,20 +89,20 @@ internal sealed partial class Mesh
 
     private string[] PlacesOf(ReplicaId id, IReadOnlyList<(ReplicaId Id, string Address)> peers) => id == _identity.Self ? [] : [.. peers.Where(p => p.Id == id).Select(p => p.Address)];
 
-    /// <summary>The cluster id is known from now on. Links stay: whoever was accepted before had no cluster, or this one.</summary>
+    /// <summary>Sets the cluster id after bootstrap. Existing links stay, because their peers had no cluster or this one.</summary>
     public void Formed(ulong clusterId) => _identity = _identity with { ClusterId = clusterId };
 
-    /// <summary>Our outgoing link to this peer stands.</summary>
+    /// <summary>Determines whether the outgoing link to a peer is established.</summary>
     public bool IsUp(ReplicaId peer) => _byId[peer.Value] is { Standing: true };
 
-    /// <summary>Where its operators ask this peer; empty when nowhere, or when it never greeted us.</summary>
+    /// <summary>Gets a peer's HTTP address, or an empty string if it has none or has never connected.</summary>
     public string HttpOf(ReplicaId peer) => _byId[peer.Value]?.Http ?? "";
 
     /// <summary>Bytes that wait for this peer.</summary>
     public int Unsent(ReplicaId peer) => _byId[peer.Value]?.Out?.Connection?.Unsent ?? 0;
 
     /// <summary>
-    /// This peer has not read what it was sent before: what is large waits, so that heartbeats and votes do not stand behind it.
+    /// Determines whether a peer has too much unread data. Large messages then wait, so that they do not delay heartbeats and votes.
     /// </summary>
     public bool IsBusy(ReplicaId peer) => _byId[peer.Value]?.Out is { Stage: LinkStage.Standing } link && link.Pace.IsFull;
 
@@ -108,8 +110,9 @@ internal sealed partial class Mesh
     public void BeginTurn(Instant now) => _turn = now.Micros;
 
     /// <summary>
-    /// Begins a frame: append the body to what is returned and call <see cref="End"/> or <see cref="Cancel"/> before anything else is called on the mesh.
-    /// Null when the link is down or more than <see cref="Limits.MaxPeerQueueBytes"/> wait: the caller tells its core Undelivered.
+    /// Starts a frame. Append the body to the result, and call <see cref="End"/> or <see cref="Cancel"/> before any other method of the
+    /// mesh. Returns null if the link is down or more than <see cref="Limits.MaxPeerQueueBytes"/> are queued; the caller then reports
+    /// <see cref="Undelivered"/> to its core.
     /// </summary>
     public ByteWriter? Begin(ReplicaId to, FrameKind kind)
     {
@@ -121,7 +124,7 @@ internal sealed partial class Mesh
         return link.Connection.Output;
     }
 
-    /// <summary>The frame is whole: its header is written, it leaves at the next FlushPeers or at the end of the turn.</summary>
+    /// <summary>Completes the frame. It is sent at the next FlushPeers, or at the end of the turn.</summary>
     public void End(ReplicaId to)
     {
         var link = _byId[to.Value]!.Out!;
@@ -140,14 +143,17 @@ internal sealed partial class Mesh
         link.FrameStart = -1;
     }
 
-    /// <summary>Takes back every frame that was begun and never ended: whoever wrote it broke in the middle.</summary>
+    /// <summary>Discards every unfinished frame, after its writer has failed.</summary>
     public void CancelUnended()
     {
         foreach (var peer in _peers)
             if (peer.Out is { FrameStart: >= 0 }) Cancel(peer.Id);
     }
 
-    /// <summary>Streams a body beneath everything urgent; bodies to one peer go one after the other. When the link is down or drops, Done(false) comes at a later pump.</summary>
+    /// <summary>
+    /// Queues a low-priority bulk transfer. Transfers to one peer run in sequence. If the link is or goes down, a later poll calls
+    /// Done(false).
+    /// </summary>
     public void QueueBulk(ReplicaId to, IBulkSource source)
     {
         Known(to).Sending.Add(source);
@@ -155,8 +161,8 @@ internal sealed partial class Mesh
     }
 
     /// <summary>
-    /// This member was away (stopped, suspended, starved) for longer than <see cref="Limits.MaxJudgedGapMicros"/>: what arrives before the return of a ping sent now was perhaps sent before the gap
-    /// and is handed over as old. To be called before the turn reads, since what waits in the sockets is what matters.
+    /// Handles a local pause longer than <see cref="Limits.MaxJudgedGapMicros"/>. Frames that arrive before a new ping is answered may
+    /// predate the pause, and are marked as old. Call it before the turn reads its sockets.
     /// </summary>
     public void AfterGap()
     {
@@ -172,10 +178,13 @@ internal sealed partial class Mesh
         }
     }
 
-    /// <summary>Dials, pings, judges silence, pulls bodies. Last in the member's pump, so that chunks stand behind the turn's urgent frames.</summary>
+    /// <summary>
+    /// Dials, pings, checks timeouts and advances bulk transfers. Call it last in the turn, so that chunks follow the urgent frames.
+    /// </summary>
     public void Pump(Instant now)
     {
-        // Deadlines for judging others count at most 200 ms of a gap (DESIGN §3, Time): the rest is given back to them. A gap is what goes beyond the wake that we asked for.
+        // At most 200 ms of a local pause counts toward the peers' deadlines (DESIGN §3, Time). A pause is the time beyond the requested
+        // wake.
         long late = _now == 0 ? 0 : now.Micros - Math.Max(_now + Limits.MaxJudgedGapMicros, _nextWake == Instant.Never ? now.Micros : _nextWake);
         _now = now.Micros;
         _nextWake = Instant.Never;

@@ -1,55 +1,61 @@
 namespace Quorate.Transport;
 
-/// <summary>Who this member is, as its handshakes say (DESIGN §3, three words: directory, run, link).</summary>
+/// <summary>The identity that a member presents in its handshakes (DESIGN §3).</summary>
 /// <param name="Self">The member's id.</param>
 /// <param name="Directory">The random id of its data directory.</param>
-/// <param name="Run">How often it was started on that directory.</param>
-/// <param name="ClusterId">The cluster that it was formed into, 0 before.</param>
-/// <param name="FormatNumber">The newest format that it speaks (storage.md §7).</param>
-/// <param name="Address">Where others dial it; told in the handshake, for those to whom nobody else has named it.</param>
-/// <param name="Http">Where its operators ask it; empty when nowhere. Told to every peer.</param>
+/// <param name="Run">The number of starts on that directory.</param>
+/// <param name="ClusterId">The id of its cluster, or 0 before bootstrap.</param>
+/// <param name="FormatNumber">The newest format that it supports (storage.md §7).</param>
+/// <param name="Address">Its advertised address, for peers whose configuration does not list it yet.</param>
+/// <param name="Http">Its HTTP address, or an empty string if it has none.</param>
 internal sealed record MeshIdentity(ReplicaId Self, ulong Directory, ulong Run, ulong ClusterId, ushort FormatNumber = 1, string Address = "", string Http = "");
 
-/// <summary>Hears what the mesh receives. On the strand, inside a turn; spans are valid during the call only.</summary>
+/// <summary>
+/// Receives frames and link events from the mesh. The event loop calls it during a turn, and spans are valid only during the call.
+/// </summary>
 internal interface IMeshHandler
 {
-    /// <summary>Our link to this peer stands (frames may be begun), or stands still after <see cref="OnLinkDown"/> because only its incoming half had broken.</summary>
-    /// <param name="peer">The other end.</param>
-    /// <param name="directory">The peer's directory.</param>
+    /// <summary>
+    /// Called when the outgoing link is established, and again after <see cref="OnLinkDown"/> if only the incoming direction broke.
+    /// </summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="directory">The peer's directory id.</param>
     /// <param name="run">The peer's run.</param>
-    /// <param name="link">The number of our link in our own run; what the peer sees as <see cref="Sender.Link"/>.</param>
+    /// <param name="link">The number of the link in the local run, which the peer sees as <see cref="Sender.Link"/>.</param>
     void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link);
 
-    /// <summary>Either direction broke: a hint, never a proof.</summary>
+    /// <summary>Called when either direction breaks. It is a hint, not proof that the peer has failed.</summary>
     void OnLinkDown(ReplicaId peer);
 
-    /// <summary>A whole, checksummed frame of kind Protocol, Session, Formation, or one that a later format added. False when it cannot be read: it is counted, and its link closed.</summary>
+    /// <summary>Handles a complete, verified frame. Returning false reports it as malformed, and closes the link.</summary>
     bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body);
 
-    /// <summary>A body begins; one at a time a sender.</summary>
+    /// <summary>Called when a bulk transfer starts. Each sender has at most one at a time.</summary>
     void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length);
 
     /// <summary>The next bytes of it, in order.</summary>
     void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes);
 
-    /// <summary>It ended: whole, or broken off (drop what came).</summary>
+    /// <summary>Called when a transfer ends. If it is incomplete, the received bytes must be discarded.</summary>
     void OnBulkEnd(Sender from, bool whole);
 
     /// <summary>Bytes of bodies of this sender that still wait for the disk: over a limit, the sender is held back.</summary>
     long BulkBacklog(ReplicaId from) => 0;
 
     /// <summary>
-    /// For the line that says that a peer is gone or back: how many are there, and whether that is enough. Empty: not known. Null: the peer
-    /// is no member,
-    /// and nobody misses it.
+    /// Describes how many members are reachable and whether they form a quorum, for the log line about a peer. Returns an empty string if
+    /// that is unknown, or null if the peer is not a member and should not be logged.
     /// </summary>
     string? AttendanceWith(ReplicaId peer) => "";
 
-    /// <summary>In a group with keys: whether this member has this directory as far as is known here. One that was replaced still has its key.</summary>
+    /// <summary>
+    /// Determines whether a peer's directory id is the known one. This matters in groups with keys, where a replaced member still has its
+    /// key.
+    /// </summary>
     bool Admits(ReplicaId peer, ulong directory) => true;
 }
 
-/// <summary>A body that is larger than a frame, as its sender offers it.</summary>
+/// <summary>The source of a bulk transfer, for data that is larger than a frame.</summary>
 internal interface IBulkSource
 {
     /// <summary>Tells the receiver what it is; at most 64 KiB.</summary>
@@ -57,15 +63,18 @@ internal interface IBulkSource
 
     long Length { get; }
 
-    /// <summary>Clients wait for it: it goes before bodies that nobody waits for.</summary>
+    /// <summary>Gets whether clients are waiting for this transfer, which gives it priority.</summary>
     bool IsPressing => false;
 
-    /// <summary>Its turn has come, and header and length are asked for next. False: there is nothing to send any more.</summary>
+    /// <summary>Called before the header and length are read. Returns false if there is nothing to send any more.</summary>
     bool TryBegin() => true;
 
-    /// <summary>Reads up to the span's length. 0: they are not here yet, and it is asked again, at the latest after a while, at once when the owner's pump comes. Less before the end breaks the body off.</summary>
+    /// <summary>
+    /// Reads up to the span's length. Returns 0 if the data is not available yet, and a later poll retries. A negative result aborts the
+    /// transfer.
+    /// </summary>
     int Read(long offset, Span<byte> into);
 
-    /// <summary>Once, at its end: confirmed by the receiver as whole, or not known to be.</summary>
+    /// <summary>Called once at the end, with whether the receiver confirmed the entire transfer.</summary>
     void Done(bool delivered);
 }

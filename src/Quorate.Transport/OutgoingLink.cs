@@ -1,6 +1,6 @@
 namespace Quorate.Transport;
 
-/// <summary>The connection that we dialled: it carries all our frames to one peer and, from it, the answer to our greeting and nothing else.</summary>
+/// <summary>A dialed connection. It carries all frames to one peer, and receives only the handshake response.</summary>
 internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadline) : IConnectionOwner
 {
     public readonly Peer Peer = peer;
@@ -8,19 +8,19 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     /// <summary>Counted in our run; the peer hands it over with every frame.</summary>
     public readonly long Number = number;
 
-    /// <summary>When the dial is given up, while it does not stand.</summary>
+    /// <summary>The time at which the dial fails unless the link is established.</summary>
     public readonly long Deadline = deadline;
 
     public Connection? Connection;
     public LinkStage Stage = LinkStage.Connecting;
 
-    /// <summary>The peer's, as it answered.</summary>
+    /// <summary>The peer's directory id and run, from its response.</summary>
     public ulong Directory, Run;
 
-    /// <summary>Of a group with keys: seals every frame. Null while the link does not stand, and in groups without.</summary>
+    /// <summary>Encrypts the frames of an established link in a group with keys. Otherwise it is null.</summary>
     public LinkSeal? Seal;
 
-    /// <summary>What our greeting said, and the answer while its card is looked at.</summary>
+    /// <summary>The hello that was sent, and the response while its card is being verified.</summary>
     public byte[] Hello = [];
     public byte[]? Answer;
 
@@ -30,7 +30,7 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     /// <summary>How far the peer has read.</summary>
     public readonly LinkPace Pace = new();
 
-    /// <summary>The frame that begins there is whole.</summary>
+    /// <summary>Completes the frame that starts at the specified offset.</summary>
     public void End(int start)
     {
         var output = Connection!.Output;
@@ -50,7 +50,7 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     {
         if (Stage != LinkStage.Greeting)
         {
-            if (Stage == LinkStage.Standing) mesh.Reject(this, "sent something on a link that only we write to");
+            if (Stage == LinkStage.Standing) mesh.Reject(this, "sent unexpected data on an outgoing link");
             return bytes.Length;
         }
         switch (Frame.Read(bytes, LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size))
@@ -67,7 +67,7 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
                 mesh.RefusedByPeer(this, body);
                 return size;
             default:
-                mesh.Reject(this, "answered our greeting with bytes that are not a member's");
+                mesh.Reject(this, "sent an invalid handshake response");
                 return bytes.Length;
         }
     }

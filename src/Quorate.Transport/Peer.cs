@@ -1,51 +1,51 @@
 namespace Quorate.Transport;
 
-/// <summary>All that the mesh keeps of one other member: a link out, a link in, when to dial, what is awaited.</summary>
+/// <summary>The mesh's state for one other member: its outgoing and incoming links, and its redial and ping timers.</summary>
 internal sealed class Peer(ReplicaId id)
 {
     public readonly ReplicaId Id = id;
     public readonly string Name = $"member {id.Value}";
 
-    /// <summary>Where our owner says that it is, the likeliest place first; empty when nobody has named it.</summary>
+    /// <summary>The configured addresses, the most likely first. It is empty for an unlisted peer.</summary>
     public string[] Listed = [];
 
-    /// <summary>Where we dial it next; null when no place is known (it may dial us all the same).</summary>
+    /// <summary>The address to dial next, or null if none is known. The peer may still connect to this member.</summary>
     public string? Address;
 
-    /// <summary>Where its operators ask it, as its newest greeting said; empty when nowhere or not known.</summary>
+    /// <summary>The HTTP address from its latest handshake, or an empty string.</summary>
     public string Http = "";
 
-    /// <summary>Of a group with keys: the last card that was this member's, and the secret that goes with it.</summary>
+    /// <summary>The peer's last verified card and its secret, in a group with keys.</summary>
     public CardQuestion? Card;
 
     public OutgoingLink? Out;
     public IncomingLink? In;
     public bool Standing => Out is { Stage: LinkStage.Standing };
 
-    /// <summary>When the next dial is due; <see cref="Soon"/> means at the next pump.</summary>
+    /// <summary>The time of the next dial. <see cref="Soon"/> means at the next poll.</summary>
     public long RedialAt = Instant.Never;
     public int Failures;
 
     /// <summary>Why there is no link, and where it was looked for; empty while there is one or nothing is known.</summary>
     public string Why = "", WhyAt = "";
 
-    /// <summary>When a pump saw first that there is no link.</summary>
+    /// <summary>The time at which a poll first found the link down.</summary>
     public long DownAt = Instant.Never;
 
     /// <summary>There was a link in this run.</summary>
     public bool WasUp;
 
-    /// <summary>The log says that it is gone.</summary>
+    /// <summary>Whether the outage was logged.</summary>
     public bool SaidGone;
 
-    /// <summary>The handler was told that the link is up.</summary>
+    /// <summary>Whether the handler was notified that the link is up.</summary>
     public bool ToldUp;
     public long TellAgainAt = Instant.Never;
 
     /// <summary>The number of the last ping on this link; each carries the next.</summary>
     public ulong Pings;
 
-    /// <summary>A ping is due at the next pump at which the link stands.</summary>
+    /// <summary>Whether a ping must be sent as soon as the link is established.</summary>
     public bool PingDue;
     public long PingAt;
 
@@ -61,10 +61,11 @@ internal sealed class Peer(ReplicaId id)
     public readonly BulkSender Sending = new();
     public readonly BulkReceiver Receiving = new();
 
-    /// <summary>A deadline that the next pump sees as passed.</summary>
+    /// <summary>A deadline that has always passed.</summary>
     public const long Soon = 0;
 }
 
+/// <summary>The state of one direction of a link.</summary>
 internal enum LinkStage : byte
 {
     Connecting,

@@ -1,15 +1,17 @@
 namespace Quorate.Transport;
 
-/// <summary>Says a thing once, not at every redial: remembers what was noted about whom until the peer's link stands again.</summary>
+/// <summary>Logs each problem with a peer once instead of at every redial, until the peer's link is established again.</summary>
 internal sealed class RepeatedNotes(INotes notes)
 {
     private const int Remembered = 128;
     private readonly List<(string About, string What)> _said = [];
 
-    /// <summary>Notes it unless it was the case already. <paramref name="what"/> is compared, so it holds no number that changes at each attempt.</summary>
+    /// <summary>
+    /// Logs a refusal unless it was logged before. <paramref name="what"/> is compared, so it must not vary between attempts.
+    /// </summary>
     public bool Say(int level, string about, string what) => Say(NoteKind.MemberRefused, level, about, what, $"{about}: {what}");
 
-    /// <summary>The same with a line of its own.</summary>
+    /// <summary>Logs <paramref name="line"/> unless the same problem was logged before.</summary>
     public bool Say(NoteKind kind, int level, string about, string what, string line)
     {
         foreach (var said in _said)

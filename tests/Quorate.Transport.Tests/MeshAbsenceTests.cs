@@ -64,7 +64,7 @@ public class MeshAbsenceTests
         members[2].Restart();
         members[2].Know(members);
         world.Run(Second);
-        Assert.Equal("member 3 (m3:1) is there now", members[0].Absences[^1]);
+        Assert.Equal("member 3 (m3:1) is now reachable", members[0].Absences[^1]);
     }
 
     /// <summary>Before there is a cluster nobody is gone from it: formation waits, and asks the mesh for the reasons.</summary>

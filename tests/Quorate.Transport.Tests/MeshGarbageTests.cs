@@ -47,7 +47,7 @@ public sealed class MeshGarbageTests
     {
         var (world, target, stranger) = Stage();
         for (int i = 0; i < 5; i++) Assert.True(Throw(world, stranger, bytes).Closed);
-        Assert.Contains("bytes that are not a member's", Assert.Single(target.Notes));
+        Assert.Contains("sent unrecognized data", Assert.Single(target.Notes));
         Assert.Equal(5, target.Mesh.Refusals);
     }
 
@@ -60,7 +60,7 @@ public sealed class MeshGarbageTests
         Assert.False(owner.Closed);
         world.Run(Second);
         Assert.True(owner.Closed);
-        Assert.Contains("said nothing", Assert.Single(target.Notes));
+        Assert.Contains("sent no handshake", Assert.Single(target.Notes));
         Assert.Equal(1, target.Mesh.Refusals);
     }
 
@@ -89,7 +89,7 @@ public sealed class MeshGarbageTests
         members[1].Touch();
         world.Run(Second);
         Assert.Single(members[0].Frames);
-        Assert.Contains("member 2: sent a frame whose checksum does not fit", Assert.Single(members[0].Notes));
+        Assert.Contains("member 2: sent a frame with a bad checksum", Assert.Single(members[0].Notes));
         Assert.DoesNotContain("down n3", members[0].Heard);
         Assert.True(MeshLinkTests.AllUp(members));
         members[1].Send(1, "good again");

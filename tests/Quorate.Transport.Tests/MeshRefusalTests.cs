@@ -124,8 +124,8 @@ public sealed class MeshRefusalTests
         var b = world.Add(2, 102);
         a.Mesh.SetPeers([(new ReplicaId(3), "m2:1")]);
         world.Run(30 * Second);
-        OneNoteEach(a, "it dialled member 3, but member 2 answers here");
-        OneNoteEach(b, "it dialled member 3, but member 2 answers here");
+        OneNoteEach(a, "it dialed member 3, but member 2 answers here");
+        OneNoteEach(b, "it dialed member 3, but member 2 answers here");
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class MeshRefusalTests
         var a = world.Add(1, 101);
         a.Mesh.SetPeers([(new ReplicaId(2), "m1:1")]);
         world.Run(30 * Second);
-        Assert.Contains(a.Notes, note => note.Contains("the address that it dialled is its own"));
+        Assert.Contains(a.Notes, note => note.Contains("the address that it dialed is its own"));
         Assert.InRange(a.Notes.Count, 1, 2);
     }
 

@@ -48,7 +48,7 @@ public sealed class MeshSealedTests
         var honest = world.Add(1, 101, keys: Own);
         var victim = world.Add(2, 102, keys: Own);
         victim.Kill();
-        Refuses(world, honest, world.Add(2, 102, address: "thief:1", keys: (member, identity) => new MemoryKeys(world, book, identity, member.Touch, stolen: victim.Keys!.Card)), "cannot seal with it");
+        Refuses(world, honest, world.Add(2, 102, address: "thief:1", keys: (member, identity) => new MemoryKeys(world, book, identity, member.Touch, stolen: victim.Keys!.Card)), "cannot prove that it holds the key");
         Assert.Empty(honest.Heard);
     }
 

@@ -4,8 +4,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Quorate.Storage.FileSystem;
 
 /// <summary>
-/// A file that only grows and is not read by who writes it. It goes past the page cache where the file system can (O_DIRECT): a copy there costs ten times the write itself, and drives out pages that somebody reads.
-/// Until it is closed it ends in zeros up to a whole block. Used by one thread; calls throw <see cref="IOException"/>.
+/// An append-only file that bypasses the page cache where possible (O_DIRECT), because caching costs ten times as much as the write and
+/// evicts useful pages. Until it is closed, it is padded with zeros to a block boundary. It is not thread-safe, and failures throw
+/// <see cref="IOException"/>.
 /// </summary>
 internal sealed unsafe class AppendedFile : IDisposable
 {
@@ -14,7 +15,7 @@ internal sealed unsafe class AppendedFile : IDisposable
     private int _capacity, _written, _filled;
     private long _offset; // of the unfilled block
 
-    /// <summary>Takes the place of a file with this name; nobody but the owner reads it.</summary>
+    /// <summary>Creates or replaces the file, readable only by its owner.</summary>
     public AppendedFile(string path)
     {
         _handle = File.OpenHandle(path, FileMode.Create, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
@@ -26,7 +27,7 @@ internal sealed unsafe class AppendedFile : IDisposable
     /// <summary>Bytes that wait for <see cref="Write"/>.</summary>
     public int Waiting => _filled - _written;
 
-    /// <summary>Appends room, to be filled before the next call; it holds whatever was there.</summary>
+    /// <summary>Appends bytes with undefined content, which the caller must fill before the next call.</summary>
     public Span<byte> Take(int length)
     {
         int needed = Blocks(_filled + length);
@@ -35,7 +36,7 @@ internal sealed unsafe class AppendedFile : IDisposable
         return new Span<byte>(_block + _filled - length, length);
     }
 
-    /// <summary>Writes what waits. After an exception the file's end is unknown.</summary>
+    /// <summary>Writes the pending bytes. After an exception, the end of the file is undefined.</summary>
     public void Write()
     {
         int end = Blocks(_filled), done = _filled / Limits.BlockBytes * Limits.BlockBytes;
@@ -47,7 +48,7 @@ internal sealed unsafe class AppendedFile : IDisposable
         new ReadOnlySpan<byte>(_block + done, _filled).CopyTo(new Span<byte>(_block, _filled));
     }
 
-    /// <summary>What waits is lost.</summary>
+    /// <summary>Closes the file, and discards pending bytes.</summary>
     public void Dispose()
     {
         if (_block == null) return;

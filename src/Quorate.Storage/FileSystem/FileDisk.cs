@@ -1,13 +1,12 @@
 namespace Quorate.Storage.FileSystem;
 
 /// <summary>
-/// The real disk. One thread for the journal, one for what a serving member reads, one for everything else, and one for a second journal
-/// that is not synced; what they finish waits in a queue for the strand, and the bell says that something does. On Linux by the system's
-/// own calls, elsewhere by the framework's.
+/// The <see cref="IDisk"/> of the real file system, with one thread per <see cref="DiskQueue"/>. Finished work is queued for the event
+/// loop, which a callback wakes. It uses system calls on Linux, and the framework's file API elsewhere.
 /// </summary>
 internal sealed class FileDisk : IDisk, IDisposable
 {
-    /// <summary>Micros: the strand may sync by itself while syncs are faster than this (DESIGN §4).</summary>
+    /// <summary>The event loop may sync inline while syncs take less than this (DESIGN §4).</summary>
     private const double FastSyncMicros = 300;
     private readonly Queue<DiskWork> _done = new();
     private readonly object _gate = new();
@@ -16,8 +15,9 @@ internal sealed class FileDisk : IDisk, IDisposable
     private readonly bool _linux;
     private WorkQueue? _unsynced;
 
-    /// <param name="bell">Called from the disk's threads when a finished work waits to be taken; it wakes the strand.</param>
-    /// <param name="portable">Uses the framework's calls though the system has better ones (tests).</param>
+    /// <summary>Starts the disk threads.</summary>
+    /// <param name="bell">Called on a disk thread when work has finished, to wake the event loop.</param>
+    /// <param name="portable">Whether to use the framework's file API even on Linux, for tests.</param>
     public FileDisk(Action bell, bool portable = false)
     {
         _bell = bell;
@@ -30,8 +30,10 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public string BootId { get; }
 
-    /// <summary>Set by the strand for the pump that it is about to make, when no socket was ready and nothing else is in flight: the journal's batch is then written and synced on the strand, which saves a hop
-    /// to a sleeping thread and back, as long as the last syncs were fast.</summary>
+    /// <summary>
+    /// Gets or sets whether the next poll may write and sync the journal inline, which saves two thread switches while syncs are fast. The
+    /// event loop sets it when no socket was ready and nothing else is in flight.
+    /// </summary>
     public bool MaySyncHere { get; set; }
 
     public string[] List(string directory) => Names(directory, Directory.GetFiles);
@@ -85,7 +87,7 @@ internal sealed class FileDisk : IDisk, IDisposable
         lock (_gate) return _done.TryDequeue(out work!);
     }
 
-    /// <summary>Ends its threads, behind what they were given.</summary>
+    /// <summary>Finishes the queued work, and stops the threads.</summary>
     public void Dispose()
     {
         _journal.Dispose();

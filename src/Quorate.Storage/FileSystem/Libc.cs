@@ -6,7 +6,8 @@ namespace Quorate.Storage.FileSystem;
 internal static unsafe partial class Libc
 {
     public const int O_RDONLY = 0, O_RDWR = 2, O_CREAT = 0x40, O_CLOEXEC = 0x80000;
-    public const int EINTR = 4, ENOENT = 2, EIO = 5, EACCES = 13, EPERM = 1, EROFS = 30, ENOSPC = 28, EDQUOT = 122, EAGAIN = 11, EINVAL = 22, EOPNOTSUPP = 95;
+    public const int EINTR = 4, ENOENT = 2, EACCES = 13, EPERM = 1, EROFS = 30, ENOSPC = 28;
+    public const int EDQUOT = 122, EAGAIN = 11, EINVAL = 22, EOPNOTSUPP = 95;
     public const int LOCK_EX = 2, LOCK_NB = 4, POSIX_FADV_DONTNEED = 4, F_SETFL = 4;
 
     /// <summary>O_DIRECT has a number of its own on ARM.</summary>

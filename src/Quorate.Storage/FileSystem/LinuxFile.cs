@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Storage.FileSystem;
 
-/// <summary>A file by its descriptor: positioned calls, fdatasync, reservation, reads past the page cache.</summary>
+/// <summary>A file accessed through Linux system calls: positioned I/O, fdatasync, preallocation and direct reads.</summary>
 internal sealed unsafe class LinuxFile : IDiskFile
 {
     private readonly string _path;
@@ -30,7 +30,9 @@ internal sealed unsafe class LinuxFile : IDiskFile
 
     public int Read(long offset, Span<byte> into) => Read(_fd, offset, into);
 
-    /// <summary>Through a descriptor of its own, opened with O_DIRECT; where the file system knows no such thing (tmpfs) the pages are dropped first.</summary>
+    /// <summary>
+    /// Reads through a second descriptor opened with O_DIRECT. Where that is unsupported (tmpfs), it drops the cached pages first.
+    /// </summary>
     public int ReadPastCache(long offset, Span<byte> into)
     {
         if (_directFd < 0 && !_noDirect)

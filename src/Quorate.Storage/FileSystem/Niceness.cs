@@ -1,12 +1,14 @@
 namespace Quorate.Storage.FileSystem;
 
-/// <summary>For threads whose work can wait while a strand has some. The framework's own priorities do nothing on Linux.</summary>
+/// <summary>
+/// Lowers the priority of background threads relative to the event loop. The framework's thread priorities have no effect on Linux.
+/// </summary>
 internal static class Niceness
 {
-    /// <summary>The calling thread goes on when nobody else wants the processor, and gets a quarter of it when somebody does. Elsewhere than on Linux it stays as it is.</summary>
+    /// <summary>Gives the calling thread about a quarter of a contended processor. It has no effect on other systems than Linux.</summary>
     public static void StepBack()
     {
-        // Refused nowhere: everybody may give way.
+        // Lowering the priority needs no privilege.
         if (OperatingSystem.IsLinux()) _ = Libc.setpriority(0, 0, 5);
     }
 }

@@ -2,7 +2,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Quorate.Storage.FileSystem;
 
-/// <summary>A file where there is no Linux: the framework's positioned calls. Its sync is a full one; reads past the page cache are plain reads.</summary>
+/// <summary>
+/// A file accessed through the framework's API, for systems other than Linux. It always does a full sync, and cannot bypass the page cache.
+/// </summary>
 internal sealed class PortableFile : IDiskFile
 {
     private readonly SafeFileHandle _handle;
@@ -53,7 +55,7 @@ internal sealed class PortableFile : IDiskFile
 
     public void Sync() => Guarded(_path, () => DurableSync.File(_handle));
 
-    /// <summary>Reserved by length only; where the file system makes holes of that, room may still run out at the write.</summary>
+    /// <summary>Only sets the length. If the file system creates a sparse file, a later write may still run out of space.</summary>
     public void Allocate(long length)
     {
         if (Length < length) Truncate(length);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Quorate.Storage.FileSystem;
 
-/// <summary>One thread and its plain blocking queue: works run in order, each is handed on when it is done. It never spins.</summary>
+/// <summary>Runs disk work in order on one thread, which blocks while the queue is empty.</summary>
 internal sealed class WorkQueue : IDisposable
 {
     private readonly Queue<DiskWork> _works = new();
@@ -37,7 +37,10 @@ internal sealed class WorkQueue : IDisposable
         if (isIdle) _wake.Set();
     }
 
-    /// <summary>Runs the work on the calling thread when nothing is in the queue and the last ones took less than so long; false when it must be queued.</summary>
+    /// <summary>
+    /// Runs the work on the calling thread if the queue is idle and recent work averaged at most <paramref name="micros"/>. Otherwise
+    /// returns false.
+    /// </summary>
     public bool TryRunHere(DiskWork work, double micros)
     {
         lock (_gate)
@@ -46,7 +49,7 @@ internal sealed class WorkQueue : IDisposable
         return true;
     }
 
-    /// <summary>What is queued is still run; the thread ends behind it.</summary>
+    /// <summary>Finishes the queued work, and stops the thread.</summary>
     public void Dispose()
     {
         lock (_gate) _stopped = true;

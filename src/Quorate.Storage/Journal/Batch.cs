@@ -1,6 +1,9 @@
 namespace Quorate.Storage;
 
-/// <summary>A batch while it gathers and until it is durable: its region's bytes stand in a recent chunk, its records in an array. Reused.</summary>
+/// <summary>
+/// A journal batch from its first record until it is durable. Its entry bytes (the region) are in a cached chunk, and its records in an
+/// array. Instances are reused.
+/// </summary>
 internal sealed class Batch
 {
     /// <summary>Bytes of the largest record of fixed length (the facts).</summary>
@@ -12,11 +15,13 @@ internal sealed class Batch
 
     public ulong Number { get; private set; }
 
-    /// <summary>The oldest batch that was needed when this one began to gather: what earlier batches hold, never what this one moves (storage.md §1.5).</summary>
+    /// <summary>
+    /// Gets the oldest batch that was needed when this one started. Entries that this batch moves do not affect it (storage.md §1.5).
+    /// </summary>
     public ulong Needed { get; private set; }
     public Chunk Chunk { get; set; } = null!;
 
-    /// <summary>Where the front header's room begins in the chunk; the region follows <see cref="FrontRoom"/> bytes later.</summary>
+    /// <summary>Gets or sets the offset of the front header in the chunk. The region starts <see cref="FrontRoom"/> bytes later.</summary>
     public int Start { get; set; }
     public int FrontRoom { get; set; }
 
@@ -26,10 +31,10 @@ internal sealed class Batch
     public int OpCount { get; private set; }
     public int TouchedCount { get; private set; }
 
-    /// <summary>It brings entries that a member short of room may not add (§3.1).</summary>
+    /// <summary>Gets or sets whether it contains entries that must wait while disk space is low (§3.1).</summary>
     public bool Ordinary { get; set; }
 
-    /// <summary>It holds a promise, or something that lets the log shrink.</summary>
+    /// <summary>Gets or sets whether it contains a promise, or a record that lets the log shrink.</summary>
     public bool Urgent { get; set; }
     public bool IsEmptyBatch { get; set; }
 
@@ -42,13 +47,13 @@ internal sealed class Batch
     public ReadOnlySpan<(PartitionLog Log, Ticket Ticket)> Touched => _touched.AsSpan(0, TouchedCount);
     public int RegionStart => Start + FrontRoom;
 
-    /// <summary>What its header takes at most, without an opening's facts.</summary>
+    /// <summary>Gets the maximum size of its header, excluding an opening's facts.</summary>
     public int HeaderBound => BatchHeader.FixedBytes + _opBytes;
 
-    /// <summary>What it takes in the file at most, without an opening's facts.</summary>
+    /// <summary>Gets its maximum size on disk, excluding an opening's facts.</summary>
     public int LengthBound => LengthWith(0, 0);
 
-    /// <summary>The same with so many more bytes in the region and in the header.</summary>
+    /// <summary>Gets that maximum size after adding bytes to the region and the header.</summary>
     public int LengthWith(int regionBytes, int headerBytes) =>
         BatchHeader.RoundUp(Math.Max(FrontRoom, RoundUp8(HeaderBound + headerBytes)) + RegionLength + regionBytes) + BatchHeader.RoundUp(HeaderBound + headerBytes);
 
@@ -72,7 +77,7 @@ internal sealed class Batch
         return ref op;
     }
 
-    /// <summary>The partition hears Durable(ticket) when this batch is durable.</summary>
+    /// <summary>Records that the partition's ticket becomes durable with this batch.</summary>
     public void Touch(PartitionLog log, Ticket ticket)
     {
         if (log.TouchedBatch == Number) _touched[log.TouchedSlot].Ticket = ticket.Value > 0 ? ticket : _touched[log.TouchedSlot].Ticket;

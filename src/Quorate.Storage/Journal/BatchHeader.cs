@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 
 namespace Quorate.Storage;
 
+/// <summary>Marks the special kinds of batch.</summary>
 [Flags]
 internal enum BatchFlags : ushort
 {
@@ -13,12 +14,12 @@ internal enum BatchFlags : ushort
     /// <summary>The opening that recovery writes before Start (§2.3).</summary>
     Recovery = 2,
 
-    /// <summary>The batch of §1.6: so that the last real one is not the highest any more.</summary>
+    /// <summary>An empty batch, written so that the last real batch is not the highest one (storage.md §1.6).</summary>
     Empty = 4,
 }
 
 /// <summary>
-/// A batch's header as it was read (storage.md §1.3). It stands before the batch and again behind it, in blocks of its own:
+/// The header of a batch (storage.md §1.3). It is stored before the batch, and again after it in separate blocks:
 /// <code>
 /// batch = header | region (the runs' records) | zeros up to a block | header again, filled up to a block
 /// </code>
@@ -40,7 +41,9 @@ internal sealed class BatchHeader
     public int RegionLength { get; set; }
     public ulong Number { get; set; }
 
-    /// <summary>The number that this one follows: one below, but for a recovery's opening, which names the highest that it does not cut.</summary>
+    /// <summary>
+    /// Gets or sets the number of the preceding batch. For a recovery's opening, it is the highest batch that was not discarded.
+    /// </summary>
     public ulong Previous { get; set; }
     public uint PreviousChecksum { get; set; }
 
@@ -75,7 +78,7 @@ internal sealed class BatchHeader
         w.Int32(0);  // records
     }
 
-    /// <summary>Sets what was not known before the records stood: place, lengths, checksum.</summary>
+    /// <summary>Fills in the offset, lengths and checksum after the records have been written.</summary>
     public void Seal(ByteWriter w, int records)
     {
         HeaderLength = w.Length;
@@ -102,7 +105,7 @@ internal sealed class BatchHeader
         return length >= FixedBytes ? length : 0;
     }
 
-    /// <summary>Null when the bytes (exactly a header's) are none, or none of this file and place: a block in which one of these differs is no header (§1.3).</summary>
+    /// <summary>Parses exactly one header. Returns null if it is invalid, or belongs to another segment or offset (§1.3).</summary>
     public static BatchHeader? Parse(Span<byte> bytes, ulong segment, long blockOffset)
     {
         uint stated = BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumAt..]);

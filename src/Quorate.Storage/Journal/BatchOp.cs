@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>What a record in a header says. 1 to 9 are <see cref="PersistKind"/>'s numbers (storage.md §1.4).</summary>
+/// <summary>The kinds of record in a batch header. Values 1 to 9 match <see cref="PersistKind"/> (storage.md §1.4).</summary>
 internal enum OpKind : byte
 {
     Promise = 1,
@@ -13,17 +13,17 @@ internal enum OpKind : byte
     LogBegin = 8,
     Moved = 9,
 
-    /// <summary>A configuration in the log, said in the header so that a damaged entry does not hide it (§2.4).</summary>
+    /// <summary>A configuration entry, repeated in the header so that it survives damage to the entry (§2.4).</summary>
     Configuration = 10,
 
-    /// <summary>An opening's: everything that is no run of one partition (§1.5). Configurations and the mark follow as records of their own.</summary>
+    /// <summary>A partition's metadata in an opening (§1.5). Its configurations and mark follow as separate records.</summary>
     Facts = 11,
 
     /// <summary>The list of damaged entries that are left.</summary>
     Mark = 12,
 }
 
-/// <summary>One record of a batch's header. Which fields count depends on the kind.</summary>
+/// <summary>One record of a batch header. Its kind determines which fields are valid.</summary>
 internal struct BatchOp
 {
     public int Partition;
@@ -97,7 +97,7 @@ internal struct BatchOp
         }
     }
 
-    /// <summary>False when the bytes are no record.</summary>
+    /// <summary>Reads a record, or returns false if it is malformed.</summary>
     public static bool TryRead(ref ByteReader r, out BatchOp op)
     {
         op = new BatchOp { Partition = r.Int32(), Kind = (OpKind)r.Byte(), Flag = r.Bool() };

@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>A piece of the newest batches' bytes, in memory. Reused when its last batch is old enough.</summary>
+/// <summary>An in-memory buffer that holds recent batches. It is reused once its last batch has been evicted.</summary>
 internal sealed class Chunk(int size)
 {
     public byte[] Bytes { get; set; } = new byte[size];
@@ -9,7 +9,7 @@ internal sealed class Chunk(int size)
     public ulong LastBatch { get; set; }
 }
 
-/// <summary>Where a live batch stands.</summary>
+/// <summary>The location of a live batch, on disk and in memory.</summary>
 internal struct BatchPlace
 {
     public Segment? Segment;      // null while it gathers or waits
@@ -22,8 +22,8 @@ internal struct BatchPlace
 }
 
 /// <summary>
-/// The batches that the live log lies in, by number; its first one with a live entry is "the oldest batch still needed" as far as entries go (storage.md §1.5).
-/// Numbers that were never written stand in it empty.
+/// Maps batch numbers to their locations. The first batch with a live entry is the oldest one that entries still need (storage.md §1.5).
+/// Numbers that were never written have empty slots.
 /// </summary>
 internal sealed class BatchTable
 {

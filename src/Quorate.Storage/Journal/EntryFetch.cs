@@ -1,9 +1,9 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Entries of one range, fetched from the segments beside the work, and handed out as the log hands out its recent ones. One range at a time; its buffer is used again.
-/// What the log says of an entry when it is asked for counts, not what it said when the read began: an entry that was written again, moved or cut since is the log's to answer for. A batch's number is never
-/// used twice, so that an equal position is the same record.
+/// Fetches one range of entries from the segments in the background, into a reused buffer. A fetched entry is returned only if the log
+/// still has it at the same position; otherwise the read goes to the log. Batch numbers are never reused, so an equal position means the
+/// same record.
 /// </summary>
 internal sealed class EntryFetch : IEntrySource
 {
@@ -26,13 +26,16 @@ internal sealed class EntryFetch : IEntrySource
         _work = new ReadEntriesWork(this, log.ReadAheadBytes);
     }
 
-    /// <summary>The disk has it; nothing can be begun.</summary>
+    /// <summary>Gets whether a read is in progress. No other range can be started until it completes.</summary>
     public bool IsReading { get; private set; }
 
-    /// <summary>It was fetched, or is on its way.</summary>
+    /// <summary>Determines whether an entry was fetched or is being fetched.</summary>
     public bool Covers(long index) => index >= _first && index < _first + _count;
 
-    /// <summary>Begins to fetch a range, in the place of what it held. What is recent is copied now: it may be gone when the rest is here.</summary>
+    /// <summary>
+    /// Starts fetching a range, which replaces the previous one. Cached entries are copied now, because they may be evicted before the rest
+    /// arrives.
+    /// </summary>
     public void Begin(long first, long last)
     {
         Invariant.That(!IsReading, "OneRangeAtATime");
@@ -69,7 +72,7 @@ internal sealed class EntryFetch : IEntrySource
         (_work, _entries, _count) = (new ReadEntriesWork(this, _log.ReadAheadBytes), [], 0);
     }
 
-    /// <summary>The read has ended, well or not: each record says by its checksum.</summary>
+    /// <summary>Completes the read. Each record's checksum later shows whether it succeeded.</summary>
     internal void Arrived()
     {
         IsReading = false;

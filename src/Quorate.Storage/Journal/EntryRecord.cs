@@ -3,11 +3,11 @@ using System.Buffers.Binary;
 namespace Quorate.Storage;
 
 /// <summary>
-/// An entry in a batch's region, at a multiple of 8 bytes:
+/// Encodes an entry in a batch's region, aligned to 8 bytes. The term is stored in the batch header, so that a stamp can change it without
+/// rewriting the entry (storage.md §1.4).
 /// <code>
 /// length (4) | payload's CRC-32C (4) | kind (1) and three zeros | CRC-32C of index, partition and the twelve bytes before (4) | payload | zeros up to 8
 /// </code>
-/// The term stands in the run: a stamp may change it while the bytes lie where they are (storage.md §1.4).
 /// </summary>
 internal static class EntryRecord
 {

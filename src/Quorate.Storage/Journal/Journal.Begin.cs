@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>From what recovery read to a journal that serves: the ring, the table, the partitions, and the opening (storage.md §2.3).</summary>
+/// <summary>Startup: loads the recovered segments, batches and partitions, and writes the opening (storage.md §2.3).</summary>
 internal sealed partial class Journal
 {
     private readonly List<BatchOp> _atOpening = []; // what recovery decided and must say: a log that its snapshot replaces
@@ -64,7 +64,7 @@ internal sealed partial class Journal
 #endif
     }
 
-    /// <summary>The state of a partition is a snapshot's, which its log does not reach or contradicts: said in the opening.</summary>
+    /// <summary>Records in the opening that a partition restarts from a snapshot that its log does not reach, or contradicts.</summary>
     internal void SwitchAtOpening(int partition, in SnapshotIdentity snapshot, ConfigurationAt? configuration)
     {
         var log = Partition(partition);
@@ -75,7 +75,9 @@ internal sealed partial class Journal
         else log.EmptyTo(snapshot);
     }
 
-    /// <summary>A whole snapshot holds what is damaged in the log below it: the log begins there, and the mark loses those entries.</summary>
+    /// <summary>
+    /// Records in the opening that the log starts at an intact snapshot, which removes the damaged entries below it from the mark.
+    /// </summary>
     internal void BeginAtOpening(int partition, in SnapshotIdentity snapshot)
     {
         var log = Partition(partition);
@@ -83,7 +85,9 @@ internal sealed partial class Journal
         log.BeginTo(snapshot);
     }
 
-    /// <summary>A staged run is damaged from this index on: a later stage must not be read as going on behind it.</summary>
+    /// <summary>
+    /// Discards a damaged staged run from this index on, so that later staged entries are not taken for its continuation.
+    /// </summary>
     internal void CutStagedAtOpening(PartitionLog log, long first) => AddAtOpening(log, new BatchOp { Partition = log.Number, Kind = OpKind.Cut, Flag = true, First = first });
 
     private void AddAtOpening(PartitionLog log, in BatchOp op)
@@ -93,8 +97,9 @@ internal sealed partial class Journal
     }
 
     /// <summary>
-    /// Writes the opening without runs, in a write and a sync of its own, before Start. Its number is one above the highest found anywhere; it names the highest that it does not cut:
-    /// whatever stands between the two is cut for ever, however it reads later. It stands directly behind the highest batch found; nothing is written over a cut one, it is the evidence.
+    /// Writes and syncs the opening before any core starts. Its number is one above the highest found, and its predecessor is the highest
+    /// batch that is kept, so batches in between stay discarded even if they become readable. It is placed after the highest batch found,
+    /// which preserves discarded batches as evidence.
     /// </summary>
     internal void WriteOpening(JournalRecovery recovery)
     {

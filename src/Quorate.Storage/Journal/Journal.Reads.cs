@@ -1,6 +1,8 @@
 namespace Quorate.Storage;
 
-/// <summary>Reads of old entries beside the work: submitted and completed like writes, so that the strand never waits for one (DESIGN §4).</summary>
+/// <summary>
+/// Background reads of old entries. They are submitted and completed like writes, so the event loop never waits (DESIGN §4).
+/// </summary>
 internal sealed partial class Journal
 {
     private readonly List<Segment> _leaving = [];      // freed, not spare, and still being read
@@ -17,7 +19,7 @@ internal sealed partial class Journal
         _disk.Submit(DiskQueue.Reads, work);
     }
 
-    /// <summary>The partition goes on moving when its read is done.</summary>
+    /// <summary>Resumes a partition's move at a later poll.</summary>
     internal void MoveLater(PartitionLog log)
     {
         if (!_movers.Contains(log)) _movers.Add(log);

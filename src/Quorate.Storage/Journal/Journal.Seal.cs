@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>Sealing a batch: place, opening, both headers, and off to the disk (storage.md §1.2 to §1.5).</summary>
+/// <summary>Sealing: places a batch in a segment, writes both headers and submits it to the disk (storage.md §1.2 to §1.5).</summary>
 internal sealed partial class Journal
 {
     private readonly BatchHeader _sealing = new();
@@ -89,7 +89,7 @@ internal sealed partial class Journal
         foreach (ref readonly var t in batch.Touched) t.Log.CountWritten((batch.Length - batch.RegionLength) / shares);
     }
 
-    /// <summary>Puts the header before and behind the region, in one contiguous piece of memory.</summary>
+    /// <summary>Copies the header before and after the region, in one contiguous buffer.</summary>
     private void Frame(Batch batch, BatchHeader h, int records)
     {
         int front = Batch.RoundUp8(_header.Length), back = BatchHeader.RoundUp(_header.Length);
@@ -112,7 +112,9 @@ internal sealed partial class Journal
         batch.Chunk.Used = Math.Max(batch.Chunk.Used, batch.Start + batch.Length);
     }
 
-    /// <summary>An opening's facts, as the batches before it left them: never what later ones, still gathering, have changed.</summary>
+    /// <summary>
+    /// Writes each partition's facts as of the previous batch, without the changes of batches that are still being gathered.
+    /// </summary>
     private int WriteFacts(ByteWriter into)
     {
         int records = 0;

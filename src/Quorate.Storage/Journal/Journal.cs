@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// One log for all partitions of a member's directory (storage.md §1): batches in a ring of segments, one batch being written and synced while one gathers, so that the number of syncs
-/// does not grow with the partitions. Pumped; it never waits.
+/// The write-ahead log that all partitions of a member share (storage.md §1): batches in a ring of segments. One batch is written and
+/// synced while the next is gathered, so the number of syncs does not grow with the number of partitions. It is polled, and never blocks.
 /// </summary>
 internal sealed partial class Journal
 {
@@ -49,15 +49,15 @@ internal sealed partial class Journal
         _recent = new RecentBytes(options.RecentBytes, (int)Math.Min(Math.Min(ChunkBytes, options.SegmentBytes / 4 + 64 * 1024), Math.Max(options.RecentBytes / 2, LeastChunkBytes)));
     }
 
-    /// <summary>Everything that recovery found damaged and still needed, and whose header survived: the marks' origin (§2.4).</summary>
+    /// <summary>Gets the damaged entries that recovery found and that are still needed. The marks are derived from them (§2.4).</summary>
     public IReadOnlyList<StorageDamage> Damage { get; internal set; } = [];
 
-    /// <summary>A failed write or sync: the member stops; nothing is retried as if nothing had been (§2.5).</summary>
+    /// <summary>Gets the failure of a write or sync. It is never retried, and the member must stop (§2.5).</summary>
     public DiskException? Failed { get; private set; }
 
     /// <summary>
-    /// What a core asked for stands by half in the batch that gathers. If the core's turn ends there, the batch must not reach the disk: it
-    /// has other partitions' writes, too.
+    /// Gets whether a core's write is only partly in the current batch. If the core fails at that point, the batch, which also holds the
+    /// writes of other partitions, must not reach the disk.
     /// </summary>
     public bool IsHalfGathered { get; internal set; }
 
@@ -90,7 +90,7 @@ internal sealed partial class Journal
     internal ulong Run { get; init; }
     internal Seats Seats { get; init; } = new();
 
-    /// <summary>Where installed snapshots stand; set by the store before anything is gathered.</summary>
+    /// <summary>Gets or sets the snapshot store. It is set before anything is gathered.</summary>
     internal SnapshotStore? Snapshots { get; set; }
 
     internal ConfigurationAt? InstalledConfiguration(int partition, in BodyHandle body) => Snapshots?.ConfigurationOf(partition, body);
@@ -100,7 +100,8 @@ internal sealed partial class Journal
     internal StorageOptions Options => _options;
     internal IReadOnlyList<PartitionLog> Partitions => _partitions;
 
-    /// <summary>The partition's log; new ones begin empty. Throws <see cref="StorageRefusal"/> when its opening would not fit any more (§1.1).</summary>
+    /// <summary>Gets a partition's log, and creates an empty one if necessary.</summary>
+    /// <exception cref="StorageRefusal">The opening would no longer fit in a segment (§1.1).</exception>
     public PartitionLog Partition(int number)
     {
         int at = 0;
@@ -136,7 +137,7 @@ internal sealed partial class Journal
         return _durableNumber >= _droppedUpTo;
     }
 
-    /// <summary>Four of the largest entry's batches and an opening with both its headers (§1.1).</summary>
+    /// <summary>Gets the minimum segment size: four batches of the largest entry, plus an opening with both headers (§1.1).</summary>
     internal static long LeastSegmentBytes(int maxEntryBytes, int partitions)
     {
         long opening = 2L * BatchHeader.RoundUp(BatchHeader.FixedBytes + 1024 * partitions);
@@ -144,13 +145,13 @@ internal sealed partial class Journal
         return 4 * entry + opening;
     }
 
-    /// <summary>How long entries that nobody waits for may wait for others: a sync costs the same for all of them.</summary>
+    /// <summary>How long deferrable entries may wait in order to share a sync with later ones.</summary>
     private const long PatienceMicros = 20_000;
 
     private bool _nobodyWaits;
     private long _patientUntil;
 
-    /// <summary>Nothing gathers that anybody waits for; said of what was gathered last, it holds until something else comes.</summary>
+    /// <summary>Gets or sets whether the current batch holds only writes that nothing waits for. The next write resets it.</summary>
     internal bool NobodyWaits
     {
         get => _gathering is null || _nobodyWaits;
@@ -174,7 +175,7 @@ internal sealed partial class Journal
         PumpRoom(now);
     }
 
-    /// <summary>When Pump has something to do without being told.</summary>
+    /// <summary>Gets the time at which the journal must next be polled.</summary>
     internal long NextWake
     {
         get
@@ -186,7 +187,7 @@ internal sealed partial class Journal
         }
     }
 
-    /// <summary>From now on everything is written without delay, and the empty batch behind it (§1.6: at a clean stop).</summary>
+    /// <summary>Starts a clean shutdown: all batches are written without delay, followed by the empty batch (§1.6).</summary>
     internal void BeginClose()
     {
         _closing = true;
@@ -198,7 +199,7 @@ internal sealed partial class Journal
 
     internal bool IsClosed => (Failed is not null || (_closing && IsQuiet && _lastIsEmpty)) && _readsUnderWay == 0;
 
-    /// <summary>Takes back what the disk finished; false when it is no work of the journal.</summary>
+    /// <summary>Completes finished disk work, or returns false if it is not the journal's.</summary>
     internal bool Take(DiskWork work)
     {
         if (TakeRoom(work)) return true;
@@ -247,7 +248,7 @@ internal sealed partial class Journal
             if (t.Ticket > t.Log.Durable) t.Log.Durable = t.Ticket;
     }
 
-    /// <summary>The batch that gathers, begun when there is none; closed and begun anew when it cannot take the bytes and records.</summary>
+    /// <summary>Gets the current batch, and starts a new one if there is none or the bytes and records do not fit.</summary>
     internal Batch Gathering(int regionBytes, int records, int variableBytes = 0)
     {
         _nobodyWaits = false;
@@ -268,7 +269,7 @@ internal sealed partial class Journal
         return _gathering = batch;
     }
 
-    /// <summary>Room in the gathering batch's region for one record of an entry; its offset is the region's length before.</summary>
+    /// <summary>Appends space for one entry to the batch's region.</summary>
     internal Span<byte> TakeRegion(Batch batch, int bytes)
     {
         int at = batch.RegionStart + batch.RegionLength;
@@ -282,7 +283,7 @@ internal sealed partial class Journal
         return batch.Chunk.Bytes.AsSpan(at, bytes);
     }
 
-    /// <summary>It waits for the one that is being written; what its headers need stays free behind it.</summary>
+    /// <summary>Queues a full batch for writing, and reserves space after it for its headers.</summary>
     private void Close(Batch batch)
     {
         batch.Limit = Math.Min(batch.Chunk.Bytes.Length, batch.Start + batch.LengthBound);
@@ -291,7 +292,7 @@ internal sealed partial class Journal
         _gathering = null;
     }
 
-    /// <summary>Moves a batch to a chunk of its own, with room for twice its bytes so that it seldom moves again.</summary>
+    /// <summary>Moves a batch to its own chunk of twice its size, so that it rarely has to move again.</summary>
     private void MoveToLarger(Batch batch, int frontRoom, int bytes)
     {
         var region = batch.Chunk.Bytes.AsSpan(batch.RegionStart, batch.RegionLength);
@@ -313,7 +314,10 @@ internal sealed partial class Journal
         Gathering(0, 0).IsEmptyBatch = true;
     }
 
-    /// <summary>Of what is durable only the newest <paramref name="most"/> bytes stay in memory, until more come: for who is about to copy all that a member holds. Older entries are read from their segments.</summary>
+    /// <summary>
+    /// Evicts durable batches until at most <paramref name="most"/> bytes stay cached, for a caller that is about to copy the member's
+    /// memory.
+    /// </summary>
     public void Lighten(long most)
     {
         while (!IsInMemory && _recent.TakeOld(_durableNumber, most) is { } chunk)

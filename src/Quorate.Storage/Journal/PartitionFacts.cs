@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Everything of a partition that is no run: promise, where the log begins and on which snapshot it rests, configurations, the mark (storage.md §1.5). Small; an opening carries it whole.
-/// The same code follows what is gathered, what is written, and what recovery reads.
+/// The metadata of a partition: its promise, the start of its log and the snapshot there, its configurations and its mark (storage.md
+/// §1.5). Every opening carries all of it. The same class tracks the gathered, the written and the recovered state.
 /// </summary>
 internal sealed class PartitionFacts(int partition)
 {
@@ -14,7 +14,7 @@ internal sealed class PartitionFacts(int partition)
     public long BeginIndex { get; private set; }
     public ulong BeginTerm { get; private set; }
 
-    /// <summary>The snapshot that the begin rests on.</summary>
+    /// <summary>Gets the snapshot that covers the start of the log.</summary>
     public SnapshotIdentity Base { get; private set; }
 
     /// <summary>The last snapshot that a switch adopted: its installed file counts (§4.5).</summary>
@@ -28,7 +28,7 @@ internal sealed class PartitionFacts(int partition)
 
     public ClusterConfiguration? Latest => _configurations.Count == 0 ? null : _configurations[^1].Configuration;
 
-    /// <summary>The configuration that rules at an index.</summary>
+    /// <summary>Gets the configuration in effect at an index.</summary>
     public ConfigurationAt? ConfigurationAtMost(long index)
     {
         for (int i = _configurations.Count - 1; i >= 0; i--)
@@ -100,7 +100,7 @@ internal sealed class PartitionFacts(int partition)
         _mark.AddRange(other._mark);
     }
 
-    /// <summary>The records that say all of it again: the facts, then configurations and mark.</summary>
+    /// <summary>Writes the records of an opening (facts, configurations, mark), and returns their number.</summary>
     public int WriteTo(ByteWriter w)
     {
 #if MUTANTS
@@ -157,7 +157,7 @@ internal sealed class PartitionFacts(int partition)
 
     private void AddConfiguration(ConfigurationAt at)
     {
-        // What is said of a snapshot's is the only one up to the begin: a vote for another, in a log that stays above it, was not the decided one.
+        // A snapshot's configuration replaces all others up to the start of the log: any other there was voted for but not chosen.
         while (at.Index <= BeginIndex && _configurations.Count > 0 && _configurations[0].Index <= BeginIndex) _configurations.RemoveAt(0);
         int i = _configurations.Count;
         while (i > 0 && _configurations[i - 1].Index >= at.Index) i--;

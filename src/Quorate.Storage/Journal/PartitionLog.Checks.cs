@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// What a core may ask of its log. All of it is checked before anything is written: a core that asks for something else ends its partition
-/// (partitions.md §5), and the batch that gathers for all has nothing of it.
+/// Validates a core's write before any of it is gathered. An invalid write closes only its own partition (partitions.md §5), and leaves the
+/// shared batch untouched.
 /// </summary>
 internal sealed partial class PartitionLog
 {
@@ -21,7 +21,7 @@ internal sealed partial class PartitionLog
                 Invariant.That(first > Map.BeginIndex && persist.Last <= Map.Last && first <= persist.Last, "AStampNamesEntriesOfTheLog");
                 break;
             case PersistKind.Switch when !persist.Snapshot.IsNone:
-                // A state that is lost is worth nothing, and any whole one is better; nothing of the log stays then.
+                // If the state is lost, any intact snapshot is better, but the log must then be emptied.
                 Invariant.That(persist.Snapshot.Index >= Map.BeginIndex || (BaseLost && !persist.KeepTail), "TheBeginOfALogNeverFalls");
                 break;
             case PersistKind.LogBegin:

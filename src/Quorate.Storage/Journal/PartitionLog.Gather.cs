@@ -1,9 +1,9 @@
 namespace Quorate.Storage;
 
-/// <summary>Taking in what a core persists: records and bytes go straight into the batch that gathers, the map and the positions follow (storage.md §1.4).</summary>
+/// <summary>Gathering: copies a core's writes into the current batch, and updates the log map and positions (storage.md §1.4).</summary>
 internal sealed partial class PartitionLog
 {
-    /// <summary>A run that is live and not yet in the log.</summary>
+    /// <summary>Stored entries that are not part of the log yet.</summary>
     private sealed record StagedRun(long First, ulong Term, List<Position> Positions, List<int> Lengths)
     {
         /// <summary>Configurations among them, which rule once the run is adopted.</summary>
@@ -14,7 +14,9 @@ internal sealed partial class PartitionLog
     private ulong _runBatch; // where the last run of this partition can still grow
     private int _runOp;
 
-    /// <summary>What is appended is decided already and can be decided again from records: nobody waits for its sync, so it may go with the next one.</summary>
+    /// <summary>
+    /// Gets or sets whether appends may wait for the next sync, because they are already decided and can be rebuilt from records.
+    /// </summary>
     public bool AppendsMayWait { get; set; }
 
     /// <summary>Takes one Persist, in the order of tickets.</summary>
@@ -96,7 +98,8 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// What the log holds above a snapshot stays where it agrees with it. Where each entry is a vote of its own it stays in any case: others may count on it (paxos.md §4.5.3).
+    /// Determines whether the entries after a snapshot are kept. They are if the log matches the snapshot, and always if each entry is a
+    /// separate vote that others may rely on (paxos.md §4.5.3).
     /// </summary>
     internal bool TailStaysAbove(in SnapshotIdentity snapshot) =>
         Map.Matches(snapshot.Index, snapshot.Term) || (EntriesAreVotes && Map.Last > snapshot.Index);
@@ -104,7 +107,7 @@ internal sealed partial class PartitionLog
     private bool EntriesAreVotes =>
         Number == 0 ? _journal.Options.EntriesAreVotes : _journal.Seats.Find(Number) is { EntriesAreVotes: true };
 
-    /// <summary>A promise that changes with the log, in the batch that is open: the caller made room for both.</summary>
+    /// <summary>Adds a promise that changes together with the log. The caller has ensured that both fit in the current batch.</summary>
     private void GatherPromise(in Promise promise)
     {
         if (promise != default) GatherFact(new BatchOp { Kind = OpKind.Promise, Promise = promise }, urgent: true);
@@ -130,7 +133,7 @@ internal sealed partial class PartitionLog
         }
     }
 
-    /// <summary>One entry's record behind the partition's open run, or in a new one.</summary>
+    /// <summary>Adds one entry to the partition's current run, or starts a new run.</summary>
     private void GatherEntry(OpKind kind, long index, ulong term, EntryKind what, uint checksum, ReadOnlySpan<byte> payload, bool staged)
     {
         int bytes = EntryRecord.BytesOf(payload.Length);
@@ -243,7 +246,7 @@ internal sealed partial class PartitionLog
         _unordered = false;
     }
 
-    /// <summary>Its partition is over: nothing of it keeps a segment. What is said of it in headers from now on nobody reads.</summary>
+    /// <summary>Discards the log of an ended partition, so that it pins no segment. Recovery ignores its later header records.</summary>
     internal void Forget()
     {
         while (_staged.Count > 0) DropStagedFrom(_staged[0].First);

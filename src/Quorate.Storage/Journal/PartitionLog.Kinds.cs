@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>The kinds of record that Raft does not use (storage.md §1.4), and what the journal writes again by itself.</summary>
+/// <summary>Stamps and staged entries, the kinds of record that Raft does not use (storage.md §1.4).</summary>
 internal sealed partial class PartitionLog
 {
     private void Stamp(long first, long last, ulong term) => Map.Stamp(first, last, term);
@@ -44,8 +44,8 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Cut here and adopt what is staged. The cut names its index, because recovery may find the staged run moved away and would not know where it began; and the configurations in it are said now.
-    /// All of it in one batch, so that a crash leaves both or neither (storage.md §1.4: one record).
+    /// Truncates the log and adopts the staged entries in one batch, so that a crash leaves both or neither (storage.md §1.4). The cut
+    /// records its index, because recovery may find the staged run moved. Staged configurations are recorded at this point.
     /// </summary>
     private void GatherAdoption(in Promise promise)
     {

@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>Taking over what recovery read.</summary>
+/// <summary>Loads the log from the result of recovery.</summary>
 internal sealed partial class PartitionLog
 {
     internal void Load(RecoveredPartition recovered)

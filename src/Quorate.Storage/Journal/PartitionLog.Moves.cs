@@ -1,6 +1,8 @@
 namespace Quorate.Storage;
 
-/// <summary>What the journal writes again by itself, so that a small partition does not keep the oldest segment (storage.md §1.5, §3.2).</summary>
+/// <summary>
+/// Copies live entries to the head of the journal, so that a small partition does not pin the oldest segment (storage.md §1.5, §3.2).
+/// </summary>
 internal sealed partial class PartitionLog
 {
     /// <summary>Payload bytes and entries that are fetched at once.</summary>
@@ -13,11 +15,11 @@ internal sealed partial class PartitionLog
     private EntryFetch? _moving, _movingStaged;
 
     /// <summary>
-    /// Writes every live entry that stands at or below a batch again at the head, under its newest stamp (§1.5). What is not recent is read first; until all of it is here the partition keeps its old place, and each
-    /// entry is taken from the log as it stands when it is gathered.
+    /// Rewrites every live entry up to a batch at the head, under its latest stamp (§1.5). Entries that are not cached are read first, and
+    /// keep their old position until then. Each entry is copied in its state at that time.
     /// </summary>
-    /// <param name="upTo">The batch.</param>
-    /// <param name="slowly">It is much, and takes a bounded share of all that is written.</param>
+    /// <param name="upTo">The last batch to move.</param>
+    /// <param name="slowly">Whether to limit the move to a share of all writes, for a large log.</param>
     internal void Move(ulong upTo, bool slowly = false)
     {
         if (upTo != _movesUpTo) _movesFrom = Map.First;
@@ -27,7 +29,7 @@ internal sealed partial class PartitionLog
 
     internal bool IsMoving => _movesUpTo != 0;
 
-    /// <summary>False: some of it is on its way from the disk, or waits for its share.</summary>
+    /// <summary>Continues a move. Returns false while it waits for a disk read or for its share of writes.</summary>
     internal bool GoOnMoving()
     {
         bool done = MoveLog() && MoveStaged();
@@ -62,8 +64,7 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// It has gone bad since it was written. Its place would keep the segment for ever, so from now on the log says that it is lost, as
-    /// recovery would say it.
+    /// Marks an entry that was damaged after it was written as lost, as recovery would. Otherwise it would pin its segment forever.
     /// </summary>
     private void LoseEntry(long index)
     {
@@ -77,7 +78,7 @@ internal sealed partial class PartitionLog
         _positions[index] = Position.Damaged;
     }
 
-    /// <summary>Of one entry in a mark, at most.</summary>
+    /// <summary>The maximum encoded size of one entry of a mark.</summary>
     private const int MarkBytes = 16;
 
     private bool MoveStaged()

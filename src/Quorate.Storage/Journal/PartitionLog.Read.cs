@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Quorate.Storage;
 
-/// <summary>Reading entries: at once from the recent bytes, else by an <see cref="EntryFetch"/>. Only recovery waits for the disk.</summary>
+/// <summary>
+/// Reads entries from the cache at once, and others through an <see cref="EntryFetch"/>. Only recovery waits for the disk.
+/// </summary>
 internal sealed partial class PartitionLog
 {
     private const int NotedAtMost = 64;
@@ -32,7 +34,7 @@ internal sealed partial class PartitionLog
         return TryLocate(index, staged: true, out var position, out ulong term) ? Read(position, index, term, out entry) : EntryRead.Gone;
     }
 
-    /// <summary>The same for recovery, and whoever may wait for a disk.</summary>
+    /// <summary>Reads an entry with a blocking call, for recovery and offline tools.</summary>
     internal bool TryReadNow(long index, out EntryView entry, bool staged = false)
     {
         entry = default;
@@ -48,7 +50,7 @@ internal sealed partial class PartitionLog
 
     internal void Submit(ReadEntriesWork work) => _journal.Submit(work);
 
-    /// <summary>Where the log says that an entry stands; false when it says nothing of it.</summary>
+    /// <summary>Finds the position and term of an entry, or returns false if the log does not have it.</summary>
     internal bool TryLocate(long index, bool staged, out Position position, out ulong term)
     {
         (position, term) = (default, 0);
@@ -63,7 +65,7 @@ internal sealed partial class PartitionLog
         return true;
     }
 
-    /// <summary>Of an entry that <see cref="TryLocate"/> finds.</summary>
+    /// <summary>Gets the payload size of an entry that <see cref="TryLocate"/> finds.</summary>
     internal int PayloadBytesOf(long index, bool staged) => staged && StagedWith(index) is { } run ? run.Lengths[(int)(index - run.First)] : (int)Map.BytesOf(index, index);
 
     private StagedRun? StagedWith(long index)
@@ -73,7 +75,7 @@ internal sealed partial class PartitionLog
         return null;
     }
 
-    /// <summary>A whole record's bytes as an entry; false when they are not this entry's, or not whole.</summary>
+    /// <summary>Parses and verifies a record. Returns false if it is damaged or belongs to another entry.</summary>
     internal static bool TryView(ReadOnlySpan<byte> record, int partition, long index, ulong term, out EntryView entry)
     {
         entry = default;
@@ -84,14 +86,16 @@ internal sealed partial class PartitionLog
         return true;
     }
 
-    /// <summary>Names a record that has gone bad since it was written, once: file and offset (storage.md §2.1).</summary>
+    /// <summary>Logs the file and offset of a damaged record, once (storage.md §2.1).</summary>
     internal void NoteBad(long index, Position position)
     {
         if (_noted.Contains(position)) return;
         if (_noted.Count == NotedAtMost) _noted.RemoveAt(0);
         _noted.Add(position);
         ref var place = ref PlaceOf(position);
-        _journal.NoteDamage(string.Create(CultureInfo.InvariantCulture, $"{NameOf(Number)}: entry {index} is damaged since it was written: file {place.Segment?.Path}, offset {place.RegionAt + position.Offset}, batch {_journal.Table.NumberOf(position.Batch)}"));
+        _journal.NoteDamage(string.Create(CultureInfo.InvariantCulture,
+            $"{NameOf(Number)}: entry {index} was damaged after it was written: "
+            + $"file {place.Segment?.Path}, offset {place.RegionAt + position.Offset}, batch {_journal.Table.NumberOf(position.Batch)}"));
     }
 
     private EntryRead Read(Position position, long index, ulong term, out EntryView entry)

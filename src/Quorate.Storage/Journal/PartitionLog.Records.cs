@@ -3,20 +3,21 @@ using System.Globalization;
 namespace Quorate.Storage;
 
 /// <summary>
-/// What a core keeps beside its log (docs/decisions/0051): a log of its own in the same batches, under the same tickets, whose begin rests on no snapshot. One that is damaged is put back by nobody.
+/// A core's local records (docs/decisions/0051). They form a second log that shares the batches and tickets of the first, but has no
+/// snapshot. No peer can repair a damaged record.
 /// </summary>
 internal sealed partial class PartitionLog
 {
-    /// <summary>The number of a partition's records is its own and this bit.</summary>
+    /// <summary>The bit that distinguishes a partition's record log from its main log.</summary>
     internal const int RecordsBit = 1 << 30;
 
     /// <summary>Records have no terms; a log's are above 0.</summary>
     private const ulong RecordTerm = 1;
 
-    /// <summary>It holds the records of another partition.</summary>
+    /// <summary>Gets whether this is a record log.</summary>
     internal bool HoldsRecords => (Number & RecordsBit) != 0;
 
-    /// <summary>How damage names it.</summary>
+    /// <summary>Gets the name of a log for damage reports.</summary>
     internal static string NameOf(int partition) => string.Create(CultureInfo.InvariantCulture, $"partition {partition & ~RecordsBit}{((partition & RecordsBit) != 0 ? "'s records" : "")}");
 
     private void GatherRecord(long number, ReadOnlySpan<Entry> record) => GatherRun(OpKind.Append, number, RecordTerm, record);
@@ -27,7 +28,7 @@ internal sealed partial class PartitionLog
         BeginAt(first - 1, RecordTerm);
     }
 
-    /// <summary>All of them, oldest first; false when one cannot be read. Only recovery asks: it waits for the disk.</summary>
+    /// <summary>Reads all records with blocking calls, oldest first. Returns false if one is unreadable.</summary>
     private bool TryReadRecords(List<Payload> into)
     {
         if (_facts.Mark.Count > 0) return false;

@@ -1,7 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// A partition's log in the journal: what is gathered is readable at once; <see cref="Durable"/> moves when its batch survived. One ticket stream, first in, first out (DESIGN §3, Tickets).
+/// One partition's log in the journal. A gathered entry is readable at once, and <see cref="Durable"/> advances when its batch is synced.
+/// Writes become durable in ticket order (DESIGN §3, Tickets).
 /// </summary>
 internal sealed partial class PartitionLog : IEntrySource
 {
@@ -25,7 +26,7 @@ internal sealed partial class PartitionLog : IEntrySource
     /// <summary>The log as it is gathered.</summary>
     public LogMap Map { get; } = new();
 
-    /// <summary>Everything up to here survived (at level memory: is held). Moves only inside <see cref="MemberStore.Pump"/>.</summary>
+    /// <summary>Gets the last durable ticket. It changes only inside <see cref="MemberStore.Pump"/>.</summary>
     public Ticket Durable { get; internal set; }
 
     /// <summary>The last promise gathered.</summary>
@@ -34,7 +35,9 @@ internal sealed partial class PartitionLog : IEntrySource
     /// <summary>Damaged entries that are left (storage.md §2.4), the lost base of the log among them.</summary>
     public IReadOnlyList<DamagedEntry> Mark => BaseLost ? [new DamagedEntry(Map.BeginTerm, Map.BeginIndex), .. _facts.Mark] : _facts.Mark;
 
-    /// <summary>No whole snapshot reaches the begin of the log: the state below it is lost until a leader's snapshot is switched to (§4.5).</summary>
+    /// <summary>
+    /// Gets whether no intact snapshot covers the start of the log. The state is then lost until a leader's snapshot is installed (§4.5).
+    /// </summary>
     public bool BaseLost { get; internal set; }
 
     public IReadOnlyList<ConfigurationAt> Configurations => _facts.Configurations;
@@ -42,14 +45,11 @@ internal sealed partial class PartitionLog : IEntrySource
     /// <summary>New writes are to be refused (§3.1).</summary>
     public bool LowSpace => _journal.LowSpace;
 
-    /// <summary>Nothing new is to be prepared until there is room (sessions.md §2.4).</summary>
+    /// <summary>Gets whether preparing must wait for disk space (sessions.md §2.4).</summary>
     public bool FirstSpareUsedUp => _journal.FirstSpareUsedUp;
 
     /// <summary>Payload bytes of the live log.</summary>
     public long LiveBytes => Map.BytesOf(Map.First, Map.Last);
-
-    /// <summary>The snapshot that the log begins on.</summary>
-    public SnapshotIdentity Base => _facts.Base;
 
     internal PartitionFacts Facts => _facts;
 
@@ -58,10 +58,10 @@ internal sealed partial class PartitionLog : IEntrySource
     internal ulong TouchedBatch { get; set; }
     internal int TouchedSlot { get; set; }
 
-    /// <summary>The newest whole snapshot, as recovery chose it or the store made it.</summary>
+    /// <summary>Gets the newest intact snapshot.</summary>
     internal SnapshotIdentity NewestSnapshot { get; private set; }
 
-    /// <summary>What Start is told.</summary>
+    /// <summary>Creates the state with which the partition's core starts.</summary>
     public Recovered Recover(ReplicaId self, ulong seed)
     {
         var beside = _journal.Find(Number | RecordsBit);
@@ -84,21 +84,21 @@ internal sealed partial class PartitionLog : IEntrySource
         };
     }
 
-    /// <summary>Whether a snapshot is due for a state that encodes to so many bytes (§3.2).</summary>
+    /// <summary>Determines whether a snapshot is due for a state of the specified encoded size (§3.2).</summary>
     public bool SnapshotDue(long stateBytes)
     {
         _journal.Snapshots?.StateIs(Number, stateBytes);
         long since = _writtenBytes - _writtenAtSnapshot;
         if (Map.Last <= NewestSnapshot.Index) return false;
         if (since > Math.Max(_journal.Options.SnapshotDueBytes, stateBytes)) return true;
-        // Without room at once, but only for whoever keeps the oldest segment: any other snapshot frees nothing, and one would follow each entry.
+        // When space is low, only a log that pins the oldest segment needs a snapshot. Any other would take one per entry and free nothing.
         if (_snapshotAsked || (_journal.LowSpace && _journal.IsInOldest(OldestBatch()))) return true;
         return since > _journal.Options.SnapshotDueBytes && _journal.PinsOldest(OldestBatch());
     }
 
     /// <summary>
-    /// It has kept the oldest segment for long: what stands behind its newest snapshot is to go at once, whoever may lag. Its host says so
-    /// to its core.
+    /// Gets or sets whether the log has pinned the oldest segment for so long that the core must drop all entries covered by its newest
+    /// snapshot, even if followers lag.
     /// </summary>
     public bool LetsTrailingGo { get; set; }
 
@@ -115,8 +115,8 @@ internal sealed partial class PartitionLog : IEntrySource
     private long _askedAt, _beganThen = -1;
 
     /// <summary>
-    /// It keeps the oldest segment, and others write (partitions.md §5). First it is asked to let go what it can do without. True: it was,
-    /// and still keeps it, because it has no quorum, is closed, or its entries are all that it has.
+    /// Handles a log that pins the oldest segment while others write (partitions.md §5). The first call asks it to shrink. Returns true if
+    /// it has not, because it has no quorum, is closed, or has no state other than its entries.
     /// </summary>
     internal bool IsStuck()
     {
@@ -126,7 +126,7 @@ internal sealed partial class PartitionLog : IEntrySource
         return false;
     }
 
-    /// <summary>The lowest index from which the live log lies in the last so many bytes of journal: a log begin below it keeps more of the ring than that.</summary>
+    /// <summary>Gets the lowest index from which all entries lie within the last <paramref name="journalBytes"/> of the journal.</summary>
     public long FirstWithin(long journalBytes)
     {
         long floor = _journal.WrittenUpTo - journalBytes, low = Map.First, high = Map.Last + 1;

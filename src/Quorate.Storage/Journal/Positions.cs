@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>Where an entry's record stands: the low half of its batch's number, and the offset in the batch's region.</summary>
+/// <summary>The position of an entry: the low 32 bits of its batch number, and its offset in the batch's region.</summary>
 internal readonly record struct Position(uint Batch, uint Offset)
 {
     /// <summary>Its bytes are lost; only its header survived (storage.md §2.4).</summary>
@@ -9,7 +9,10 @@ internal readonly record struct Position(uint Batch, uint Offset)
     public bool IsDamaged => Offset == uint.MaxValue;
 }
 
-/// <summary>The positions of a log's entries from <see cref="First"/> on: pages of 2,048, so that growing never copies and what goes at the front is reused at the back.</summary>
+/// <summary>
+/// The positions of a log's entries from <see cref="First"/> on, in pages of 2,048. Growing never copies pages, and pages dropped at the
+/// front are reused at the back.
+/// </summary>
 internal sealed class Positions
 {
     private const int PageBits = 11, PageSize = 1 << PageBits;

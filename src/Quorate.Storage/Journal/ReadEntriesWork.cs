@@ -2,12 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Storage;
 
-/// <summary>A stretch of a segment that is read at once: one or more records, and what little stands between them.</summary>
+/// <summary>A contiguous range of a segment that is read in one call: one or more records, and the small gaps between them.</summary>
 internal readonly record struct ReadPiece(Segment Segment, long At, int Into, int Length, int FirstRecord, int Records);
 
-/// <summary>Reads records of old batches into one buffer. A stretch that cannot be read whole is read record by record: one bad block spoils what lies in it, not its neighbours (storage.md §1.3).</summary>
+/// <summary>
+/// Reads records of old batches into one buffer. If a range fails, its records are read one by one, so that a bad block affects only the
+/// records in it (storage.md §1.3).
+/// </summary>
 /// <param name="owner">Receives the records.</param>
-/// <param name="mostGaps">The most bytes between records that one read takes along.</param>
+/// <param name="mostGaps">The maximum total size of the gaps that are read along with the records.</param>
 internal sealed class ReadEntriesWork(EntryFetch owner, int mostGaps) : DiskWork
 {
     /// <summary>Bytes between two records that are read along with them: the headers between two small batches.</summary>
@@ -30,7 +33,7 @@ internal sealed class ReadEntriesWork(EntryFetch owner, int mostGaps) : DiskWork
         Length = _gaps = 0;
     }
 
-    /// <summary>Room for so many bytes; returns where it begins.</summary>
+    /// <summary>Appends space to the buffer, and returns its offset.</summary>
     public int Take(int bytes)
     {
         if (Length + bytes > Bytes.Length)
@@ -44,7 +47,7 @@ internal sealed class ReadEntriesWork(EntryFetch owner, int mostGaps) : DiskWork
         return at;
     }
 
-    /// <summary>A record to be read; returns where it will stand.</summary>
+    /// <summary>Adds a record to read, and returns its offset in the buffer.</summary>
     public int Add(Segment segment, long at, int length)
     {
         if (_pieces.Count > 0 && _pieces[^1] is var last && last.Segment == segment && last.Into + last.Length == Length && at - (last.At + last.Length) is >= 0 and <= GapBytes and var gap && _gaps + gap <= mostGaps)

@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// The bytes of the newest batches, in reused chunks: a batch is gathered where it stays readable, and is written to the disk from there.
-/// A chunk goes back only when every batch in it is durable and the total is over the limit.
+/// Caches the newest batches in reused chunks. A batch is gathered in its chunk, and written to disk from there. A chunk is evicted only
+/// when all its batches are durable and the cache exceeds its limit.
 /// </summary>
 internal sealed class RecentBytes(long limit, int chunkBytes)
 {
@@ -16,7 +16,7 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
     private long _total;
     private Chunk? _current;
 
-    /// <summary>A place for a batch that begins now: the chunk that it begins in, with at least <paramref name="least"/> bytes left.</summary>
+    /// <summary>Returns a chunk with at least <paramref name="least"/> free bytes for a new batch.</summary>
     public Chunk Begin(ulong batch, int least)
     {
         if (_current is null || _current.Bytes.Length - _current.Used < least) _current = Next(batch, least);
@@ -53,7 +53,7 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
         if (chunk.Bytes.Length == chunkBytes && _free.Count < 4) _free.Push(chunk);
     }
 
-    /// <summary>The same, for one of many that will all be needed again soon; until then it holds zeros.</summary>
+    /// <summary>Clears a chunk and keeps it regardless of the pool's limit, because it will be needed again soon.</summary>
     public void ReuseEmptied(Chunk chunk)
     {
         if (chunk.Bytes.Length != chunkBytes) return;

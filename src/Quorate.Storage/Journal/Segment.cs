@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>A file of the ring (storage.md §1.1): zero-filled once, then recycled in place.</summary>
+/// <summary>One file of the journal's ring (storage.md §1.1). It is filled with zeros once, and then reused in place.</summary>
 internal sealed class Segment(ulong number, string path, IDiskFile file, int length)
 {
     public ulong Number { get; } = number;
@@ -14,14 +14,14 @@ internal sealed class Segment(ulong number, string path, IDiskFile file, int len
     /// <summary>The highest batch number in it; 0 in a spare one.</summary>
     public ulong LastBatch { get; set; }
 
-    /// <summary>Reads of it under way: its file is not closed beneath them.</summary>
+    /// <summary>Gets or sets the number of reads in progress, which keep the file open.</summary>
     public int Reads { get; set; }
 
     /// <summary>Bytes of journal written before it, in this run.</summary>
     public long Before { get; set; }
 }
 
-/// <summary>One batch to the disk: one contiguous write, one sync.</summary>
+/// <summary>Writes one batch with a single write and a single sync.</summary>
 internal sealed class JournalWrite(bool sync) : DiskWork
 {
     public Segment Segment = null!;
@@ -59,7 +59,9 @@ internal sealed class JournalWrite(bool sync) : DiskWork
 #endif
 }
 
-/// <summary>Makes a segment: filled with zeros and synced under another name, renamed, and the directory synced; only then is it used (storage.md §6.1).</summary>
+/// <summary>
+/// Creates a segment: fills it with zeros and syncs it under a temporary name, renames it, and syncs the directory (storage.md §6.1).
+/// </summary>
 internal sealed class MakeSegment(string folder, ulong number, int length, StorageLevel level) : DiskWork
 {
     private const int PieceBytes = 1024 * 1024;

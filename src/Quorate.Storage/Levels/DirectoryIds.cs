@@ -1,22 +1,22 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Ids of what a member keeps beside its own directory, at lower levels (partitions.md §4.6). They follow from that directory's id and run,
-/// which every greeting tells: so whoever knows a member knows these.
+/// Derives the directory ids of a member's memory and mapped stores (partitions.md §4.6). They depend only on its main directory id and
+/// run, so peers can compute them from its handshake.
 /// </summary>
 internal static class DirectoryIds
 {
-    /// <summary>What is added to a run when things that were not synced may be lost. The lower half counts the starts.</summary>
+    /// <summary>The amount added to a run when unsynced data may have been lost. The low 32 bits count the starts.</summary>
     public const ulong OneLoss = 1UL << 32;
 
-    /// <summary>Of what is in a process' memory: another one for each run, since the next process knows nothing of it.</summary>
+    /// <summary>Gets the id of the memory store, which changes with every run.</summary>
     public static ulong InMemory(ulong directory, ulong run)
     {
         Mutants.Swap(Mutant.MemoryKeepsItsDirectory, ref run, 0UL);
         return Of(directory, run + 1);
     }
 
-    /// <summary>Of what is written and not synced: the same for all runs between two boots of the machine.</summary>
+    /// <summary>Gets the id of the mapped store, which stays the same until the machine reboots.</summary>
     public static ulong Mapped(ulong directory, ulong run)
     {
         ulong losses = run / OneLoss;

@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Level memory (storage.md §5): the same journal and snapshots over files that are held in memory, in pieces that exist only where something was written. Nothing under the data directory is touched.
-/// Works run when they are submitted and are handed back at the next pump.
+/// The disk of storage level memory (storage.md §5): sparse in-memory files that leave the data directory untouched. Work runs when it is
+/// submitted, and completes at the next poll.
 /// </summary>
 internal sealed class MemoryDisk : IDisk
 {
@@ -12,7 +12,7 @@ internal sealed class MemoryDisk : IDisk
 
     public string BootId => "";
 
-    /// <summary>Something waits to be taken; no bell rings for it.</summary>
+    /// <summary>Gets whether finished work is waiting. This disk signals no wakeup.</summary>
     public bool HasDone => _done.Count > 0;
 
     public string[] List(string directory)
@@ -87,7 +87,7 @@ internal sealed class MemoryDisk : IDisk
         }
     }
 
-    /// <summary>A file's pieces; one that was never written reads as zeros.</summary>
+    /// <summary>The content of a sparse file. Pieces that were never written read as zeros.</summary>
     private sealed class Content
     {
         private const int PieceBytes = 64 * 1024;

@@ -1,17 +1,17 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Level mapped (storage.md §5): everything is written to the page cache and nothing waits for the device, so it survives the process and not the machine. The journal is the same; only the syncs are left out.
+/// The disk of storage level mapped (storage.md §5). It skips all syncs, so data survives a crash of the process but not of the machine.
 /// </summary>
 internal sealed class UnsyncedDisk(IDisk disk) : IDisk
 {
     private readonly Stack<Unsynced> _free = new();
     private readonly Queue<DiskWork> _given = new();
 
-    /// <summary>Somebody else has the same disk and takes what it finished: he gives what belongs here.</summary>
+    /// <summary>Gets whether another store polls the underlying disk, and forwards this disk's completions.</summary>
     public bool IsGiven { get; init; }
 
-    /// <summary>A work that one of these was asked for.</summary>
+    /// <summary>Determines whether work was submitted through an unsynced disk.</summary>
     public static bool IsOne(DiskWork work) => work is Unsynced;
 
     public void Give(DiskWork work) => _given.Enqueue(work);
@@ -63,7 +63,7 @@ internal sealed class UnsyncedDisk(IDisk disk) : IDisk
         return true;
     }
 
-    /// <summary>Runs a work of this level with this level's files.</summary>
+    /// <summary>Runs work against the unsynced disk instead of the underlying one.</summary>
     private sealed class Unsynced : DiskWork
     {
         public DiskWork? Work;

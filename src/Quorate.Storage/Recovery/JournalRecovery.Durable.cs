@@ -4,8 +4,8 @@ namespace Quorate.Storage;
 internal sealed partial class JournalRecovery
 {
     /// <summary>
-    /// After SIGKILL the page cache shows batches, renames and ends of segments that no sync ever covered, and pages that a failed sync called clean. So the highest batch that is not cut is written
-    /// again, same bytes in the same place, both headers made good (which makes its pages dirty again), and then every segment and the directory are synced.
+    /// Rewrites the highest batch that is kept, with both headers repaired, and then syncs every segment and the directory. After SIGKILL,
+    /// the page cache can show data that was never synced, or pages that a failed sync marked clean. Rewriting marks them dirty again.
     /// </summary>
     public void MakeDurable()
     {

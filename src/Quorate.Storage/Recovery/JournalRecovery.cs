@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Storage;
 
-/// <summary>What became of one partition in recovery, before it is a <see cref="PartitionLog"/>.</summary>
+/// <summary>The recovered state of one partition, before it is loaded into a <see cref="PartitionLog"/>.</summary>
 internal sealed class RecoveredPartition(int number)
 {
     public PartitionFacts Facts { get; } = new(number);
@@ -10,9 +10,9 @@ internal sealed class RecoveredPartition(int number)
 }
 
 /// <summary>
-/// Recovery of the journal (storage.md §2), in this order: 1. every header of every segment is found; 2. the highest batch is judged whole or torn, every other bad one is damage;
-/// 3. the batches from the oldest still needed on are read again, record by record; 4. what was read is made durable; 5. the opening is written. Only then Start.
-/// Steps 1 to 3 change nothing on the disk, so that a refusal leaves everything as it was.
+/// Recovers the journal in five steps (storage.md §2). 1. Find every header in every segment. 2. Check whether the highest batch is torn;
+/// any other bad batch is damage. 3. Replay the batches from the oldest one still needed. 4. Make what was read durable. 5. Write the
+/// opening. Steps 1 to 3 write nothing, so a refusal leaves the disk unchanged.
 /// </summary>
 internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options, string folder, byte[] key)
 {
@@ -25,7 +25,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     private readonly List<FoundBatch> _live = []; // by number: what is needed and not cut
     private FoundBatch? _top;
 
-    /// <summary>Partitions that are over stand in the journal as long as others keep its segments. They are passed over.</summary>
+    /// <summary>Gets the assignments. Records of ended partitions remain while others pin their segments, and are skipped.</summary>
     public Seats Seats { get; init; } = new();
 
     public IReadOnlyList<Segment> Segments => _segments;
@@ -33,7 +33,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     /// <summary>Damaged entries whose header survived.</summary>
     public List<StorageDamage> Damage => _damage;
 
-    /// <summary>Damage of unknown content: the journal gives no vote, promise or acknowledgement any more (§2.1).</summary>
+    /// <summary>Gets the damage of unknown content, after which this journal must not vote, promise or acknowledge (§2.1).</summary>
     public IReadOnlyList<StorageDamage> Unknown => _unknown;
     public IReadOnlyList<string> Warnings => _warnings;
     public SortedDictionary<int, RecoveredPartition> Partitions => _partitions;
@@ -108,12 +108,14 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         if (Mutants.On(Mutant.DamageTakenForTorn)) CutAtFirstBad();
 #endif
         Rules.Reached(Rule.TornBatchCut, TopIsTorn);
-        if (TopIsTorn) _warnings.Add(Say($"{_top.Segment.Path}: the last batch ({h.Number}) at offset {h.Offset} was torn and is cut; so looks a write that was under way at the end"));
+        if (TopIsTorn)
+            _warnings.Add(Say($"{_top.Segment.Path}: the last batch ({h.Number}) at offset {h.Offset} was torn and is discarded")
+                + "; this is expected after a crash during a write");
     }
 
     /// <summary>
-    /// From the highest number that is not cut down to the oldest still needed. A recovery's opening leads over what it cut for ever; a number without a header, or whose header is not the one
-    /// that its successor names, is damage of unknown content.
+    /// Follows the chain of batches from the highest one kept down to the oldest one needed, skipping what earlier recoveries discarded. A
+    /// missing header, or one whose checksum differs from what its successor recorded, is damage of unknown content.
     /// </summary>
     private void WalkDown()
     {
@@ -137,7 +139,8 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             }
             Rules.Reached(Rule.BatchWithoutHeader);
             var (file, offset) = PlaceOf(number);
-            _unknown.Add(new StorageDamage(file, offset, -1, 0, 0, Say($"batch {number} of the journal cannot be read, neither its header before nor the one behind")));
+            _unknown.Add(new StorageDamage(file, offset, -1, 0, 0,
+                Say($"batch {number} of the journal cannot be read: both copies of its header are damaged")));
             checksumKnown = false;
             number--;
         }
@@ -158,7 +161,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         }
     }
 
-    /// <summary>Mutant: what stands below the oldest batch still needed is read as well.</summary>
+    /// <summary>Mutant: also replays batches below the oldest one still needed.</summary>
     private void AddOld()
     {
         int at = 0;
@@ -172,7 +175,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     }
 #endif
 
-    /// <summary>Where a missing batch must have stood: behind the last one before it that is known.</summary>
+    /// <summary>Estimates the location of a missing batch from its neighbors.</summary>
     private (string File, long Offset) PlaceOf(ulong number)
     {
         FoundBatch? before = null;
@@ -204,7 +207,8 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         }
         if (unloads) batch.Unload();
         if (!batch.FrontWhole || !batch.BackWhole)
-            _warnings.Add(Say($"{batch.Segment.Path}: the header {(batch.FrontWhole ? "behind" : "before")} batch {h.Number} at offset {h.Offset} was bad; the other one served"));
+            _warnings.Add(Say($"{batch.Segment.Path}: the header {(batch.FrontWhole ? "after" : "before")} batch {h.Number} ")
+                + Say($"at offset {h.Offset} is damaged; the other copy was used"));
     }
 
     private void Finish(RecoveredPartition p)
@@ -228,7 +232,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         WarnOfUnneeded();
     }
 
-    /// <summary>Damage in a run that nothing needs any more is one warning (§2.1).</summary>
+    /// <summary>Reports all damaged runs in one warning, including those that are no longer needed (§2.1).</summary>
     private void WarnOfUnneeded()
     {
         if (_warned) return;
@@ -236,7 +240,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         int bad = 0;
         foreach (var b in _live)
             if (!b.RegionWhole) bad++;
-        if (bad > 0) _warnings.Add(Say($"{folder}: {bad} batches hold damaged runs; those that are still needed are named"));
+        if (bad > 0) _warnings.Add(Say($"{folder}: {bad} batches hold damaged entries; those still needed are reported separately"));
     }
 
     public void CloseFiles()

@@ -8,7 +8,7 @@ internal sealed class FoundBatch(BatchHeader header, Segment segment)
     public bool FrontWhole { get; set; }
     public bool BackWhole { get; set; }
 
-    /// <summary>Per run of the header: offsets of its records when its bytes are whole, else null.</summary>
+    /// <summary>Gets or sets the entry offsets of each run in the header, or null for a damaged run.</summary>
     public RunBytes?[] Runs { get; set; } = [];
     public bool RegionWhole { get; set; }
     public bool IsVerified { get; set; }
@@ -19,12 +19,12 @@ internal sealed class FoundBatch(BatchHeader header, Segment segment)
     public void Unload() => (Header.Ops, Runs, IsUnloaded) = ([], [], true);
 }
 
-/// <summary>A whole run's records: where each stands in the region, and its payload's length.</summary>
+/// <summary>The offsets and payload lengths of the entries of an intact run.</summary>
 internal sealed record RunBytes(uint[] Offsets, int[] Lengths);
 
 /// <summary>
-/// Reads every block of every segment file, spare and freed ones included, for headers (storage.md §1.3): the log ends only where there is none of a higher number.
-/// An unreadable block counts as a bad one.
+/// Searches every block of every segment for headers, including spare and freed segments, because the log ends only where no higher batch
+/// exists (storage.md §1.3). An unreadable block counts as damaged.
 /// </summary>
 /// <param name="key">The journal's key.</param>
 /// <param name="mostRecords">The number of header records to keep. <see cref="Verify"/> reads the others again.</param>
@@ -77,7 +77,7 @@ internal sealed class JournalScan(byte[] key, long mostRecords = long.MaxValue)
     }
 #endif
 
-    /// <summary>Checks the bytes of a batch's runs, and finds where each record stands.</summary>
+    /// <summary>Verifies the runs of a batch, and locates their entries.</summary>
     public static void Verify(FoundBatch batch)
     {
         if (batch.IsUnloaded) Reload(batch);
@@ -112,7 +112,7 @@ internal sealed class JournalScan(byte[] key, long mostRecords = long.MaxValue)
             $"{batch.Segment.Path}: the header at offset {h.Offset} became unreadable during recovery. Check the disk, and start again"));
     }
 
-    /// <summary>False when a part cannot be read.</summary>
+    /// <summary>Fills the span, or returns false if any part is unreadable.</summary>
     public static bool TryRead(IDiskFile file, long offset, Span<byte> into)
     {
         try
@@ -125,7 +125,7 @@ internal sealed class JournalScan(byte[] key, long mostRecords = long.MaxValue)
         }
     }
 
-    /// <summary>One bad block spoils the runs that lie in it, not the whole batch.</summary>
+    /// <summary>Reads one run separately, so that a bad block affects only the runs in it.</summary>
     private static byte[] ReadBlocks(FoundBatch batch, in BatchOp op, byte[] region)
     {
         var h = batch.Header;

@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>A stretch of a recovered log: one run, or what later runs left of it.</summary>
+/// <summary>A range of a recovered log: one run, or the part of it that later runs did not overwrite.</summary>
 internal readonly record struct Extent(long First, long Last, ulong Term, ulong Batch, RunBytes? Bytes, int Skip)
 {
     public bool IsDamaged => Bytes is null;
@@ -11,7 +11,7 @@ internal readonly record struct Extent(long First, long Last, ulong Term, ulong 
 }
 
 /// <summary>
-/// A partition's log while its batches are read again in order. It may begin in the middle: what stands below the oldest batch still needed is ignored, and everything that lived there is needed by nothing.
+/// A partition's log during replay. It may start in the middle, because batches below the oldest one still needed are ignored.
 /// </summary>
 internal sealed class RecoveringLog
 {
@@ -60,7 +60,7 @@ internal sealed class RecoveringLog
         }
     }
 
-    /// <summary>A number below the begin of nothing: every index up to it goes.</summary>
+    /// <summary>Discards all entries up to and including an index.</summary>
     public void Begin(long index) => Forget(_log, long.MinValue, index);
 
     /// <summary>The first index at which the log from <paramref name="first"/> on has a hole; 0 when there is none.</summary>
@@ -74,7 +74,10 @@ internal sealed class RecoveringLog
         return 0;
     }
 
-    /// <summary>An entry of a mark is damaged, however it reads now. Where its own batch still says so, that one names the place; where it is gone, the opening does.</summary>
+    /// <summary>
+    /// Marks an entry as damaged even if it is readable now. Its location is its own batch if that shows the damage, and otherwise the
+    /// opening.
+    /// </summary>
     private void MarkDamaged(in DamagedEntry m, ulong batch)
     {
         foreach (var e in _log)
@@ -105,7 +108,7 @@ internal sealed class RecoveringLog
         _staged.Clear();
     }
 
-    /// <summary>Puts an extent over what stands there.</summary>
+    /// <summary>Inserts an extent, replacing the entries that it overlaps.</summary>
     private static void Insert(List<Extent> into, in Extent extent)
     {
         Forget(into, extent.First, extent.Last);

@@ -1,8 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// A disk that is read and never changed: what is written, renamed or deleted through it lasts as long as this object does. So a
-/// directory can be recovered, with all that recovery writes, and stays as it was found.
+/// A copy-on-write overlay that keeps all writes, renames and deletions in memory. It lets a tool recover a directory without modifying it.
 /// </summary>
 internal sealed class UntouchedDisk(IDisk disk) : IDisk, IDisposable
 {
@@ -52,7 +51,7 @@ internal sealed class UntouchedDisk(IDisk disk) : IDisk, IDisposable
         // nothing of it is to last
     }
 
-    /// <summary>The real directory's: nobody else may use it meanwhile.</summary>
+    /// <summary>Locks the real directory.</summary>
     public IDisposable Lock(string directory) => disk.Lock(directory);
 
     public void Submit(DiskQueue queue, DiskWork work)
@@ -90,7 +89,7 @@ internal sealed class UntouchedDisk(IDisk disk) : IDisk, IDisposable
         return _changed[path] = new Kept(null);
     }
 
-    /// <summary>A file: what stands on the disk, and over it the blocks that were written here.</summary>
+    /// <summary>A file on the underlying disk, overlaid with the blocks written in memory.</summary>
     private sealed class Kept(IDiskFile? below)
     {
         private readonly SortedDictionary<long, byte[]> _blocks = [];

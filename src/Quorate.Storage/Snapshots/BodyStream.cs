@@ -1,12 +1,12 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// A stored snapshot's bytes for a peer, from the first on, read a block ahead beside the work (DESIGN §4). Each block is verified before a byte of it leaves: what has gone bad since it was stored is named here, with file
-/// and offset, and not by a receiver that would ask for it again and again. The file stays as long as one of these reads it.
+/// Streams a stored snapshot to a peer, reading one block ahead in the background (DESIGN §4). Each block is verified before it is sent, so
+/// damage is reported here with file and offset instead of making the receiver retry forever. The stream pins the file.
 /// </summary>
 internal sealed class BodyStream
 {
-    /// <summary>It is not here yet; to be asked for again.</summary>
+    /// <summary>The data has not been read yet, and the caller must retry.</summary>
     public const int Later = 0;
 
     /// <summary>The body is gone or cannot be read.</summary>
@@ -44,7 +44,7 @@ internal sealed class BodyStream
         return count;
     }
 
-    /// <summary>Nothing more is asked of it.</summary>
+    /// <summary>Ends the stream, and releases the file.</summary>
     public void End()
     {
         if (_ended) return;
@@ -66,7 +66,7 @@ internal sealed class BodyStream
     }
 }
 
-/// <summary>Reads and verifies one block of a snapshot. Its length is 0 when it is not whole.</summary>
+/// <summary>Reads and verifies one block of a snapshot. Its length is 0 if the block is damaged.</summary>
 internal sealed class ReadBlockWork(BodyStream stream, SnapshotFile file, byte[] bytes, long at, long number) : DiskWork
 {
     public BodyStream Stream { get; } = stream;

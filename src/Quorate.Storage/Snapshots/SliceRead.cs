@@ -1,6 +1,9 @@
 namespace Quorate.Storage;
 
-/// <summary>One slice of a stored snapshot, read beside the work; the file stays until it is here. Who wrote or read the file knows where its slices stand (<see cref="SnapshotWriter.Position"/>).</summary>
+/// <summary>
+/// Reads one slice of a stored snapshot in the background, and pins the file meanwhile. The caller knows the slice's offset from
+/// <see cref="SnapshotWriter.Position"/>.
+/// </summary>
 internal sealed class SliceRead : DiskWork
 {
     private readonly SnapshotFile _file;
@@ -16,7 +19,7 @@ internal sealed class SliceRead : DiskWork
     public byte[] Bytes { get; }
     public bool Done { get; private set; }
 
-    /// <summary>Some block of it is not whole any more.</summary>
+    /// <summary>Gets whether a block of the slice is damaged.</summary>
     public bool Gone { get; private set; }
 
     internal BodyHandle Body => _file.Handle;

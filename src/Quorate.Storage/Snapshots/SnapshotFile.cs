@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>A snapshot that is whole on the disk, under its final name.</summary>
+/// <summary>A complete snapshot file under its final name.</summary>
 internal sealed class SnapshotFile(long token, int partition, SnapshotIdentity identity, string path, bool installed, IDiskFile file, long bytes)
 {
     public long Token { get; } = token;
@@ -20,13 +20,13 @@ internal sealed class SnapshotFile(long token, int partition, SnapshotIdentity i
     /// <summary>Streams and restores that read it.</summary>
     public int Pins { get; set; }
 
-    /// <summary>Replaced: it goes, or becomes the reserve, with the last pin.</summary>
+    /// <summary>Gets or sets whether it was replaced. When its last pin is released, it is deleted or becomes the reserve.</summary>
     public bool Retired { get; set; }
 
     public BodyHandle Handle => new(Identity, Token, Bytes);
 }
 
-/// <summary>What reading a whole file past the page cache found.</summary>
+/// <summary>The result of verifying a snapshot file with reads that bypass the page cache.</summary>
 internal readonly record struct SnapshotCheck(bool Whole, long BadOffset, long Bytes, long Rows, ConfigurationAt? Configuration)
 {
     /// <summary>Reads every block past the page cache, in order, up to the last one (storage.md §4.3, §4.5).</summary>

@@ -3,12 +3,12 @@ using System.Buffers.Binary;
 namespace Quorate.Storage;
 
 /// <summary>
-/// A snapshot file (storage.md §4.2): blocks of 1 MiB, the last one short, each
+/// The format of a snapshot file (storage.md §4.2). The content of all blocks except the last is one stream of appends, each prefixed with
+/// an Int32 length; the first append is the configuration. The last block holds the numbers of blocks, rows and appends, and the digest.
+/// Blocks are at most 1 MiB, with this layout:
 /// <code>
 /// magic (8) | format (2) | last (1) | 0 | CRC-32C of the block (4) | partition (4) | content bytes (4) | position: index, term, digest (24) | block number (8) | content | zeros up to 4 KiB
 /// </code>
-/// The content of all blocks but the last is one stream of appends, each with an Int32 length before it; the first append is the configuration at the position.
-/// The last block's content is counts: blocks, rows, appends, and the digest.
 /// </summary>
 internal static class SnapshotFormat
 {
@@ -19,7 +19,7 @@ internal static class SnapshotFormat
     private const ulong Magic = 0x3150_414E_5352_5551; // "QURSNAP1"
     private const ushort FormatNumber = 1;
 
-    /// <summary>Heads, pads and checksums a block whose content stands behind the head; returns its length in the file.</summary>
+    /// <summary>Adds the header, padding and checksum to a block, and returns its length in the file.</summary>
     public static int Seal(Span<byte> block, int content, int partition, in SnapshotIdentity identity, long number, bool last)
     {
         int length = BatchHeader.RoundUp(HeadBytes + content);
@@ -56,7 +56,8 @@ internal static class SnapshotFormat
         uint actual = Crc32C.Of(block[..length]);
         BinaryPrimitives.WriteUInt32LittleEndian(block[12..], stated);
         if (stated != actual) return false;
-        // Only of a whole block: a bit that flipped in the number is damage, which peers repair, and no newer version's file, at which this member would stop for good (storage.md §4.5).
+        // Check the format only after the checksum. A flipped bit is damage that peers can repair, whereas a newer format stops this member
+        // (storage.md §4.5).
         ushort format = BinaryPrimitives.ReadUInt16LittleEndian(block[8..]);
         if (format > FormatNumber) throw new StorageRefusal($"a snapshot has format {format}; this version reads up to {FormatNumber}");
         return BinaryPrimitives.ReadInt32LittleEndian(block[16..]) == partition

@@ -1,6 +1,9 @@
 namespace Quorate.Storage;
 
-/// <summary>A snapshot file that grows: its bytes go to the disk in pieces, at the store's rate, at most <see cref="Limits.SnapshotUnwrittenBytes"/> of them waiting (the host makes writes wait past that).</summary>
+/// <summary>
+/// A snapshot file that is being written, in pieces and at the store's rate limit. The host delays writes while more than
+/// <see cref="Limits.SnapshotUnwrittenBytes"/> are pending.
+/// </summary>
 internal abstract class SnapshotSink
 {
     private const int SyncEveryBytes = 8 * 1024 * 1024;
@@ -25,7 +28,7 @@ internal abstract class SnapshotSink
     internal string PartPath { get; init; } = "";
     internal bool FromReserve { get; set; }
 
-    /// <summary>Why it comes to nothing: a piece that could not be written, and the others need not be; or more or fewer bytes than were announced.</summary>
+    /// <summary>Gets or sets why the snapshot failed: a write error, or a length other than the announced one.</summary>
     internal string? Broken { get; set; }
 
     /// <summary>Given up: nothing is published.</summary>
@@ -40,10 +43,10 @@ internal abstract class SnapshotSink
     internal long Total { get; private protected set; }
     internal long WrittenMark { get; init; }
 
-    /// <summary>A whole file of this very identity stands already: nothing is written, and it is what is reported.</summary>
+    /// <summary>Gets an existing file that already covers this snapshot. If set, nothing is written and that file is reported.</summary>
     internal SnapshotFile? Already { get; init; }
 
-    /// <summary>Gives the snapshot up; its file goes, no event comes.</summary>
+    /// <summary>Abandons the snapshot. Its file is deleted, and no event is raised.</summary>
     public void Abandon()
     {
         Abandoned = true;
@@ -67,7 +70,7 @@ internal abstract class SnapshotSink
     }
 }
 
-/// <summary>Writes a snapshot in the host's slices; restore gets the very same slices (storage.md §4.1).</summary>
+/// <summary>Writes a local snapshot from the host's slices. A restore receives exactly the same slices (storage.md §4.1).</summary>
 internal sealed class SnapshotWriter : SnapshotSink
 {
     private const int LeastBlockBytes = 16 * 1024; // grows with its content: most states are small
@@ -82,7 +85,7 @@ internal sealed class SnapshotWriter : SnapshotSink
         _appends = 0;
     }
 
-    /// <summary>Where the next slice's length will stand in the stream of all slices; a slice ends where this then is.</summary>
+    /// <summary>Gets the offset of the next slice in the stream of all slices.</summary>
     public long Position { get; private set; }
 
     /// <summary>Takes a slice's bytes; copies them.</summary>
@@ -97,7 +100,7 @@ internal sealed class SnapshotWriter : SnapshotSink
         _appends++;
     }
 
-    /// <summary>Everything was appended. An event of the store says Stored or Failed later.</summary>
+    /// <summary>Ends the snapshot. The store later raises Stored or Failed.</summary>
     public void Finish(long rows)
     {
         if (Already is null && !Abandoned)
@@ -154,7 +157,8 @@ internal sealed class SnapshotReceiver : SnapshotSink
     public void Append(ReadOnlySpan<byte> raw)
     {
         if (Already is not null || Abandoned) return;
-        if (Total + _used + raw.Length > _expected) Broken = $"{PartPath}: more bytes came than were announced"; // it fails at Finish, and nothing more is kept
+        if (Total + _used + raw.Length > _expected)
+            Broken = $"{PartPath}: received more bytes than announced"; // it fails at Finish, and nothing more is kept
         while (raw.Length > 0 && Broken is null)
         {
             if (_block.Length == 0) _block = Store.TakeBlock((int)Math.Min(SnapshotFormat.BlockBytes, _expected - Total));
@@ -166,14 +170,12 @@ internal sealed class SnapshotReceiver : SnapshotSink
         }
     }
 
-    /// <summary>
-    /// Everything was appended. An event of the store says Received or ReceiveFailed later; a file that is short or not whole fails
-    /// there.
-    /// </summary>
+    /// <summary>Ends the transfer. The store later raises Received, or ReceiveFailed if the file is short or damaged.</summary>
     public void Finish()
     {
         if (_used > 0) Flush();
-        if (Already is null && Total != _expected) Broken ??= FormattableString.Invariant($"{PartPath}: {Total} bytes came of {_expected}");
+        if (Already is null && Total != _expected)
+            Broken ??= FormattableString.Invariant($"{PartPath}: received {Total} of {_expected} bytes");
         Finished = true;
     }
 
@@ -185,7 +187,10 @@ internal sealed class SnapshotReceiver : SnapshotSink
     }
 }
 
-/// <summary>Hands a stored snapshot's slices back: the very appends of its writer (storage.md §4.1). A block that does not verify ends it with <see cref="Failed"/>.</summary>
+/// <summary>
+/// Reads back the slices of a stored snapshot exactly as they were appended (storage.md §4.1). A damaged block ends the read and sets
+/// <see cref="Failed"/>.
+/// </summary>
 internal sealed class SnapshotReader
 {
     private readonly SnapshotFile _file;
@@ -203,16 +208,13 @@ internal sealed class SnapshotReader
         ReadSlice(out _); // the configuration's
     }
 
-    public SnapshotIdentity Identity => _file.Identity;
-
     /// <summary>The configuration that ruled at the position, with its index.</summary>
     public ConfigurationAt? Configuration { get; }
-    public long Rows => _file.Rows;
 
     /// <summary>Where the last slice ended in the stream of all slices.</summary>
     public long Position { get; private set; }
 
-    /// <summary>Some block is not whole any more: what was restored so far is worth nothing.</summary>
+    /// <summary>Gets whether a block was damaged, in which case the partly restored state must be discarded.</summary>
     public bool Failed { get; private set; }
 
     /// <summary>The slice that was read last.</summary>

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace Quorate.Storage;
 
-/// <summary>The choice of each partition's snapshot at recovery (storage.md §4.5).</summary>
+/// <summary>Chooses each partition's snapshot during recovery (storage.md §4.5).</summary>
 internal sealed partial class SnapshotStore
 {
     private sealed record Candidate(string Path, int Partition, long Index, ulong Term, bool Installed, IDiskFile File);
 
     private readonly List<Candidate> _candidates = [];
 
-    /// <summary>Step 4 of recovery for snapshots: their bytes are synced before the directory is, and before any is believed.</summary>
+    /// <summary>Syncs the snapshot files before the directory is synced and before any of them is trusted (step 4 of recovery).</summary>
     internal void OpenAndSync()
     {
         foreach (string name in _disk.List(_folder))
@@ -34,7 +34,9 @@ internal sealed partial class SnapshotStore
         _candidates.Sort(static (a, b) => a.Partition != b.Partition ? a.Partition.CompareTo(b.Partition) : b.Index.CompareTo(a.Index));
     }
 
-    /// <summary>Chooses for every partition of the journal the newest file that is whole past the page cache, and is its own or named by a durable switch. What is not chosen goes.</summary>
+    /// <summary>
+    /// Chooses each partition's newest intact file that is either local or named by a durable switch, and deletes the others.
+    /// </summary>
     internal void Choose(List<StorageDamage> damage, Seats seats)
     {
         foreach (var c in _candidates)
@@ -52,16 +54,17 @@ internal sealed partial class SnapshotStore
                 chosen ??= Judge(c, log, ref bad);
                 if (chosen?.Path != c.Path) rest.Add(c);
             }
-            // An older whole file below the begin of the log reaches nothing.
+            // A snapshot below the start of the log is useless, because the entries in between are gone.
             if (chosen is not null && chosen.Identity.Index < log.Map.BeginIndex) chosen = null;
             if (chosen is not null) Use(chosen, log);
             else if (log.Map.BeginIndex > 0)
             {
                 log.BaseLost = true;
-                bad ??= new StorageDamage(_folder, 0, partition, 0, log.Map.BeginIndex, Say($"partition {partition}: the snapshot at {log.Map.BeginIndex} that the log rests on is gone"));
+                bad ??= new StorageDamage(_folder, 0, partition, 0, log.Map.BeginIndex,
+                    Say($"partition {partition}: the snapshot at {log.Map.BeginIndex} that the log depends on is missing"));
             }
             if (bad is not null && log.BaseLost) damage.Add(bad);
-            else if (bad is not null) _notes.Note(NoteKind.Damage, 2, $"{bad}; it was not needed, the log reaches below it");
+            else if (bad is not null) _notes.Note(NoteKind.Damage, 2, $"{bad}; it was not needed, because the log covers it");
             if (log.BaseLost) continue; // the files stay: they are the evidence
             foreach (var c in rest) Remove(c);
         }
@@ -94,7 +97,8 @@ internal sealed partial class SnapshotStore
         var file = new SnapshotFile(_nextToken++, chosen.Partition, chosen.Identity, chosen.Path, chosen.Installed, chosen.File, chosen.Bytes) { Configuration = chosen.Configuration, Rows = chosen.Rows };
         _files.Add(file);
         var at = file.Identity;
-        // The state was committed. A log that does not reach it, or contradicts it, was on its way when the member went down: what it holds below is in the snapshot, what it holds above is of no leader.
+        // The snapshot's state is committed. If the log falls short of it or contradicts it, the member stopped during an install: the
+        // snapshot covers the entries below it, and those above it come from no valid leader.
         if (!log.Map.Matches(at.Index, at.Term)) _journal.SwitchAtOpening(log.Number, at, file.Configuration);
         else if (log.Facts.Mark.Count > 0 && log.Facts.Mark[0].Index <= at.Index) _journal.BeginAtOpening(log.Number, at); // what is damaged below stands whole in the snapshot
         log.SnapshotIs(at, log.Map.IsEmpty ? log.WrittenMark : 0);

@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// The reserve (storage.md §3.3): one file that is always allocated, as large as the largest state's encoding and a slack, so that a full disk can never keep a snapshot from being made.
-/// The replaced snapshot's file becomes the next one. Growth comes before admission: while it cannot be grown the journal says that it is low.
+/// The reserve (storage.md §3.3): a preallocated file as large as the largest state plus some slack, so that a full disk can never prevent
+/// a snapshot. A replaced snapshot's file becomes the next reserve. While the reserve cannot grow, the journal reports low space.
 /// </summary>
 internal sealed partial class SnapshotStore
 {
@@ -21,7 +21,7 @@ internal sealed partial class SnapshotStore
     /// <summary>Gets the bytes that the states of all partitions would encode to.</summary>
     internal long StateBytes { get; private set; }
 
-    /// <summary>What the largest partition's state would encode to; hosts say it by asking <see cref="PartitionLog.SnapshotDue"/>.</summary>
+    /// <summary>Records the encoded size of a partition's state, which hosts pass to <see cref="PartitionLog.SnapshotDue"/>.</summary>
     internal void StateIs(int partition, long bytes)
     {
         if (_stateBytes.TryGetValue(partition, out long before) && before == bytes) return;
@@ -60,7 +60,7 @@ internal sealed partial class SnapshotStore
             return;
         }
         if ((_reserve is null && _becoming is null && inUse) || (_reserveRetryAt != Instant.Never && now.Micros < _reserveRetryAt)) return;
-        // Grown in steps with some room ahead, so that a growing state does not ask for it with every write.
+        // Grow in steps with some headroom, so that a growing state does not trigger an allocation with every write.
         long step = Math.Max(ReserveSlack / 4, Limits.BlockBytes), bytes = Math.Max(_reserveBytes, (ReserveNeeded + step) / step * step);
         _growing = new GrowReserveWork(_folder, _becoming, _reserve, bytes);
         _reserveRetryAt = Instant.Never;
@@ -100,7 +100,10 @@ internal sealed partial class SnapshotStore
         return true;
     }
 
-    /// <summary>So does the file of one that came to nothing: it was the reserve, and on a full disk others would take its room.</summary>
+    /// <summary>
+    /// Turns the file of a failed snapshot back into the reserve if it came from there, so that a full disk keeps that space. Otherwise
+    /// deletes it.
+    /// </summary>
     private void GiveUp(SnapshotSink sink)
     {
         if (!sink.FromReserve || !TryMakeReserve(new FormerSnapshot(sink.PartPath, null, sink))) _disk.Submit(DiskQueue.Background, new DropSnapshotWork(sink, null, sink.PartPath));

@@ -1,24 +1,25 @@
 namespace Quorate.Storage;
 
+/// <summary>The outcomes of writing or receiving a snapshot.</summary>
 internal enum SnapshotEventKind : byte
 {
-    /// <summary>An own snapshot is whole, synced, and was read back past the page cache.</summary>
+    /// <summary>A local snapshot is complete, synced and verified.</summary>
     Stored,
 
-    /// <summary>An own snapshot came to nothing; the previous one and the log stay.</summary>
+    /// <summary>A local snapshot failed. The previous one and the log are kept.</summary>
     Failed,
 
-    /// <summary>A leader's snapshot is whole, synced, and was read back; a switch may name it.</summary>
+    /// <summary>A leader's snapshot is complete, synced and verified, so the core may switch to it.</summary>
     Received,
     ReceiveFailed,
 }
 
-/// <summary>What became of a snapshot.</summary>
+/// <summary>Reports the outcome of writing or receiving a snapshot.</summary>
 internal readonly record struct SnapshotEvent(SnapshotEventKind Kind, int Partition, SnapshotIdentity Identity, BodyHandle Body, string Reason);
 
 /// <summary>
-/// A member's snapshots (storage.md §4): written in slices beside the work, counted only after a read past the page cache; until then neither the previous one nor the log behind it is touched.
-/// Pumped; the disk works in the background queue.
+/// Stores a member's snapshots (storage.md §4). A snapshot is written in slices in the background, and counts only after it has been read
+/// back past the page cache. Until then, the previous snapshot and the log are kept.
 /// </summary>
 internal sealed partial class SnapshotStore
 {
@@ -48,7 +49,7 @@ internal sealed partial class SnapshotStore
         journal.Snapshots = this;
     }
 
-    /// <summary>Begins a snapshot of the state at a position. The configuration that rules there goes with it.</summary>
+    /// <summary>Starts a snapshot at a position, including the configuration in effect there.</summary>
     public SnapshotWriter BeginWrite(int partition, SnapshotIdentity identity)
     {
         var log = _journal.Partition(partition);
@@ -62,7 +63,7 @@ internal sealed partial class SnapshotStore
         return writer;
     }
 
-    /// <summary>Begins to take a leader's snapshot of so many bytes.</summary>
+    /// <summary>Starts receiving a leader's snapshot of the specified size.</summary>
     public SnapshotReceiver BeginReceive(int partition, SnapshotIdentity identity, long bytes)
     {
         var receiver = new SnapshotReceiver(this, partition, identity, bytes)
@@ -76,7 +77,7 @@ internal sealed partial class SnapshotStore
 
     public bool TryTakeEvent(out SnapshotEvent e) => TryTake(0, out e);
 
-    /// <summary>The same, of one partition.</summary>
+    /// <summary>Takes the next event of one partition.</summary>
     public bool TryTakeEvent(int partition, out SnapshotEvent e)
     {
         int at = 0;
@@ -92,7 +93,7 @@ internal sealed partial class SnapshotStore
         return true;
     }
 
-    /// <summary>What is there of a partition goes, and nothing comes after it.</summary>
+    /// <summary>Abandons a partition's unfinished snapshots, and retires its files.</summary>
     internal void Forget(int partition)
     {
         Abandon(partition);
@@ -124,9 +125,7 @@ internal sealed partial class SnapshotStore
         return false;
     }
 
-    /// <summary>
-    /// Nobody goes on with what is being written or received of a partition: the reserve and the disk's time are for others again.
-    /// </summary>
+    /// <summary>Abandons the snapshots that a partition is writing or receiving, which frees the reserve and disk bandwidth.</summary>
     public void Abandon(int partition)
     {
         foreach (var sink in _sinks)
@@ -144,10 +143,10 @@ internal sealed partial class SnapshotStore
         }
     }
 
-    /// <summary>One of this partition's own is on its way.</summary>
+    /// <summary>Determines whether a local snapshot of the partition is being written.</summary>
     internal bool IsWriting(int partition) => _sinks.Exists(s => s is SnapshotWriter && s.Partition == partition && !s.Abandoned);
 
-    /// <summary>What a leader streams: the newest whole snapshot; default when there is none.</summary>
+    /// <summary>Gets the newest usable snapshot, which a leader sends to followers, or the default value if there is none.</summary>
     public BodyHandle Newest(int partition) => NewestFile(partition)?.Handle ?? default;
 
     /// <summary>A peer's stream of a body; its file stays until the stream's end. Null when the body is gone.</summary>
@@ -184,19 +183,19 @@ internal sealed partial class SnapshotStore
         if (file.Retired && file.Pins <= 0) LetGo(file);
     }
 
-    /// <summary>Null when the body is gone.</summary>
+    /// <summary>Opens a snapshot for restoring, or returns null if it no longer exists.</summary>
     public SnapshotReader? TryOpenForRestore(in BodyHandle body) => FileOf(body) is { } file ? new SnapshotReader(file) : null;
 
     /// <summary>Opens a body that must be there (a pinned one, or one that was just received).</summary>
     public SnapshotReader OpenForRestore(in BodyHandle body) => TryOpenForRestore(body) ?? throw new InvariantException("ASnapshotToRestoreIsThere", $"index {body.Snapshot.Index}");
 
-    /// <summary>Null when the body is gone or names none.</summary>
+    /// <summary>Gets the configuration stored in a snapshot, or null if it has none or no longer exists.</summary>
     public ConfigurationAt? ConfigurationOf(int partition, in BodyHandle body) => FileOf(body) is { } f && f.Partition == partition ? f.Configuration : null;
 
-    /// <summary>Works of this store are under way.</summary>
+    /// <summary>Gets whether a snapshot is being written or the reserve is growing.</summary>
     public bool IsBusy => _sinks.Count > 0 || _growing is not null;
 
-    /// <summary>A switch that names this body was gathered; what it replaces goes when that is durable.</summary>
+    /// <summary>Records a gathered switch to this snapshot. The files that it replaces are retired once the switch is durable.</summary>
     internal void Switched(int partition, in BodyHandle body) => _switching.Add((partition, body.Token, _journal.Current?.Number ?? 0));
 
     internal void Pump(Instant now)
@@ -229,7 +228,7 @@ internal sealed partial class SnapshotStore
         if (block.Length == SnapshotFormat.BlockBytes && _blocks.Count < 4) _blocks.Push(block);
     }
 
-    /// <summary>True when the work was this store's.</summary>
+    /// <summary>Completes finished disk work, or returns false if it is not this store's.</summary>
     internal bool Take(DiskWork work)
     {
         switch (work)
@@ -246,7 +245,10 @@ internal sealed partial class SnapshotStore
                 return true;
             case ReadBlockWork read:
                 ReadsUnderWay--;
-                if (read.Length == 0) _notes.Note(NoteKind.Damage, 3, FormattableString.Invariant($"partition {read.File.Partition}: the snapshot at {read.File.Identity.Index} is damaged since it was stored: file {read.File.Path}, offset {read.At}{(read.Failure is null ? "" : ": " + read.Failure.Message)}"));
+                if (read.Length == 0)
+                    _notes.Note(NoteKind.Damage, 3, string.Create(System.Globalization.CultureInfo.InvariantCulture,
+                        $"partition {read.File.Partition}: the snapshot at {read.File.Identity.Index} was damaged after it was stored: "
+                        + $"file {read.File.Path}, offset {read.At}{(read.Failure is null ? "" : ": " + read.Failure.Message)}"));
                 read.Stream.Arrived(read);
                 return true;
             case SliceRead slice:
@@ -261,7 +263,7 @@ internal sealed partial class SnapshotStore
                 if (purge.Failure is null) return true;
                 _purges.Remove(purge.Partition);
                 _notes.Note(NoteKind.DiskFailed, 2,
-                    $"old snapshots of partition {purge.Partition} could not be deleted: {purge.Failure.Message}; it is tried again");
+                    $"old snapshots of partition {purge.Partition} could not be deleted: {purge.Failure.Message}; retrying");
                 return true;
             case GrowReserveWork grow:
                 Grown(grow);
@@ -351,7 +353,9 @@ internal sealed partial class SnapshotStore
         _events.Add(new SnapshotEvent(sink is SnapshotWriter ? SnapshotEventKind.Stored : SnapshotEventKind.Received, sink.Partition,
             sink is SnapshotWriter && sink.Already is not null ? file.Identity : sink.Identity, file.Handle, ""));
 
-    /// <summary>Every older file of its partition goes: the new one was read back, and, when it is a leader's, its switch is durable.</summary>
+    /// <summary>
+    /// Retires the partition's older files, once the new one is verified and, if it came from a leader, its switch is durable.
+    /// </summary>
     private void Replace(SnapshotFile by)
     {
         foreach (var f in _files.ToArray())
@@ -370,7 +374,7 @@ internal sealed partial class SnapshotStore
         _files.Remove(file);
         if (IsNamed(file.Path))
         {
-            // A leader's snapshot that came twice: the second one has the first one's name by now, and keeps it.
+            // The same snapshot was received twice, and the path now belongs to the second copy.
             _disk.Submit(DiskQueue.Background, new DropSnapshotWork(null, file.File, null));
             return;
         }
@@ -388,7 +392,7 @@ internal sealed partial class SnapshotStore
         return newest;
     }
 
-    /// <summary>Own, or named by a switch that is durable.</summary>
+    /// <summary>Determines whether a file is usable: it is local, or named by a durable switch.</summary>
     private bool Counts(SnapshotFile file) => !file.Installed || (!IsSwitching(file) && _journal.Partition(file.Partition).Facts.Installed == file.Identity);
 
     private SnapshotFile? FileOf(in BodyHandle body)

@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>Opens the file that a snapshot is written into: the reserve under another name when there is one, else a new file (storage.md §3.3).</summary>
+/// <summary>Opens the file for a new snapshot by renaming the reserve, or by creating a file if there is none (storage.md §3.3).</summary>
 internal sealed class OpenSnapshotWork(SnapshotSink sink, string path, string? reserve) : DiskWork
 {
     public SnapshotSink Sink { get; } = sink;
@@ -20,7 +20,7 @@ internal sealed class OpenSnapshotWork(SnapshotSink sink, string path, string? r
     }
 }
 
-/// <summary>Writes a piece of a snapshot; syncs when told, so that no giant flush stalls the journal on the same disk.</summary>
+/// <summary>Writes a piece of a snapshot. Periodic syncs avoid one large flush that would stall the journal on the same disk.</summary>
 internal sealed class WriteSnapshotWork(SnapshotSink sink, byte[] bytes, int length, long offset, bool sync) : DiskWork
 {
     public SnapshotSink Sink { get; } = sink;
@@ -43,7 +43,9 @@ internal sealed class WriteSnapshotWork(SnapshotSink sink, byte[] bytes, int len
     }
 }
 
-/// <summary>Syncs, gives it its name, syncs the directory, and reads all of it back past the page cache; only after that is it stored (storage.md §4.3).</summary>
+/// <summary>
+/// Syncs and renames a snapshot, syncs the directory, and verifies the file past the page cache. Only then is it stored (storage.md §4.3).
+/// </summary>
 internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, string part, string path, long bytes) : DiskWork
 {
     public SnapshotSink Sink { get; } = sink;
@@ -75,11 +77,13 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
         {
             throw new DiskException(DiskFailure.Broken, $"{Path}: {newer.Message}", newer); // a leader of a newer version sent it: this one file is of no use
         }
-        if (!Check.Whole) throw new DiskException(DiskFailure.Broken, FormattableString.Invariant($"{Path}: what was written does not read back whole at offset {Check.BadOffset}"));
+        if (!Check.Whole)
+            throw new DiskException(DiskFailure.Broken,
+                FormattableString.Invariant($"{Path}: the snapshot failed verification at offset {Check.BadOffset}"));
     }
 }
 
-/// <summary>Removes what a snapshot that came to nothing left.</summary>
+/// <summary>Closes and deletes the file of a failed or replaced snapshot.</summary>
 internal sealed class DropSnapshotWork(SnapshotSink? sink, IDiskFile? file, string? path) : DiskWork
 {
     public override void Run(IDisk disk)
@@ -103,7 +107,7 @@ internal sealed class PurgeSnapshotsWork(string folder, int partition) : DiskWor
     }
 }
 
-/// <summary>Makes the reserve as large as it must be; reserved, not filled (storage.md §3.3).</summary>
+/// <summary>Allocates the reserve up to the required size, without writing to it (storage.md §3.3).</summary>
 internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDiskFile? file, long bytes) : DiskWork
 {
     private IDiskFile? _file = file;
@@ -130,5 +134,8 @@ internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDi
     }
 }
 
-/// <summary>A file that holds no snapshot any more, or never got to hold one, and becomes the reserve: its room is kept through a full disk. Its file is the sink's where that may still be opening it.</summary>
+/// <summary>
+/// The file of a replaced or failed snapshot that becomes the reserve, so that its space is kept on a full disk. If the file may still be
+/// opening, it is reached through the sink.
+/// </summary>
 internal readonly record struct FormerSnapshot(string Path, IDiskFile? File, SnapshotSink? Sink);

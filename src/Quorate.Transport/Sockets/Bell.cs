@@ -4,28 +4,28 @@ using System.Net.Sockets;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// Wakes the strand from other threads. A ring costs a system call only when the strand may be asleep. The race it avoids:
-/// 1 the strand looks at its queues and finds nothing; 2 another thread queues work and rings; 3 the strand falls asleep. Hence <see cref="_rung"/> is raised before <see cref="_asleep"/> is read by the ringer,
-/// and <see cref="_asleep"/> before <see cref="_rung"/> is read by the strand, each with a full fence between: one of the two sees the other.
+/// Wakes the event loop from other threads, with a system call only if the loop may be asleep. A wakeup could be lost if it came between
+/// the loop finding its queues empty and going to sleep. So the signaling thread sets <see cref="_rung"/> before it reads
+/// <see cref="_asleep"/>, and the loop does the reverse, each with a full fence: at least one sees the other's write.
 /// </summary>
 internal abstract class Bell : IDisposable
 {
     private int _rung, _asleep;
 
-    /// <summary>From any thread, after the work was queued.</summary>
+    /// <summary>Wakes the event loop. Call it from any thread after queuing work.</summary>
     public void Ring()
     {
         if (Interlocked.Exchange(ref _rung, 1) == 0 && Volatile.Read(ref _asleep) == 1) Strike();
     }
 
-    /// <summary>The strand is about to wait; false when it must not, because it was rung.</summary>
+    /// <summary>Announces that the event loop is about to wait. Returns false if it was signaled and must not sleep.</summary>
     internal bool MaySleep()
     {
         Interlocked.Exchange(ref _asleep, 1);
         return Volatile.Read(ref _rung) == 0;
     }
 
-    /// <summary>The strand is awake, and looks at all queues after this.</summary>
+    /// <summary>Announces that the event loop is awake. It must check all its queues afterward.</summary>
     internal void Awake()
     {
         Volatile.Write(ref _asleep, 0);
@@ -35,12 +35,13 @@ internal abstract class Bell : IDisposable
     /// <summary>Makes the waiting descriptor readable.</summary>
     protected abstract void Strike();
 
-    /// <summary>It was seen to be readable.</summary>
+    /// <summary>Resets the descriptor after it became readable.</summary>
     internal abstract void Still();
 
     public abstract void Dispose();
 }
 
+/// <summary>The wakeup on Linux, based on an eventfd.</summary>
 internal sealed unsafe class EventBell : Bell
 {
     private readonly Descriptor _descriptor;
@@ -81,7 +82,7 @@ internal sealed unsafe class EventBell : Bell
     public override void Dispose() => _descriptor.Dispose();
 }
 
-/// <summary>The portable one: a datagram socket that sends to itself.</summary>
+/// <summary>The portable wakeup, based on a datagram socket that sends to itself.</summary>
 internal sealed class SocketBell : Bell
 {
     private static readonly byte[] s_stroke = [1];

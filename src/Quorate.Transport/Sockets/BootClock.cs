@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Quorate.Transport.Sockets;
 
-/// <summary>The door of time: a monotone clock that counts suspension (CLOCK_BOOTTIME), and the wall clock. Read once a turn.</summary>
+/// <summary>Reads the system's clocks: a monotonic clock that includes suspension (CLOCK_BOOTTIME), and the wall clock.</summary>
 internal static class BootClock
 {
     /// <summary>CLOCK_MONOTONIC of macOS, which counts sleep there. The framework's counter does not.</summary>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Transport.Sockets;
 
-/// <summary>HOST:PORT and [IPV6]:PORT, in both directions.</summary>
+/// <summary>Parses, resolves, formats and binds addresses of the form HOST:PORT or [IPV6]:PORT.</summary>
 internal static class Endpoints
 {
     /// <summary>Splits; throws <see cref="NetworkException"/> when it is no address.</summary>
@@ -19,7 +19,7 @@ internal static class Endpoints
         return (host, port);
     }
 
-    /// <summary>Blocks for a name (not for a number): for start-up and for other threads than the strand.</summary>
+    /// <summary>Resolves a host. It blocks for a name, so the event loop must not call it.</summary>
     public static IPEndPoint[] Resolve(string host, int port)
     {
         if (IPAddress.TryParse(host, out var number)) return [new IPEndPoint(number, port)];
@@ -33,7 +33,7 @@ internal static class Endpoints
         }
     }
 
-    /// <summary>The addresses of a name, without blocking; the exception's message says why there is none.</summary>
+    /// <summary>Resolves a name asynchronously. Throws <see cref="NetworkException"/> if it has no address.</summary>
     public static async Task<IPEndPoint[]> ResolveAsync(string host, int port, CancellationToken patience)
     {
         try

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Transport.Sockets;
 
-/// <summary>A socket in the poll set, used through its bare descriptor: the strand is its only user and keeps the handle.</summary>
+/// <summary>A socket in the epoll set, accessed through its raw descriptor. Only the event loop uses it.</summary>
 internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? descriptor) : SocketConnection(network), IDial
 {
     private readonly EpollNetwork _network = network;
@@ -139,7 +139,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         Break(_error == 0 ? "the name has no address" : Libc.Error(_error));
     }
 
-    /// <summary>The dial ended, well or not.</summary>
+    /// <summary>Handles the success or failure of a connection attempt.</summary>
     private void Concluded()
     {
         int error = 0, length = sizeof(int);

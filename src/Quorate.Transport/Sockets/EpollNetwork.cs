@@ -4,7 +4,10 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Transport.Sockets;
 
-/// <summary>Sockets on epoll, level-triggered. A slot of the table names each descriptor in the poll set; a slot is given out again only after the turn in which it was freed, so no event of a closed connection reaches its successor.</summary>
+/// <summary>
+/// The Linux network, based on level-triggered epoll. Events identify a descriptor by its slot in a table. A freed slot is reused only
+/// after the turn ends, so an event of a closed connection never reaches its successor.
+/// </summary>
 internal sealed unsafe class EpollNetwork : SocketNetwork
 {
     private const int EventsATurn = 512, BellSlot = 0;
@@ -116,8 +119,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     internal void Change(EpollConnection connection, uint interest) => Control(Libc.EPOLL_CTL_MOD, connection.Descriptor!.Number, interest, connection.Slot);
 
     /// <summary>
-    /// Before a descriptor is closed. Closing alone ends the watch only where nobody else has the socket, and a process that this one is starting has it until it became another program:
-    /// what is reported then meets a slot that is nobody's, or somebody else's by now. Behind the strand's end nobody watches any more.
+    /// Removes a descriptor from the epoll set before it is closed. Closing is not enough while a child process holds a copy between fork
+    /// and exec, and its events would then reach a free or reused slot.
     /// </summary>
     internal void Unwatch(EpollConnection connection)
     {
@@ -165,7 +168,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                 if (error == Libc.EAGAIN) return;
                 if (error is Libc.EMFILE or Libc.ENFILE or Libc.ENOBUFS or Libc.ENOMEM)
                 {
-                    // Level-triggered: without the pause the listener would be ready at every turn and the strand would spin.
+                    // Epoll is level-triggered, so without a pause the listener would be ready in every turn and the loop would spin.
                     NoteSeldom($"cannot accept connections for {AcceptPauseMicros / 1000} ms: {Libc.Error(error)}");
                     Pause(listener, true);
                     return;
@@ -180,6 +183,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     }
 }
 
+/// <summary>A listening socket in the epoll set.</summary>
 internal sealed class EpollListener(Socket socket, Func<Connection, IConnectionOwner?> accept)
 {
     public readonly Socket Socket = socket;
@@ -189,6 +193,6 @@ internal sealed class EpollListener(Socket socket, Func<Connection, IConnectionO
     public readonly SocketAddress From = socket.LocalEndPoint!.Serialize();
     public int Slot;
 
-    /// <summary>When accepting goes on; Never while it is not paused.</summary>
+    /// <summary>The time at which accepting resumes, or Never if it is not paused.</summary>
     public long ResumeAt = Instant.Never;
 }

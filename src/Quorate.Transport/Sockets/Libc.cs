@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Transport.Sockets;
 
-/// <summary>The system calls of the strand, on Linux. Blittable arguments only, so each is a direct call.</summary>
+/// <summary>The Linux system calls of the event loop. All arguments are blittable, so no marshaling is needed.</summary>
 internal static unsafe partial class Libc
 {
-    public const int EINTR = 4, EAGAIN = 11, ENOMEM = 12, EMFILE = 24, ENFILE = 23, ECONNABORTED = 103, ENOBUFS = 105, EINPROGRESS = 115;
+    public const int EINTR = 4, EAGAIN = 11, ENOMEM = 12, EMFILE = 24, ENFILE = 23, ENOBUFS = 105, EINPROGRESS = 115;
     public const uint EPOLLIN = 1, EPOLLOUT = 4, EPOLLERR = 8, EPOLLHUP = 16;
     public const int EPOLL_CTL_ADD = 1, EPOLL_CTL_DEL = 2, EPOLL_CTL_MOD = 3, EPOLL_CLOEXEC = 0x80000;
     public const int SOCK_STREAM = 1, SOCK_NONBLOCK = 0x800, SOCK_CLOEXEC = 0x80000, AF_INET = 2, AF_INET6 = 10;
@@ -68,20 +68,20 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", SetLastError = true)]
     public static partial int clock_gettime(int clock, Timespec* into);
 
-    /// <summary>The words for an error number, as libc has them.</summary>
+    /// <summary>Gets libc's message for an error number.</summary>
     public static string Error(int number) => Marshal.GetPInvokeErrorMessage(number);
 
     public static void SetOption(int descriptor, int level, int option, int value) => setsockopt(descriptor, level, option, &value, sizeof(int));
 }
 
-/// <summary>A descriptor that is closed once, whatever happens.</summary>
+/// <summary>A file descriptor that is closed exactly once.</summary>
 internal sealed class Descriptor : SafeHandle
 {
     public Descriptor(int number) : base(-1, true) => SetHandle(number);
 
     public override bool IsInvalid => handle < 0;
 
-    /// <summary>For calls made by its owner, who keeps this object for as long.</summary>
+    /// <summary>Gets the raw descriptor. The caller must keep this object alive while using it.</summary>
     public int Number => (int)handle;
 
     protected override bool ReleaseHandle() => Libc.close((int)handle) == 0;

@@ -3,7 +3,10 @@ using System.Net.Sockets;
 
 namespace Quorate.Transport.Sockets;
 
-/// <summary>The portable side: the framework's sockets and Select, which asks about every socket at every turn. Same connection class, same turn, same tests.</summary>
+/// <summary>
+/// The portable network, based on the framework's sockets and Select, which checks every socket in every turn. It behaves like
+/// <see cref="EpollNetwork"/>, and passes the same tests.
+/// </summary>
 internal sealed class ManagedNetwork : SocketNetwork
 {
     private readonly Dictionary<Socket, object> _owners = [];
@@ -139,15 +142,17 @@ internal sealed class ManagedNetwork : SocketNetwork
     }
 }
 
+/// <summary>A listening socket of a <see cref="ManagedNetwork"/>.</summary>
 internal sealed class ManagedListener(Socket socket, Func<Connection, IConnectionOwner?> accept)
 {
     public readonly Socket Socket = socket;
     public readonly Func<Connection, IConnectionOwner?> Accept = accept;
 
-    /// <summary>When accepting goes on; Never while it is not paused.</summary>
+    /// <summary>The time at which accepting resumes, or Never if it is not paused.</summary>
     public long ResumeAt = Instant.Never;
 }
 
+/// <summary>A connection of a <see cref="ManagedNetwork"/>.</summary>
 internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) : SocketConnection(network), IDial
 {
     private readonly ManagedNetwork _network = network;
@@ -161,7 +166,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
 
     protected override string FailureText => _failure;
 
-    /// <summary>Nothing to tell: Select is asked anew at every turn.</summary>
+    /// <summary>Does nothing, because each turn builds the lists for Select again.</summary>
     public override void ApplyInterest() { }
 
     public void Dial(IPEndPoint[] endPoints)
@@ -173,7 +178,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
         Next();
     }
 
-    /// <summary>The dial ended, well or not.</summary>
+    /// <summary>Handles the success or failure of a connection attempt.</summary>
     public void Concluded()
     {
         var error = (SocketError)(int)Socket!.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;

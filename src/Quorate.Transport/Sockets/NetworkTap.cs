@@ -1,19 +1,22 @@
 namespace Quorate.Transport.Sockets;
 
-/// <summary>Hears, on the strand and in order, everything that comes in through the network's doors and what leaves through them: what a flight recorder keeps. Absent, the door pays one look at a field.</summary>
+/// <summary>
+/// Observes all network input and output in order, on the event loop, for the flight recorder. Without a tap, the network pays only for a
+/// null check.
+/// </summary>
 internal abstract class NetworkTap
 {
-    /// <summary>A listener stands; its connections are told with the same <paramref name="accept"/>.</summary>
+    /// <summary>Called when a listener starts. Its connections are reported with the same <paramref name="accept"/>.</summary>
     public abstract void Listening(Func<Connection, IConnectionOwner?> accept);
 
-    /// <summary>Before its owner is asked for.</summary>
+    /// <summary>Called for an accepted connection, before it has an owner.</summary>
     public abstract void Accepted(Connection connection, Func<Connection, IConnectionOwner?> accept);
 
     public abstract void Dialled(Connection connection);
 
     public abstract void Connected(Connection connection);
 
-    /// <summary>New bytes, before the owner sees them behind those that it left.</summary>
+    /// <summary>Called with newly received bytes, before the owner sees them.</summary>
     public abstract void Read(Connection connection, ReadOnlySpan<byte> fresh);
 
     /// <summary>The owner is called once more with what it left.</summary>
@@ -21,28 +24,28 @@ internal abstract class NetworkTap
 
     public abstract void Closed(Connection connection, string reason);
 
-    /// <summary>A closing connection whose rest nobody takes is dropped.</summary>
+    /// <summary>Called when a closing connection is dropped because its remaining output is not being read.</summary>
     public abstract void Dropped(Connection connection);
 
     /// <summary>What was appended to its output since the last time, before it is sent.</summary>
     public abstract void Output(Connection connection, ReadOnlySpan<byte> fresh);
 
-    /// <summary>A send left something: so long its output stands now, and so many bytes of it are unsent.</summary>
+    /// <summary>Called after a partial send, with the length of the output and the number of unsent bytes.</summary>
     public abstract void Left(Connection connection, int length, int unsent);
 
-    /// <summary>The socket took more between two sends: what <see cref="Left"/> said is replaced.</summary>
+    /// <summary>Called when the socket accepted more data between two sends. It supersedes the last <see cref="Left"/>.</summary>
     public abstract void Took(Connection connection, int length, int unsent);
 
-    /// <summary>The turn's last send was made: nothing is in the middle of anything.</summary>
+    /// <summary>Called after the last send of a turn.</summary>
     public abstract void Flushed();
 }
 
-/// <summary>An open connection between two turns, as an opening of a record keeps it.</summary>
-/// <param name="Connection">Itself.</param>
-/// <param name="Held">What its owner has not consumed.</param>
-/// <param name="Sent">How much of its output is sent already.</param>
-/// <param name="Tapped">How much of its output the tap has heard.</param>
-/// <param name="Begun">Its owner has consumed something.</param>
-/// <param name="Connecting">The dial has not ended.</param>
-/// <param name="Closing">It closes when its output is sent.</param>
+/// <summary>The state of an open connection between turns, as stored at the start of a recording.</summary>
+/// <param name="Connection">The connection.</param>
+/// <param name="Held">The bytes that its owner has not consumed.</param>
+/// <param name="Sent">The number of output bytes already sent.</param>
+/// <param name="Tapped">The number of output bytes that the tap has seen.</param>
+/// <param name="Begun">Whether its owner has consumed anything.</param>
+/// <param name="Connecting">Whether the dial is still in progress.</param>
+/// <param name="Closing">Whether it closes once its output is sent.</param>
 internal readonly record struct ConnectionState(Connection Connection, ReadOnlyMemory<byte> Held, int Sent, int Tapped, bool Begun, bool Connecting, bool Closing);

@@ -1,14 +1,18 @@
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// What both kinds of socket share: the bytes of an unfinished frame, the bytes not yet sent, and closing. While idle it holds no buffer (the read buffer is the strand's; what was grown for traffic is let go by the network's sweep).
+/// The base class of socket connections, which manages unconsumed input, unsent output and closing. An idle connection holds no buffer: the
+/// read buffer belongs to the event loop, and the network's sweep releases buffers that traffic has grown.
 /// </summary>
 internal abstract class SocketConnection(SocketNetwork network) : Connection
 {
-    /// <summary>What a call on the socket says beside a number of bytes.</summary>
+    /// <summary>The results that Receive and Send can return instead of a byte count.</summary>
     public const int WouldBlock = -1, Failed = -2;
 
-    /// <summary>Up to so many unconsumed bytes are copied before the next read; above, the read goes behind them in their own buffer, so that a large frame is not copied at every turn.</summary>
+    /// <summary>
+    /// Unconsumed input up to this size is copied to the shared read buffer. Larger input is extended in its own buffer, so that a large
+    /// frame is not copied in every turn.
+    /// </summary>
     private const int CopiedBytes = 4096;
 
     private readonly SocketNetwork _network = network;
@@ -18,14 +22,14 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
 
     public bool Connecting, Closing, Closed, AgainAsked, WantsWrite, InterestMarked;
 
-    /// <summary>It was ready when its turn had no bytes left; and the turn in which it was read last.</summary>
+    /// <summary>Whether it was ready after the turn's budget ran out, and the turn in which it was last read.</summary>
     public bool IsLate;
     public long ReadIn;
 
     /// <summary>Sweeps that a closing connection has outlived.</summary>
     public int ClosingSweeps;
 
-    /// <summary>Why it broke, until the owner is told.</summary>
+    /// <summary>The reason for a failure that the owner has not been notified of yet.</summary>
     public string? Broken;
 
     public override int Unsent => Output.Length - _sent;
@@ -51,10 +55,10 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     /// <summary>Sends once without waiting: a count, WouldBlock or Failed.</summary>
     protected abstract int Send(ReadOnlySpan<byte> bytes);
 
-    /// <summary>The words for the last Failed.</summary>
+    /// <summary>Gets the reason for the last Failed result.</summary>
     protected abstract string FailureText { get; }
 
-    /// <summary>Lets the socket go; with <paramref name="orderly"/>, what was sent still arrives.</summary>
+    /// <summary>Closes the socket. With <paramref name="orderly"/>, sent data is still delivered.</summary>
     protected abstract void CloseSocket(bool orderly);
 
     /// <summary>Tells the poll set what to wait for.</summary>
@@ -92,8 +96,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     }
 
     /// <summary>
-    /// The socket has something, or its end. A client is read once a turn. A member is read until nothing is left, within bounds: its
-    /// heartbeat may stand behind much. Nobody is read whose owner has not worked off what it has.
+    /// Reads from a ready socket. A client is read once per turn. A member is read several times, because its heartbeat may follow a lot of
+    /// data. Nothing is read while the owner has a backlog.
     /// </summary>
     public void ReadReady(byte[] buffer)
     {
@@ -105,7 +109,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         }
     }
 
-    /// <summary>True: there may be more, and the owner takes it.</summary>
+    /// <summary>Reads once. Returns true if more data may be available and the owner can accept it.</summary>
     private bool ReadOnce(byte[] buffer)
     {
         int kept = _held?.Length ?? 0, asked, read;
@@ -203,7 +207,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         LimitSpare();
     }
 
-    /// <summary>The same, with a tap beside it.</summary>
+    /// <summary>Sends like <see cref="SendMarked"/>, and reports the output to a tap.</summary>
     public void SendTapped(NetworkTap tap)
     {
         _dirty = false;
@@ -275,7 +279,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         if (Output.Length > 0 || Closing) Flush();
     }
 
-    /// <summary>It broke; the owner hears of it in the read phase of a turn, never from inside its own flush.</summary>
+    /// <summary>Records a failure. The owner is notified in the read phase of a turn, never from inside its own flush.</summary>
     public void Break(string reason)
     {
         if (Closed || Broken != null) return;
@@ -293,14 +297,14 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         owner?.OnClosed(this, Broken!);
     }
 
-    /// <summary>The door itself gives a closing connection up.</summary>
+    /// <summary>Aborts a closing connection on the network's own initiative.</summary>
     public void GiveUp()
     {
         if (!Closed) _network.Tap?.Dropped(this);
         Abort();
     }
 
-    /// <summary>Lets go of buffers that recent traffic does not explain. True when it holds any still.</summary>
+    /// <summary>Releases the buffers that recent traffic does not justify. Returns true if another sweep is needed.</summary>
     public bool Sweep()
     {
         int capacity = Output.Capacity;

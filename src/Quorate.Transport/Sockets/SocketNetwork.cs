@@ -4,13 +4,13 @@ using System.Net;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// The doors of peers and clients on real sockets, as one strand turns them: wait, read every ready socket, (the member pumps,) send once
-/// a connection. <see cref="EpollNetwork"/> is the fast side,
-/// <see cref="ManagedNetwork"/> the portable one. Everything but <see cref="Post"/> and <see cref="Sockets.Bell.Ring"/> is the strand's.
+/// The <see cref="INetwork"/> of real sockets, driven by one event loop: each turn waits, reads the ready sockets, and later sends once per
+/// connection. <see cref="EpollNetwork"/> is the Linux implementation and <see cref="ManagedNetwork"/> the portable one. Only
+/// <see cref="Post"/> and <see cref="Sockets.Bell.Ring"/> may be called from other threads.
 /// </summary>
 internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisposable
 {
-    /// <summary>Bytes of the strand's read buffer: what one read takes at most.</summary>
+    /// <summary>The size of the shared read buffer, which bounds one read.</summary>
     internal const int ReadBytes = 256 * 1024;
 
     /// <summary>Connections that wait to be accepted: a reconnect storm after a failover fits.</summary>
@@ -23,7 +23,7 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     internal const long AcceptPauseMicros = 100_000;
 
     /// <summary>
-    /// Bytes that one turn reads from clients: whoever is ready beyond that is read first in the next turn. Members are always read.
+    /// The bytes that one turn reads from clients. The remaining clients are read first in the next turn. Members are always read.
     /// </summary>
     internal const int TurnBytes = 512 * 1024;
 
@@ -43,13 +43,13 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     protected INotes Notes { get; } = notes;
     internal byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBytes, pinned: true);
 
-    /// <summary>Rung by other threads when they have finished work for the strand.</summary>
+    /// <summary>Gets the wakeup that other threads signal when they have finished work for the event loop.</summary>
     public Bell Bell { get; } = bell;
 
-    /// <summary>Hears what passes; null for nobody. Set before anything is opened.</summary>
+    /// <summary>Gets or sets an observer of all traffic. Set it before any connection is opened.</summary>
     public NetworkTap? Tap { get; set; }
 
-    /// <summary>Its connections behind TLS (<see cref="SecureDoors"/>).</summary>
+    /// <summary>Gets the set of TLS connections (<see cref="SecureDoors"/>).</summary>
     internal SecureSide Secure => _secure ??= new SecureSide(this);
 
     /// <summary>Bytes of clients' buffers that no owner accounts for: unused capacity, and the output of closing connections.</summary>
@@ -64,10 +64,10 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     /// <summary>Micros of the last turn's clock.</summary>
     protected long Now { get; private set; } = BootClock.Micros();
 
-    /// <summary>The fast side where the platform has it, else the portable one.</summary>
+    /// <summary>Creates the epoll network on Linux, and the portable one elsewhere.</summary>
     public static SocketNetwork ForThisPlatform(INotes notes) => OperatingSystem.IsLinux() ? new EpollNetwork(notes) : new ManagedNetwork(notes);
 
-    /// <summary>From any thread: runs on the strand at the beginning of its next turn.</summary>
+    /// <summary>Runs an action on the event loop at the start of its next turn. Any thread may call it.</summary>
     public void Post(Action question)
     {
         _posted.Enqueue(question);
@@ -99,8 +99,7 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     }
 
     /// <summary>
-    /// On another thread. The framework asks for one name once at a time, however often it is dialled; a name server that does not answer
-    /// is given up before the dial is.
+    /// Resolves a name on another thread. The framework runs one lookup per name at a time, and the lookup times out before the dial does.
     /// </summary>
     private async Task ResolveAsync(string host, int port, SocketConnection connection)
     {
@@ -132,7 +131,7 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     /// <summary>When a turn is needed though nothing arrives.</summary>
     internal virtual long NextWake => _sweepAt;
 
-    /// <summary>Sleeps until something arrives, the bell is rung, or the time is over (-1: none).</summary>
+    /// <summary>Sleeps until a socket is ready, the wakeup is signaled, or the timeout expires (-1 for none).</summary>
     internal abstract void Wait(int timeoutMillis);
 
     /// <summary>What the wait found.</summary>
@@ -223,7 +222,7 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
         if (connection.Owner == null) connection.Abort();
     }
 
-    /// <summary>At most one such note in ten seconds.</summary>
+    /// <summary>Logs a warning at most once in ten seconds.</summary>
     private protected void NoteSeldom(string text)
     {
         if (_noted != 0 && Now - _noted < 10_000_000) return;
@@ -231,7 +230,10 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
         Notes.Note(NoteKind.ConnectionRefused, 2, text);
     }
 
-    /// <summary>Who asked again is served with what it left, and reads nothing new in this turn: what it may hold stays bounded, and it gets one budget a turn.</summary>
+    /// <summary>
+    /// Reads the ready sockets, then serves the owners that called Again. Those read nothing new in this turn, which bounds their buffers
+    /// and gives them one budget per turn.
+    /// </summary>
     private void ReadReadyAfterAgain()
     {
         ReadReady();
@@ -247,8 +249,8 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     }
 
     /// <summary>
-    /// Whether this connection is read now: once a turn, and clients only while the turn has bytes left.
-    /// Many large requests at once would else make one turn of all of them, and the members would hear nothing of this one meanwhile.
+    /// Determines whether a connection may be read now. Clients are read once per turn and within the turn's budget, so that many large
+    /// requests cannot make one turn long enough to delay heartbeats.
     /// </summary>
     internal bool MayRead(SocketConnection connection)
     {
@@ -311,7 +313,7 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     }
 }
 
-/// <summary>A connection that can be dialled.</summary>
+/// <summary>A connection that can be dialed.</summary>
 internal interface IDial
 {
     /// <summary>Tries these addresses one after the other.</summary>

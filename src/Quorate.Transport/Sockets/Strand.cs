@@ -1,29 +1,27 @@
 namespace Quorate.Transport.Sockets;
 
-/// <summary>What a strand turns: a member, or anything pumped.</summary>
+/// <summary>Deterministic code that an event loop drives, such as a member.</summary>
 internal interface IPumped
 {
-    /// <summary>A turn begins, before anything is read: the place to notice a gap (<see cref="Mesh.AfterGap"/>).</summary>
+    /// <summary>Starts a turn, before any socket is read. This is where a pause must be detected (<see cref="Mesh.AfterGap"/>).</summary>
     void BeginTurn(Instant now);
 
-    /// <summary>After everything was read. Returns the monotone micros at which it must be pumped at the latest.</summary>
+    /// <summary>Processes the turn's input. Returns the latest monotonic time, in microseconds, for the next poll.</summary>
     long Pump(Instant now);
 }
 
 /// <summary>
-/// The main loop of a member, and its one thread. A turn: wait until something arrives, is posted, is due → BeginTurn → read every ready
-/// socket,
-/// within the turn's bounds → Pump → send once a connection. It blocks in the wait and never spins.
-/// Inside Pump the member calls FlushPeers between stepping its cores and its journal.
+/// The single thread that runs a member. Each turn waits for input, posted work or a deadline; calls BeginTurn; reads the ready sockets
+/// within the turn's budget; calls Poll; and sends once per connection. The loop blocks while idle. During Poll, the member calls
+/// FlushPeers between stepping its cores and writing its journal.
 /// </summary>
 internal sealed class Strand : IDisposable
 {
     private const long NoteMicros = 1_000_000;
 
     /// <summary>
-    /// Turns in a row that did not sleep though nothing came, and in how many microseconds: then what is pumped has nothing to do and
-    /// asks for
-    /// turns all the same. Turns that work, on a snapshot for instance, take longer.
+    /// This many turns without sleep within this many microseconds mean that the loop is spinning. Turns that do real work, such as writing
+    /// a snapshot, take longer.
     /// </summary>
     private const int EmptyTurns = 1000, EmptyMicros = 30_000;
 
@@ -43,10 +41,12 @@ internal sealed class Strand : IDisposable
         _thread = new Thread(Run) { IsBackground = true, Name = name };
     }
 
-    /// <summary>What ended the strand, when it was no Stop: a broken invariant, or the poll set itself. Read it after <see cref="Ended"/>.</summary>
+    /// <summary>
+    /// Gets the exception that ended the loop, or null after <see cref="Stop"/>. Read it after <see cref="Ended"/> was called.
+    /// </summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>Called on the strand's thread as its last act.</summary>
+    /// <summary>Gets or sets a callback that runs on the loop's thread just before it exits.</summary>
     public Action<Exception?>? Ended { get; set; }
 
     /// <summary>Turns since the start; a watcher sees that it moves.</summary>
@@ -55,17 +55,15 @@ internal sealed class Strand : IDisposable
     /// <summary>Where the turns' time goes.</summary>
     public TurnWatch Watch { get; } = new();
 
-    /// <summary>
-    /// Code is still being compiled and files are being made: turns take longer, nobody is served yet, and nobody is told of it.
-    /// </summary>
+    /// <summary>Gets or sets whether the member is still starting. Slow turns are then expected, and are not logged.</summary>
     public bool IsStarting { get; set; }
 
     public void Start() => _thread.Start();
 
-    /// <summary>From any thread: runs on the strand at the beginning of its next turn.</summary>
+    /// <summary>Runs an action on the event loop at the start of its next turn. Any thread may call it.</summary>
     public void Post(Action question) => _network.Post(question);
 
-    /// <summary>From any thread: the turn that runs is the last one; every connection is flushed and closed.</summary>
+    /// <summary>Stops the loop after the current turn, and flushes and closes every connection. Any thread may call it.</summary>
     public void Stop()
     {
         _stopping = true;
@@ -91,9 +89,9 @@ internal sealed class Strand : IDisposable
         }
         catch (Exception broken)
         {
-            // The only place where a strand's exception ends: the member stops, and whoever started it is told (DESIGN §9.6).
+            // The only handler for exceptions on the event loop: the member stops, and its host is notified (DESIGN §9.6).
             Failure = broken;
-            _notes.Note(NoteKind.Stopped, 3, "the strand stopped: " + broken);
+            _notes.Note(NoteKind.Stopped, 3, "the event loop stopped: " + broken);
         }
         finally
         {
@@ -128,14 +126,15 @@ internal sealed class Strand : IDisposable
         }
     }
 
-    /// <summary>What is pumped asks for turns and does nothing in them: a fault, which must not take a whole processor.</summary>
+    /// <summary>Detects code that requests turns without doing work. That is a bug, but it must not consume an entire processor.</summary>
     private bool Spins(long now)
     {
         if (_empty++ == 0) _emptySince = now;
         if (_empty < EmptyTurns) return false;
         _empty = 0;
         if (now - _emptySince > EmptyMicros) return false;
-        _notes.Note(NoteKind.SlowTurn, 2, $"this member's main loop had nothing to do in {EmptyTurns} turns in a row: a fault, please report it");
+        _notes.Note(NoteKind.SlowTurn, 2,
+            $"this member's event loop had nothing to do for {EmptyTurns} turns in a row: this is a bug, please report it");
         return true;
     }
 

@@ -5,14 +5,13 @@ using System.Text;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// Where the time of the main loop's turns went, and whether the thread ran at all meanwhile. It costs two clock calls a part of a turn,
-/// and none a request.
-/// What the system says of the thread is asked at most every <see cref="SampleMicros"/>, before a turn: that much of what is said of a
-/// slow one may belong to those before it.
+/// Measures the phases of each turn and the thread's processor time, in order to explain slow turns. It reads the clock per phase, never
+/// per request. Processor time is sampled at most every <see cref="SampleMicros"/>, so that much of a slow turn's report may belong to
+/// earlier turns.
 /// </summary>
 internal sealed class TurnWatch : ITurnWatch
 {
-    /// <summary>Microseconds of a turn that an operator hears of.</summary>
+    /// <summary>The duration, in microseconds, from which a turn is logged as slow.</summary>
     public const long SlowMicros = 50_000;
 
     private const long SampleMicros = 5_000, LongestOfMicros = 30_000_000;
@@ -20,7 +19,7 @@ internal sealed class TurnWatch : ITurnWatch
     /// <summary>By <see cref="TurnPart"/>.</summary>
     private static readonly string[] s_names =
     [
-        "other work", "requests of clients", "messages of other members", "questions of operators",
+        "other work", "client requests", "member messages", "operator queries",
         "proposing and deciding", "writing the journal", "applying entries", "a snapshot", "sending",
     ];
 
@@ -73,7 +72,7 @@ internal sealed class TurnWatch : ITurnWatch
         Enter(TurnPart.Other);
         long took = now - began, ran = BootClock.ThreadMicros() - _ranAt;
         long paused = (long)(GC.GetTotalPauseDuration() - _pausedAt).TotalMicroseconds;
-        var text = new StringBuilder().Append(CultureInfo.InvariantCulture, $"this member's main loop stood still for {took / 1000} ms");
+        var text = new StringBuilder().Append(CultureInfo.InvariantCulture, $"this member's event loop stalled for {took / 1000} ms");
         string between = ": ";
         foreach (int part in Enumerable.Range(0, _ticks.Length).OrderByDescending(i => _ticks[i]).Take(3))
         {

@@ -3,11 +3,10 @@ using System.Globalization;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// Why handshakes failed: one line for a reason, and then none for ten seconds; the next one says how many there were meanwhile. For any
-/// thread.
+/// Logs failed TLS handshakes, at most once per reason in ten seconds, with the number of suppressed lines. It is thread-safe.
 /// </summary>
-/// <param name="notes">Where the lines go.</param>
-/// <param name="areMembers">The other ends are members, not clients.</param>
+/// <param name="notes">The event log.</param>
+/// <param name="areMembers">Whether the remote ends are members rather than clients.</param>
 internal sealed class HandshakeNotes(INotes notes, bool areMembers)
 {
     public bool AreMembers => areMembers;
@@ -16,9 +15,10 @@ internal sealed class HandshakeNotes(INotes notes, bool areMembers)
     private const int Remembered = 64;
     private readonly Dictionary<string, (long Until, int Unsaid)> _said = [];
 
-    /// <param name="from">Address and port.</param>
-    /// <param name="reason">What "it" did; the same words for the same reason.</param>
-    /// <param name="level">Of the line.</param>
+    /// <summary>Logs a failure unless its reason was logged recently.</summary>
+    /// <param name="from">The remote address and port.</param>
+    /// <param name="reason">The reason, which must not vary between occurrences.</param>
+    /// <param name="level">The log level.</param>
     public void Say(string from, string reason, int level = 2)
     {
         int unsaid = 0;

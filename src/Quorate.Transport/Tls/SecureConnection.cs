@@ -3,14 +3,14 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;
 
-/// <summary>A connection behind TLS. For its owner it is one like every other; its bytes come from tasks that talk to the socket.</summary>
+/// <summary>A TLS connection. Its owner uses it like any other connection, while background tasks access the socket.</summary>
 internal sealed class SecureConnection(SocketNetwork network, SecureSide side, HandshakeNotes notes) : SocketConnection(network)
 {
     private SecureStream? _stream;
     private bool _heard;
     private int _marked;
 
-    /// <summary>Where it stands in the list of open ones, and whether it is in that of ready ones.</summary>
+    /// <summary>The index in the list of open connections, and whether it is in the list of ready ones.</summary>
     public int Place;
     public bool IsListed;
 
@@ -19,23 +19,23 @@ internal sealed class SecureConnection(SocketNetwork network, SecureSide side, H
     /// <summary>Something can be done now without waiting for an event.</summary>
     private bool IsReady => _stream is { } stream && !Closed && ((Reading && !Closing && !stream.IsDry) || stream.IsBroken);
 
-    /// <summary>The handshake is done. What arrives from now on is told on the strand.</summary>
+    /// <summary>Attaches the stream after the handshake.</summary>
     public void Opened(SslStream stream)
     {
         _stream = new SecureStream(stream, Mark);
         _stream.Begin();
     }
 
-    /// <summary>From any thread: there may be something to read, or room to write.</summary>
+    /// <summary>Signals, from any thread, that reading or writing may be possible.</summary>
     public void Mark()
     {
         if (Interlocked.Exchange(ref _marked, 1) == 0) side.Marked(this);
     }
 
-    /// <summary>The strand has seen the mark, and looks at the stream after this.</summary>
+    /// <summary>Clears the signal. The event loop must check the stream afterward.</summary>
     public void Unmark() => Interlocked.Exchange(ref _marked, 0);
 
-    /// <summary>As a poll set would report it. False: nothing is left that an event would not tell of.</summary>
+    /// <summary>Reads and writes as for a ready socket. Returns true if the connection must be polled again without a new signal.</summary>
     public bool Turn(byte[] buffer)
     {
         if (Closed || _stream is not { } stream) return false;
@@ -59,7 +59,7 @@ internal sealed class SecureConnection(SocketNetwork network, SecureSide side, H
     {
         int count = _stream!.Read(into);
         if (count == WouldBlock) return count;
-        // Whoever refuses our certificate says so behind his handshake, which was done for us; some just go.
+        // A peer that rejects the local certificate reports it only after the local handshake has completed, or simply disconnects.
         if (!_heard && count == Failed) notes.Say(RemoteAddress, FailureText, TlsWords.IsRefusal(FailureText) ? 2 : 1);
         // members that dial each other at once do that
         else if (!_heard && count == 0) notes.Say(RemoteAddress, TlsWords.Gone, notes.AreMembers ? 0 : 1);

@@ -7,13 +7,13 @@ using Quorate.Wire.Tls;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// The doors of a network behind TLS. Accepting, dialling and handshakes are done on tasks: the strand gets a connection when it stands,
-/// and nobody who cannot greet costs it anything.
+/// An <see cref="INetwork"/> that adds TLS. Accepting, dialing and handshakes run on tasks, and the event loop receives only established
+/// connections, so failed handshakes cost it nothing.
 /// </summary>
-/// <param name="network">Whose strand serves the connections.</param>
-/// <param name="certificates">Of this end.</param>
-/// <param name="asked">What whoever connects has to show.</param>
-/// <param name="notes">Hears who was refused, and why.</param>
+/// <param name="network">The network whose event loop serves the connections.</param>
+/// <param name="certificates">The local TLS identity.</param>
+/// <param name="asked">Whether connecting peers must present a certificate.</param>
+/// <param name="notes">The log of failed handshakes.</param>
 internal sealed class SecureDoors(SocketNetwork network, Certificates certificates, AskedCertificate asked, HandshakeNotes notes) : INetwork
 {
     /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
@@ -72,7 +72,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
         try
         {
             from = Endpoints.Text(socket.RemoteEndPoint);
-            // it was born of a listener that does not block, and a stream wants one that may
+            // The socket inherits nonblocking mode from the listener, but NetworkStream needs a blocking one.
             (socket.Blocking, socket.NoDelay) = (true, true);
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(side.End);
             patience.CancelAfter(PatienceMillis);
@@ -87,7 +87,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
         }
         catch (TlsException refused)
         {
-            // A port check says nothing and goes: nobody has to look.
+            // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
             if (!side.End.IsCancellationRequested) notes.Say(from, refused.Message, refused.Message == TlsWords.Silent ? 0 : 2);
         }
         catch (SocketException gone)

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// What a poll set is for plain sockets: the TLS connections of a network, and which of them the strand has to look at. A connection stays
-/// listed while it has something that nobody took, so that one that was held back is looked at again.
+/// The equivalent of a poll set for a network's TLS connections: it tracks which of them the event loop must service. A connection stays
+/// listed while it has unread data, so one that was throttled is visited again.
 /// </summary>
 internal sealed class SecureSide : IDisposable
 {
@@ -57,7 +57,7 @@ internal sealed class SecureSide : IDisposable
         _now.Clear();
     }
 
-    /// <summary>On the strand; its number is the next one of the network.</summary>
+    /// <summary>Creates a connection with the network's next number. Only the event loop may call it.</summary>
     public SecureConnection NewConnection(HandshakeNotes notes, string remote, string certificate = "")
     {
         var connection = new SecureConnection(_network, this, notes)

@@ -57,7 +57,7 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
         await using var client = QuorateClient.Create($"{_member.SecureClients};tlsAuthority={_authority.File}");
         using var soon = new CancellationTokenSource();
         var connecting = client.ConnectAsync(soon.Token);
-        while (!Log().Any(l => l.Contains("was refused: it shows no certificate", StringComparison.Ordinal))) await Task.Delay(5);
+        while (!Log().Any(l => l.Contains("was refused: it presented no certificate", StringComparison.Ordinal))) await Task.Delay(5);
         await soon.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
     }
@@ -79,7 +79,7 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
         var wrong = Assert.Throws<QuorateConfigurationException>(() => QuorateClient.Create("127.0.0.1:1;tlsAuthority=/nowhere"));
         Assert.Equal("TLS: there is no file /nowhere", wrong.Message);
         wrong = Assert.Throws<QuorateConfigurationException>(() => QuorateClient.Create("127.0.0.1:1;tlsCertificate=" + _authority.File));
-        Assert.EndsWith("authority.pem has no private key: name the file that has it", wrong.Message, StringComparison.Ordinal);
+        Assert.EndsWith("authority.pem has no private key: specify the key file", wrong.Message, StringComparison.Ordinal);
     }
 
     private string[] Log()

@@ -135,9 +135,9 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
     }
 
     [Theory]
-    [InlineData(";tls=true;tlsAuthority={authority}", "it shows no certificate")]
+    [InlineData(";tls=true;tlsAuthority={authority}", "it presented no certificate")]
     [InlineData(";tls=true;tlsAuthority={authority};tlsCertificate={server}", "its certificate is not valid for this use")]
-    [InlineData("", "it speaks without TLS")]
+    [InlineData("", "it connected without TLS")]
     public async Task The_log_says_why_a_client_was_refused(string options, string reason)
     {
         string serverOnly = secured.Authority.Give("server", usage: "1.3.6.1.5.5.7.3.1");
@@ -162,7 +162,7 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         member.Terminate();
         member.More = ["--tls-certificate", foreign.Give("member")];
         member.Start();
-        await cluster[0].UntilLogAsync("is of an authority that is unknown here");
+        await cluster[0].UntilLogAsync("was issued by an untrusted CA");
         await member.UntilLevelAsync("error");
         member.Terminate();
 
@@ -171,7 +171,7 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         using var process = new Child(
             Commands.NewDirectory(), [.. member.Command().Select(word => word == $"127.0.0.1:{member.HttpPort}" ? https : word)]);
         await Wait.UntilAsync(() => Commands.Run($"status --http {https} --tls-authority {authority.File}").Says("all 3 members are up"));
-        Commands.Run($"status --http {https} --tls-authority {foreign.File}").Expect(1, "is of an authority that is unknown here");
+        Commands.Run($"status --http {https} --tls-authority {foreign.File}").Expect(1, "was issued by an untrusted CA");
     }
 
     private static async Task AssertRefusedAsync(string permission, Func<Task> call) =>

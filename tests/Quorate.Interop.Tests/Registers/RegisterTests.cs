@@ -103,7 +103,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
         group.DamageRecord(3, "counter");
         group.Start(3);
         group.WaitUntilServing(3);
-        Assert.Contains("draws a new directory id", group.Words(3), StringComparison.Ordinal);
+        Assert.Contains("generates a new directory id", group.Words(3), StringComparison.Ordinal);
         await group.WaitForVotesAsync(1, 2, 3, 4);
 
         Assert.Equal("done", group.Ask("members", "remove", "1", "--http", group.HttpAddress(1)));

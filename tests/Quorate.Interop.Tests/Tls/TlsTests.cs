@@ -53,7 +53,7 @@ public sealed class TlsTests : IDisposable
         Assert.Contains("Created /over-tls", said + more, StringComparison.Ordinal);
 
         Refused("expired", "its certificate expired on ");
-        Refused("stranger", "its certificate is of an authority that is unknown here");
+        Refused("stranger", "its certificate was issued by an untrusted CA");
 
         void Refused(string who, string reason)
         {

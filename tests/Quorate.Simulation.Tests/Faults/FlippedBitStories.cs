@@ -42,7 +42,7 @@ public class FlippedBitStories
             else
             {
                 refused++;
-                Plays.Holds(begin, "expect n1 said offset\nexpect n1 said Choices:\nexpect n1 said .segment\ndisk n1 flip back\nstart n1\n", whole);
+                Plays.Holds(begin, "expect n1 said offset\nexpect n1 said Restore\nexpect n1 said .segment\ndisk n1 flip back\nstart n1\n", whole);
             }
         }
         Assert.InRange(refused, s_flips / 20, s_flips - 1);

@@ -86,8 +86,8 @@ public class Section1Reads
             Arrive(g, fetch);
             for (int i = 1; i <= 40; i++) Assert.Equal(i == 20 ? EntryRead.Gone : EntryRead.Here, fetch.Read(i, out _));
         }
-        string named = Assert.Single(g.Notes.Lines, l => l.Contains("is damaged since it was written", StringComparison.Ordinal));
-        Assert.Contains($"entry 20 is damaged since it was written: file {bad.Segment.Path}, offset {bad.Header.Offset + bad.Header.RegionOffset}, batch {bad.Header.Number}", named, StringComparison.Ordinal);
+        string named = Assert.Single(g.Notes.Lines, l => l.Contains("was damaged after it was written", StringComparison.Ordinal));
+        Assert.Contains($"entry 20 was damaged after it was written: file {bad.Segment.Path}, offset {bad.Header.Offset + bad.Header.RegionOffset}, batch {bad.Header.Number}", named, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -205,7 +205,7 @@ public class Section1Reads
             stream.End();
             Assert.Equal(BodyStream.Gone, count);
             Assert.Equal(1024 * 1024, read);
-            Assert.Contains(g.Notes.Lines, l => l.Contains($"the snapshot at 30 is damaged since it was stored: file {path}, offset 1048576", StringComparison.Ordinal));
+            Assert.Contains(g.Notes.Lines, l => l.Contains($"the snapshot at 30 was damaged after it was stored: file {path}, offset 1048576", StringComparison.Ordinal));
             g.Notes.Lines.Clear();
             g.Sim.FlipBit(path, at);
         }

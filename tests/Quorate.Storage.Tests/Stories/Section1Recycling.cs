@@ -203,7 +203,7 @@ public class Section1Recycling
         g.Sim!.FlipBit(moving.Segment.Path, moving.Header.Offset + moving.Header.RegionOffset + run.Offset + 20);
         // 3. it is cut, and the old place still counts: this header had needed it.
         g.Open();
-        Assert.Contains(g.Notes.Lines, l => l.Contains("torn and is cut", StringComparison.Ordinal));
+        Assert.Contains(g.Notes.Lines, l => l.Contains("torn and is discarded", StringComparison.Ordinal));
         Assert.Equal(texts, Enumerable.Range(1, 3).Select(i => g.Read(i, 1)));
     }
 
@@ -238,7 +238,7 @@ public class Section1Recycling
         g.Sim!.FlipBit(opening.Segment.Path, opening.Header.Offset + opening.Header.RegionOffset + run.Offset + 20);
         // 3. it is cut; what it says to need still covers the opening before it.
         g.Open();
-        Assert.Contains(g.Notes.Lines, l => l.Contains("torn and is cut", StringComparison.Ordinal));
+        Assert.Contains(g.Notes.Lines, l => l.Contains("torn and is discarded", StringComparison.Ordinal));
         Assert.Equal(new Promise(7, 2, 14), g.Store.Journal.Partition(1).Promise);
     }
 

@@ -81,7 +81,7 @@ public class Section2Damage
             g.Open();
             Assert.Empty(g.Log.Mark);
             Assert.Equal(40, g.Log.Map.Last);
-            Assert.Contains(g.Notes.Lines, l => l.Contains("the other one served", StringComparison.Ordinal));
+            Assert.Contains(g.Notes.Lines, l => l.Contains("the other copy was used", StringComparison.Ordinal));
         }
     }
 
@@ -188,7 +188,7 @@ public class Section2Damage
                 Assert.True(g.Log.Map.Last == next - 1 || g.Log.Map.Last == next + 19, $"seed {seed}: last {g.Log.Map.Last}");
                 Assert.Empty(g.Log.Mark);
             }
-            cuts += g.Notes.Lines.Count(l => l.Contains("torn and is cut", StringComparison.Ordinal));
+            cuts += g.Notes.Lines.Count(l => l.Contains("torn and is discarded", StringComparison.Ordinal));
             g.Settle();
             Assert.True(g.Store.Journal.Segments.Ring <= 2, "kills eat the ring");
         }

@@ -123,7 +123,7 @@ public class Section2Passing
         g.Open();
         Assert.Equal(40, g.Log.Map.Last); // docs/faults.md: it reads as torn
         Assert.Empty(g.Log.Mark);
-        Assert.Contains(g.Notes.Lines, l => l.Contains("torn and is cut", StringComparison.Ordinal));
+        Assert.Contains(g.Notes.Lines, l => l.Contains("torn and is discarded", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -161,7 +161,8 @@ public class Section6Identity
         g.Options = g.Options with { Prepared = true };
         Assert.Contains("holds no identity", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
         ulong directory = MemberStore.Prepare(g.Disk, g.Options, g.Seed);
-        Assert.Contains("a member's already", Assert.Throws<StorageRefusal>(() => MemberStore.Prepare(g.Disk, g.Options, g.Seed)).Message, StringComparison.Ordinal);
+        Assert.Contains("already belongs to a member",
+            Assert.Throws<StorageRefusal>(() => MemberStore.Prepare(g.Disk, g.Options, g.Seed)).Message, StringComparison.Ordinal);
         Assert.Equal(directory, g.Open().Identity.Directory);
         var ticket = g.Append(1, 1, "a");
         while (g.Log.Durable < ticket) g.Pump(100);
@@ -171,8 +172,8 @@ public class Section6Identity
         // 1. its journal is gone; 2. any other member would come back under a new name.
         string folder = "/data/disk/" + directory.ToString("x16");
         foreach (string file in g.Disk.List(folder)) g.Disk.Delete(folder + "/" + file);
-        Assert.Contains("is forgotten", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
-        Assert.Contains("is forgotten", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
+        Assert.Contains("has lost its votes", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
+        Assert.Contains("has lost its votes", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
     }
 
     [Fact]

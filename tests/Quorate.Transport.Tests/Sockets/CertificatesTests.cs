@@ -22,7 +22,7 @@ public sealed class CertificatesTests : IDisposable
         File.WriteAllText(file, "-----BEGIN CERTIFICATE-----\n");
         Looks(certificates);
         Assert.Equal("CN=first", certificates.Present.Own!.Subject);
-        Assert.StartsWith("a new certificate cannot be used, and the one before stays in use: ", Assert.Single(_said),
+        Assert.StartsWith("a new certificate cannot be used, so the previous one stays in use: ", Assert.Single(_said),
             StringComparison.Ordinal);
 
         _authority.Give("second", file: "own.pem");
@@ -41,8 +41,8 @@ public sealed class CertificatesTests : IDisposable
     {
         string own = _authority.Give("own"), other = _authority.Give("other"), both = _authority.AsPkcs12(own, "right");
         Assert.Equal($"{own}: the key in {other} belongs to another certificate", Refusal(new TlsFiles(own, other)));
-        Assert.Equal($"{both}: it is no PKCS12 file, or the password is wrong", Refusal(new TlsFiles(both, Password: "wrong")));
-        Assert.Equal($"{both}: it is no PEM; if it is PKCS12, it needs its password", Refusal(new TlsFiles(both)));
+        Assert.Equal($"{both}: it is not a PKCS12 file, or the password is wrong", Refusal(new TlsFiles(both, Password: "wrong")));
+        Assert.Equal($"{both}: it is not a PEM file; a PKCS12 file needs its password", Refusal(new TlsFiles(both)));
         string java = Path.Join(_authority.Directory, "java.jks");
         File.WriteAllBytes(java, [0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
         Assert.Contains("keytool -importkeystore", Refusal(new TlsFiles(java, Password: "x")), StringComparison.Ordinal);

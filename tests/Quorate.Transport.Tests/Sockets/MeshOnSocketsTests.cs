@@ -71,7 +71,7 @@ public sealed class MeshOnSocketsTests
         foreach (var member in members)
         {
             Assert.Null(member.Strand.Failure);
-            Assert.DoesNotContain(member.Notes.Texts, text => !text.Contains("main loop stood still", StringComparison.Ordinal));
+            Assert.DoesNotContain(member.Notes.Texts, text => !text.Contains("event loop stalled", StringComparison.Ordinal));
         }
         Console.WriteLine($"2 bodies of 100 MB in {clock.ElapsedMilliseconds} ms");
     }

@@ -140,9 +140,9 @@ public sealed class SecureDoorsTests : IDisposable
         var doors = Doors(stage, new TlsFiles(_authority.Give("server"), Authority: _authority.File), AskedCertificate.Need);
         string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
         using (var good = Connect(address, _authority.File, _authority.Give("good"))) Assert.True(Echoes(good, [1]));
-        Refused(null, "it shows no certificate");
+        Refused(null, "it presented no certificate");
         Refused(_authority.Give("old", days: -3), "its certificate expired on ");
-        Refused(_foreign.Give("foreign"), "its certificate is of an authority that is unknown here: CN=Test authority");
+        Refused(_foreign.Give("foreign"), "its certificate was issued by an untrusted CA: CN=Test authority");
 
         void Refused(string? own, string reason)
         {
@@ -172,8 +172,8 @@ public sealed class SecureDoorsTests : IDisposable
         Stage.Until(() => stage.Notes.Texts.Length >= 2, string.Join(" | ", stage.Notes.Texts));
         string[] said = stage.Notes.Texts;
         Assert.Equal(2, said.Length);
-        Assert.Contains(said, s => s.Contains("it speaks without TLS", StringComparison.Ordinal));
-        Assert.Contains(said, s => s.Contains("this end's certificate", StringComparison.Ordinal));
+        Assert.Contains(said, s => s.Contains("it connected without TLS", StringComparison.Ordinal));
+        Assert.Contains(said, s => s.Contains("the local certificate", StringComparison.Ordinal));
     }
 
     [Fact]

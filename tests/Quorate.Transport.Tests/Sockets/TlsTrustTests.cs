@@ -7,7 +7,7 @@ namespace Quorate.Transport.Tests.Sockets;
 /// <summary>Checks which certificates are trusted, with real handshakes over loopback.</summary>
 public sealed class TlsTrustTests : IDisposable
 {
-    private const string ServerAuth = "1.3.6.1.5.5.7.3.1", Unknown = "authority that is unknown here";
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1", Unknown = "issued by an untrusted CA";
     private readonly Authority _root = new("Root"), _members, _clients;
 
     public TlsTrustTests() => (_members, _clients) = (new Authority("Members", _root), new Authority("Clients", _root));

@@ -78,7 +78,7 @@ public sealed class TurnTests
         stage.Ask(() => stage.Strand.IsStarting = false);
         SlowTurn(TurnPart.Applying);
         string text = Assert.Single(stage.Notes.Texts);
-        Assert.Matches(@"^this member's main loop stood still for \d+ ms: applying entries \d+ ms", text);
+        Assert.Matches(@"^this member's event loop stalled for \d+ ms: applying entries \d+ ms", text);
         if (OperatingSystem.IsLinux()) Assert.EndsWith("the machine is overloaded, or stopped this process", text);
         Assert.InRange(stage.Strand.Watch.LongestMicros, 60_000, 10_000_000);
 

@@ -1,6 +1,9 @@
 namespace Quorate.Storage;
 
-/// <summary>Room (storage.md §3): segments ahead, which batch may take which, freeing and moving. Having no room is not a failed write.</summary>
+/// <summary>
+/// Disk space (storage.md §3): creates spare segments, decides which batch may use them, frees segments and moves entries. Running out of
+/// space is not a write failure.
+/// </summary>
 internal sealed partial class Journal
 {
     private const int SparesKept = 2, SparesAtMost = 4;
@@ -10,13 +13,17 @@ internal sealed partial class Journal
     private long _retryAt;
     private bool _cannotMake;
 
-    /// <summary>The next segment cannot be made, or the reserve not grown: new writes are to be refused (§3.1, §3.3).</summary>
+    /// <summary>
+    /// Gets whether new writes must be refused, because a segment cannot be created or the reserve cannot grow (§3.1, §3.3).
+    /// </summary>
     public bool LowSpace => (_cannotMake && _spares.Count < SparesKept) || ReserveShort;
 
-    /// <summary>No segment can be made and the first spare has no room for another entry: a leader prepares nothing until there is (sessions.md §2.4).</summary>
+    /// <summary>
+    /// Gets whether no segment can be created and the first spare is used up. A leader then prepares nothing (sessions.md §2.4).
+    /// </summary>
     public bool FirstSpareUsedUp => _cannotMake && (_spares.Count == 0 || (_spares.Count == 1 && _ring[^1].Used + (_options.SegmentBytes / 4) > _ring[^1].Length));
 
-    /// <summary>Set by the snapshot store: growth comes before admission (§3.3).</summary>
+    /// <summary>Gets or sets whether the snapshot reserve is too small. It must grow before new writes are admitted (§3.3).</summary>
     internal bool ReserveShort { get; set; }
 
     /// <summary>Segments that hold log, and spare ones: for metrics.</summary>
@@ -35,14 +42,14 @@ internal sealed partial class Journal
         _disk.Submit(DiskQueue.Background, _making);
     }
 
-    /// <summary>Spare segments beyond the two that are needed only save the making of them: while a snapshot has no room, that comes first.</summary>
+    /// <summary>Deletes a surplus spare segment, because the snapshot reserve needs the space more.</summary>
     private void LetSpareGo()
     {
         _disk.Submit(DiskQueue.Background, new RemoveFile(_spares[^1].Path, _spares[^1].File));
         _spares.RemoveAt(_spares.Count - 1);
     }
 
-    /// <summary>True when the work was the room's.</summary>
+    /// <summary>Completes segment work, or returns false if the work is of another kind.</summary>
     private bool TakeRoom(DiskWork work)
     {
         if (work is RemoveFile) return true; // a file that could not be removed is removed at the next start
@@ -55,7 +62,7 @@ internal sealed partial class Journal
         else
         {
             Rules.Reached(Rule.NoRoomForASegment);
-            if (!_cannotMake) _notes.Note(NoteKind.NoRoom, 2, $"the next journal segment cannot be made: {work.Failure?.Message}");
+            if (!_cannotMake) _notes.Note(NoteKind.NoRoom, 2, $"the next journal segment cannot be created: {work.Failure?.Message}");
             _cannotMake = true;
 #if MUTANTS
             if (Mutants.On(Mutant.FullDiskStops)) Failed = work.Failure;
@@ -66,8 +73,9 @@ internal sealed partial class Journal
     }
 
     /// <summary>
-    /// Where the batch may go. While no segment can be made (or none is yet), the first spare takes what must not be refused, the last one only promises, moved runs and what lets the log shrink
-    /// (with what was gathered before them: tickets are first in, first out), and its last quarter nothing but recovery's own (§3.1).
+    /// Chooses the segment for a batch. While no segment can be created, the first spare takes writes that must not be refused. The last
+    /// spare takes only promises, moved entries and records that shrink the log, along with the batches queued before them, because tickets
+    /// are ordered. Its last quarter is reserved for recovery (§3.1).
     /// </summary>
     private bool TryPlace(Batch batch, out Segment segment)
     {
@@ -92,7 +100,9 @@ internal sealed partial class Journal
         return true;
     }
 
-    /// <summary>What was gathered before a promise or a log begin goes along up to the half, so that after a restart, when it is gone, a log begin alone still finds room.</summary>
+    /// <summary>
+    /// Limits ordinary batches to half of the last spare, so that a record that shrinks the log still fits after a restart.
+    /// </summary>
     private static int MostOfLast(Batch batch, Segment last) => batch.Ordinary ? last.Length / 2 : last.Length / 4 * 3;
 
     private bool UrgentWaits()
@@ -103,7 +113,7 @@ internal sealed partial class Journal
         return false;
     }
 
-    /// <summary>Only the oldest segment is freed, when a durable header does not need it any more (§1.5).</summary>
+    /// <summary>Frees the oldest segments that the newest durable header no longer needs (§1.5).</summary>
     private void FreeSegments()
     {
         ulong needed = _durableNeeded;
@@ -127,8 +137,9 @@ internal sealed partial class Journal
     }
 
     /// <summary>
-    /// After a new segment was begun: partitions whose whole live log is small are written again at the head when they keep the oldest segment, while they are small together as well;
-    /// past that a snapshot is due for the largest of them (<see cref="PartitionLog.SnapshotDue"/>), else they would rewrite each other for ever (§3.2).
+    /// Runs after a new segment is started. Small logs that pin the oldest segment are copied to the head, as long as their total is small.
+    /// Beyond that, the largest of them take a snapshot (<see cref="PartitionLog.SnapshotDue"/>), because otherwise they would keep
+    /// rewriting each other (§3.2).
     /// </summary>
     private void ConsiderMoves()
     {
@@ -157,7 +168,7 @@ internal sealed partial class Journal
             if (p is not null && p.OldestBatch() <= upTo) p.Move(upTo);
         foreach (var p in _partitions)
         {
-            // A snapshot that is being made frees more than moving does.
+            // A snapshot in progress frees more than a move would.
             if (_small.Contains(p) || p.IsMoving || !PinsOldest(p.OldestBatch()) || !p.IsStuck() || Snapshots?.IsWriting(p.Number) == true)
                 continue;
 #if MUTANTS
@@ -167,14 +178,14 @@ internal sealed partial class Journal
         }
     }
 
-    /// <summary>Of all that is written, so much may be moved entries of logs that are stuck: a quarter.</summary>
+    /// <summary>Moves of stuck logs may take up a quarter of all bytes written.</summary>
     private const int MovedShare = 4;
 
     private long _mayMove;
 
     private void CountForMoves(int written) => _mayMove = Math.Min(_mayMove + written / MovedShare, _options.SegmentBytes / MovedShare);
 
-    /// <summary>Takes it off the share. False: others must write first.</summary>
+    /// <summary>Charges a move to that budget, or returns false if the budget is spent.</summary>
     internal bool MayMove(int bytes)
     {
         if (_mayMove <= 0) return false;

@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>The replicas that this directory holds beside the root's. They are written down beside the work, one write at a time.</summary>
+/// <summary>The assignments of replicas other than the root's. They are saved in the background, one write at a time.</summary>
 internal sealed partial class MemberStore
 {
     private const long SeatRetryMicros = 1_000_000;
@@ -22,8 +22,8 @@ internal sealed partial class MemberStore
     }
 
     /// <summary>
-    /// Nothing of this partition is needed any more, and its room is free for others. First the seat must be on the disk as over: a start
-    /// would else take what is left of its log for damage.
+    /// Frees the log and snapshots of an ended partition. Its assignment must already be durable as Over, or recovery would report the
+    /// remains of its log as damage.
     /// </summary>
     public void Forget(int partition)
     {
@@ -49,8 +49,8 @@ internal sealed partial class MemberStore
     }
 
     /// <summary>
-    /// The cluster has groups. From now on a release that has never heard of them must not open this directory: it would leave them out,
-    /// and lead the root without a word for them.
+    /// Gets or sets whether the cluster has groups. Releases without groups must then refuse this directory, because they would lead the
+    /// root while ignoring them.
     /// </summary>
     public bool UsesGroups { get; set; }
 
@@ -88,7 +88,7 @@ internal sealed partial class MemberStore
             return true;
         }
         _seatsAt = _now.Micros + SeatRetryMicros;
-        _notes.Note(NoteKind.DiskFailed, 2, $"{StorePaths.Seats(Folder)} could not be written: {failure.Message}; it is tried again");
+        _notes.Note(NoteKind.DiskFailed, 2, $"{StorePaths.Seats(Folder)} could not be written: {failure.Message}; retrying");
         return true;
     }
 }
