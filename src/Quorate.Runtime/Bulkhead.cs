@@ -4,20 +4,20 @@ using Quorate.Transport;
 namespace Quorate.Runtime;
 
 /// <summary>
-/// Where the failures of one partition of a group end (partitions.md §5). Whatever is thrown in it, a broken rule or anything else, ends
-/// that partition at this member, and all others go on. It keeps words only: a flight record holds all that a member is, and no exception.
+/// Confines the failures of one partition of a group (partitions.md §5). An exception closes that partition at this member, and all other
+/// partitions continue. The failure is kept as text, because the flight recorder cannot capture exception objects.
 /// </summary>
 internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFaceFactory faces)
 {
-    /// <summary>What broke first, for an operator. From then on the partition does nothing any more.</summary>
+    /// <summary>Gets a short description of the first failure. Once it is set, the partition does no more work.</summary>
     public string? Broken { get; private set; }
 
-    /// <summary>All that is known of it, for whoever repairs the program.</summary>
+    /// <summary>Gets the complete exception, including its stack trace.</summary>
     public string Whole { get; private set; } = "";
 
     /// <summary>
-    /// For the filter of an exception. False: it is no partition's, and ends the member. So it is when the journal was left in the middle
-    /// of a write, since the batch that gathers has what other partitions have promised.
+    /// Records a failure of the partition. It is meant for exception filters, and returns false if the failure must stop the member. That
+    /// includes a failure in the middle of a journal write, because the open batch holds the promises of other partitions.
     /// </summary>
     public bool Holds(Exception broken)
     {
@@ -31,7 +31,7 @@ internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFac
         return true;
     }
 
-    /// <summary>A broken rule by its name; anything else by what it is, and where it was thrown.</summary>
+    /// <summary>Describes a violated invariant by its name, and any other exception by its type and origin.</summary>
     private static string Named(Exception broken)
     {
         if (broken is InvariantException rule) return $"the rule {rule.Name} is broken ({rule.Message[(rule.Name.Length + 2)..]})";

@@ -9,17 +9,18 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime;
 
-/// <summary>What a member tells its protocol: the same for all, but for what names one.</summary>
+/// <summary>
+/// The consensus settings that a member passes to its protocol. They apply to every protocol unless a property names one.
+/// </summary>
 internal sealed record AgreementOptions
 {
     private readonly long _heartbeatMicros;
 
-    /// <summary>How long a member may serve after it sent what a proof echoes (sessions.md §6.2).</summary>
+    /// <summary>Gets how long a member may serve after sending a message that the leader has echoed (sessions.md §6.2).</summary>
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
 
     /// <summary>
-    /// Silence of the leader after which another one is elected, where somebody leads. Heartbeats and the random part keep their proportion
-    /// to it.
+    /// Gets how long the leader may be silent before an election starts. The heartbeat interval and the random spread scale with it.
     /// </summary>
     public long ElectionTimeoutMicros { get; init; } = Limits.ElectionTimeoutMicros;
 
@@ -30,20 +31,20 @@ internal sealed record AgreementOptions
     }
 
     /// <summary>
-    /// So often a leader beats in whose partition nothing happens (partitions.md §2). A member serves by a proof that is two or three
-    /// heartbeats old when it comes, and that must last until the next leader's first one, or clients are hung up at each election.
+    /// Gets the heartbeat interval of an idle partition (partitions.md §2). A proof is two or three heartbeats old when it arrives, and
+    /// must last until the next leader's first proof. Otherwise every election would disconnect the clients.
     /// </summary>
     internal long IdleBeatMicros => Math.Min(2 * Limits.HeartbeatMicros, ServeWithoutLeaderMicros / 12);
 
-    /// <summary>0: sessions are so short that the root's leader must beat as often when it is idle.</summary>
+    /// <summary>Gets the grid of the root's timers, or 0 if sessions are too short to allow slower idle heartbeats.</summary>
     internal long RootsGridMicros => IdleBeatMicros < 2 * Limits.HeartbeatMicros ? 0 : IdleBeatMicros;
 
     internal long ElectionSpreadMicros => Limits.ElectionSpreadMicros * ElectionTimeoutMicros / Limits.ElectionTimeoutMicros;
 
-    /// <summary>The partition's number: it says who stands first for a leader that is gone (partitions.md §6).</summary>
+    /// <summary>Gets the partition number, which determines the first candidate after the leader fails (partitions.md §6).</summary>
     public int Rotation { get; init; }
 
-    /// <summary>What was durable is there after a restart. Not at storage level memory.</summary>
+    /// <summary>Gets a value indicating whether durable writes survive a restart. It is false at storage level memory.</summary>
     public bool Keeps { get; init; } = true;
 
     public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
@@ -54,30 +55,30 @@ internal sealed record AgreementOptions
 
     internal int AppendBytes => (int)Math.Min(Limits.MaxAppendBytes, InflightBytes / 4);
 
-    /// <summary>PBFT: slots from one checkpoint to the next; the same at every member, for ever.</summary>
+    /// <summary>Gets the number of slots between PBFT checkpoints. It must be the same at every member and never change.</summary>
     public int CheckpointEvery { get; init; } = Limits.PbftCheckpointEvery;
 
-    /// <summary>PBFT: bytes of log that make a snapshot begin, where the state is not larger; the same at every member, for ever.</summary>
+    /// <summary>
+    /// Gets the log size that starts a PBFT snapshot, unless the state is larger. It must be the same at every member and never change.
+    /// </summary>
     public long SnapshotBytes { get; init; } = Limits.SnapshotDueBytes;
 
-    /// <summary>PBFT: what the group was formed with.</summary>
+    /// <summary>Gets the rules that a PBFT group was formed with.</summary>
     public Signatures.GroupRules Rules { get; init; } = new();
 
-    /// <summary>ZAB: which election finds a leader, and how long a quorum's proposal must stay the best.</summary>
+    /// <summary>Gets the election algorithm of ZAB.</summary>
     public ElectionKind Election { get; init; } = ElectionKind.Fast;
     public long ElectionWaitMicros { get; init; } = new ElectionOptions().WaitMicros;
 }
 
-/// <summary>How the members of a group agree: everything that the host must know to serve the tree over it.</summary>
-/// <param name="Name">In settings, in the list that a directory was formed with, and on pages.</param>
-/// <param name="MakeCore">A fresh core for each start.</param>
-/// <param name="MakeCodec">The bytes of its messages.</param>
-/// <param name="CountsByRule">Its quorums are those of the configuration's rule; else majorities of equal votes.</param>
-/// <param name="EntriesAreVotes">What the journal must know of it (<see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/>).</param>
-/// <param name="Keyed">
-/// Its members sign what they say: it is formed from a keys file (<see cref="Signatures.KeyedGroup"/>) and needs the door of signatures.
-/// Its quorums are <see cref="QuorumKind.Byzantine"/>.
-/// </param>
+/// <summary>Describes a consensus protocol to the host that runs it.</summary>
+/// <param name="Name">The name in settings, in the bootstrap record and in status output.</param>
+/// <param name="MakeCore">Creates a new core at each start.</param>
+/// <param name="MakeCodec">Creates the codec for its messages.</param>
+/// <param name="CountsByRule">Whether quorums follow the configuration's rule instead of simple majorities.</param>
+/// <param name="EntriesAreVotes">See <see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/>.</param>
+/// <param name="Keyed">Whether members sign their messages. Such a group is formed from a keys file (<see cref="Signatures.KeyedGroup"/>)
+/// and uses <see cref="QuorumKind.Byzantine"/> quorums.</param>
 internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, Func<IProtocolCodec> MakeCodec, bool CountsByRule = false,
     bool EntriesAreVotes = false, bool Keyed = false)
 {
@@ -119,14 +120,14 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         }),
     ];
 
-    /// <summary>Those that keep ZooKeeper's tree, as a user says them.</summary>
+    /// <summary>Gets the names of the protocols that can replicate the ZooKeeper tree.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. s_all.Select(p => p(new AgreementOptions()).Name)];
 
-    /// <summary>Null when no protocol of this name keeps a tree.</summary>
+    /// <summary>Finds a protocol in <see cref="Names"/>, or returns <see langword="null"/>.</summary>
     public static GroupProtocol? Find(string name, AgreementOptions options) =>
         s_all.Select(p => p(options)).FirstOrDefault(p => p.Name == name);
 
-    /// <summary>For a group's partition. A root needs a protocol that decides by itself who leads.</summary>
+    /// <summary>Finds a protocol for a group's partition. This includes primary-backup, which cannot elect the leader of a root.</summary>
     public static GroupProtocol? FindForGroup(string name, AgreementOptions options) => name != GroupRow.PrimaryBackup ? Find(name, options)
         : new GroupProtocol(name, () => new PrimaryBackupCore(new PrimaryBackupOptions
         {
@@ -143,23 +144,23 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
 
     public static GroupProtocol Zab(ZabOptions options) => new("zab", () => new ZabCore(options), () => new ZabCodec(), CountsByRule: true);
 
-    /// <summary>Of a group of registers: it keeps no tree.</summary>
+    /// <summary>Creates the protocol of a register group.</summary>
     public static GroupProtocol CasPaxos(CasPaxosOptions options) =>
         new(Registers.RegisterMember.Protocol, () => new CasPaxosCore(options), () => new CasPaxosCodec());
 
-    /// <summary>Of a ring alone, which keeps nothing.</summary>
+    /// <summary>Creates the protocol of a standalone ring, which stores nothing.</summary>
     public static GroupProtocol Ring(TotemOptions options) => new("totem", () => new AgreedCore(options), () => new TotemCodec());
 
     public static GroupProtocol Totem(TotemOptions options) => new("totem", () => new TotemCore(options), () => new TotemCodec());
 
-    /// <summary>Bytes of an envelope beside its commands, signature and lengths included.</summary>
+    /// <summary>The overhead of an envelope, including its signature and length fields.</summary>
     public const int EnvelopeBytes = 256;
 
     public static GroupProtocol Pbft(PbftOptions options) => new("pbft", () => new PbftCore(options), () => new PbftCodec(), Keyed: true);
 
-    /// <summary>Members that a group needs to bear the loss of one, or a liar where some may lie.</summary>
+    /// <summary>Gets the number of members needed to tolerate one failure, or one Byzantine member in a keyed group.</summary>
     public int MembersForOne => Keyed ? Signatures.KeyedGroup.LeastMembers : 3;
 
-    /// <summary>Bytes of a journal's entry that are not the command's.</summary>
+    /// <summary>Gets the overhead of a journal entry beyond its command.</summary>
     public int ProofBytes => Keyed ? Limits.PbftProofBytes + EnvelopeBytes : 0;
 }

@@ -2,34 +2,34 @@ using Quorate.Runtime.Frontends;
 
 namespace Quorate.Runtime;
 
-/// <summary>Makes the state machine of a partition and the face in front of it.</summary>
+/// <summary>Creates the state machine of a partition and the frontend that serves its clients.</summary>
 internal interface IFaceFactory
 {
     IStateMachine CreateMachine();
 
     IFace CreateFace(IStateMachine machine, ISessions sessions, Member member);
 
-    /// <summary>The catalogue of groups in the root's state; null where there are none.</summary>
+    /// <summary>Gets the group catalog in the root's state, or <see langword="null"/> if groups are not supported.</summary>
     Groups.ICatalogue? CatalogueOf(IStateMachine machine) => null;
 
-    /// <summary>The groups that have no log; null where there are none.</summary>
+    /// <summary>Creates the host of gossip groups, or returns <see langword="null"/> if they are not supported.</summary>
     Groups.IGossipGroups? GossipOf(Member member, Groups.ICatalogue catalogue) => null;
 
-    /// <summary>The state machine of a group's partition.</summary>
+    /// <summary>Creates the state machine of a group's partition.</summary>
     IStateMachine CreatePartitionMachine() => throw new InvariantException("PartitionsNeedACatalogue", "this member has none");
 
-    /// <summary>The face of its clients, who come by <see cref="PartitionPort"/>.</summary>
+    /// <summary>Creates the frontend of a group's partition. Its clients connect through <see cref="PartitionPort"/>.</summary>
     IFace CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition) =>
         throw new InvariantException("PartitionsNeedACatalogue", "this member has none");
 
     /// <summary>
-    /// What was thrown in a partition of a group, and ends it at this member (<see cref="Bulkhead"/>). Worlds take it for a breach.
+    /// Reports an exception that closed a partition at this member (<see cref="Bulkhead"/>). Simulations treat it as a violation.
     /// </summary>
     void OnBroken(int partition, Exception broken)
     {
-        // In production the log has it.
+        // In production, the failure is only logged.
     }
 
-    /// <summary>What the others are told that this member can do (<see cref="Membership.MemberFeatures"/>).</summary>
+    /// <summary>Gets the features that this member announces (<see cref="Membership.MemberFeatures"/>).</summary>
     ulong Features => 0;
 }

@@ -7,116 +7,117 @@ using Quorate.Transport;
 namespace Quorate.Runtime;
 
 /// <summary>
-/// What kind of partition stands at a member's root, and what belongs to that kind alone: one with sessions and a face
-/// (<see cref="Sessions.SessionMember"/>), one of registers (<see cref="Registers.RegisterMember"/>), or a ring
-/// (<see cref="Rings.RingMember"/>). <see cref="Member"/> has what they share, and calls this in the order of a turn.
+/// The part of a member that depends on its root partition: sessions and a frontend (<see cref="Sessions.SessionMember"/>), registers
+/// (<see cref="Registers.RegisterMember"/>) or a ring (<see cref="Rings.RingMember"/>). <see cref="Member"/> holds everything that they
+/// share, and calls this interface during each turn.
 /// </summary>
 internal interface IMemberKind
 {
-    /// <summary>The root's replica; null before formation.</summary>
+    /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
     ReplicaHost? Host { get; }
 
-    /// <summary>What stands behind its core.</summary>
+    /// <summary>Gets the state that the root's core replicates.</summary>
     IReplicaState State { get; }
 
-    /// <summary>Clients are served.</summary>
+    /// <summary>Gets a value indicating whether clients are being served.</summary>
     bool Serving { get; }
 
     /// <summary>Gets a value indicating whether everything beside the root has caught up since the start.</summary>
     bool HasCaughtUp => true;
 
-    /// <summary>The members that count; none where that is not known.</summary>
+    /// <summary>Gets the current configuration, which is empty if it is unknown.</summary>
     ClusterConfiguration Configuration { get; }
 
-    /// <summary>The newest configuration that this member knows of, be it applied or not. Asked when there is a replica.</summary>
+    /// <summary>Gets the newest known configuration, even if it is not applied yet. It requires a replica.</summary>
     ClusterConfiguration Newest { get; }
 
-    /// <summary>The cluster id of members that know each other without being formed; 0: a list of members forms first.</summary>
+    /// <summary>Gets the fixed cluster id of members that need no bootstrap, or 0 if bootstrap is required.</summary>
     ulong UnformedCluster => 0;
 
-    /// <summary>Why no member can be started with these options; null when one can.</summary>
+    /// <summary>Returns why a member cannot start with these options, or <see langword="null"/> if it can.</summary>
     string? Refusal(MemberOptions options) => null;
 
     /// <summary>The newest configuration that the data directory of a formed member knows.</summary>
     ClusterConfiguration? Recorded(MemberStore store, FormedList? stored) => stored?.Configuration;
 
     /// <summary>
-    /// Store and mesh are open, and nobody is dialled yet. Throws <see cref="StorageRefusal"/> when this is no directory for such a member.
+    /// Initializes the kind after the store and mesh are open and before any peer is dialed. Throws <see cref="StorageRefusal"/> if the
+    /// data directory belongs to another kind of member.
     /// </summary>
-    /// <param name="now">When.</param>
-    /// <param name="member">Whose root it is.</param>
-    /// <param name="stored">The list that the directory was formed with; null when it was not.</param>
-    /// <param name="ownAddress">Where others dial this member.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="member">The member that owns this root.</param>
+    /// <param name="stored">The directory's bootstrap record, or <see langword="null"/> before bootstrap.</param>
+    /// <param name="ownAddress">The address at which peers dial this member.</param>
     void Open(Instant now, Member member, FormedList? stored, string ownAddress);
 
-    /// <summary>The members are known: the replica begins.</summary>
-    /// <param name="now">When.</param>
+    /// <summary>Starts the replica once the members are known.</summary>
+    /// <param name="now">The current time.</param>
     /// <param name="host">The replica.</param>
-    /// <param name="seed">Of what the core does by chance.</param>
-    /// <param name="formed">What stands at index 0.</param>
+    /// <param name="seed">The seed for the core's random choices.</param>
+    /// <param name="formed">The configuration at index 0.</param>
     void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed);
 
-    /// <summary>Opens the ports of clients. Returns what the other members are told of this one.</summary>
+    /// <summary>Opens the client ports, and returns the facts to announce to peers.</summary>
     PeerFact Listen(ulong life) => new(life, "", 0);
 
-    /// <summary>The start's last step.</summary>
+    /// <summary>Performs the last step of startup.</summary>
     void Start(Instant now)
     {
-        // Only some have more to begin.
+        // Most kinds have nothing more to start.
     }
 
-    /// <summary>Before anything is read in a turn. Called before formation, too.</summary>
+    /// <summary>Runs before any input is read in a turn, even before bootstrap.</summary>
     void BeginReading(Instant now)
     {
-        // Only clients can be served too long.
+        // Only kinds with clients have a lease to check.
     }
 
-    /// <summary>After everything was read.</summary>
+    /// <summary>Runs after all input of the turn has been read.</summary>
     void BeginTurn(Instant now)
     {
-        // Most begin with Pump.
+        // Most kinds do all their work when they are polled.
     }
 
-    /// <summary>The turn of the replica, and of what depends on it.</summary>
+    /// <summary>Polls the replica and everything that depends on it.</summary>
     void Pump(Instant now);
 
-    /// <summary>Clients whose time is over. Called before formation, too.</summary>
+    /// <summary>Handles client timeouts, even before bootstrap.</summary>
     void PumpClients(Instant now)
     {
-        // Most have none that are connected here.
+        // Most kinds have no client connections.
     }
 
-    /// <summary>Monotone micros of the next thing that the replica has to do, or what depends on it.</summary>
+    /// <summary>Gets the next deadline of the replica and its dependents, in monotonic microseconds.</summary>
     long NextWake => Host?.NextWake ?? Instant.Never;
 
     void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run);
 
     void OnLinkDown(Instant now, ReplicaId peer);
 
-    /// <summary>A peer has said what it is and can do.</summary>
+    /// <summary>Handles a peer's announcement of its facts.</summary>
     void OnFacts(ReplicaId peer, in PeerFact fact)
     {
-        // Most are told only what all members know.
+        // Most kinds do not depend on the features of peers.
     }
 
-    /// <summary>A frame that is not the member's own. False when it cannot be read.</summary>
+    /// <summary>Handles a frame that <see cref="Member"/> does not handle itself. Returns false if it is malformed.</summary>
     bool OnFrame(Instant now, in Sender from, FrameKind kind, ReadOnlySpan<byte> body);
 
-    /// <summary>A partition to which others send bodies; null: this member has none of that number.</summary>
+    /// <summary>Finds the partition that receives a snapshot, or returns <see langword="null"/> if this member does not hold it.</summary>
     Partition? PartitionOf(int number) => null;
 
-    /// <summary>Whether a peer may come with this directory (<see cref="IMeshHandler.Admits"/>).</summary>
+    /// <summary>Determines whether a peer may connect with this directory (<see cref="IMeshHandler.Admits"/>).</summary>
     bool Admits(ReplicaId peer, ulong directory) => true;
 
-    /// <summary>Begins to hand over what this member leads.</summary>
+    /// <summary>Starts to transfer this member's leaderships.</summary>
     void Retire(Instant now)
     {
-        // Only some lead.
+        // Leaderless kinds have nothing to transfer.
     }
 
-    /// <summary>Nobody needs this member any more.</summary>
+    /// <summary>Gets a value indicating whether the member can stop without waiting for a transfer.</summary>
     bool Retired => true;
 
-    /// <summary>The member stops: whoever waits for an answer hears that none comes. May be called again.</summary>
+    /// <summary>Fails all pending requests because the member is stopping. It may be called repeatedly.</summary>
     void Stop();
 }

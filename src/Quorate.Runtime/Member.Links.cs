@@ -5,15 +5,15 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime;
 
-/// <summary>What the member hears of its mesh, and whose it is.</summary>
+/// <summary>Dispatches the events and frames of the mesh.</summary>
 internal sealed partial class Member : IMeshHandler
 {
-    private readonly Partition?[] _receiving = new Partition?[256]; // whose the body is that comes from there
+    private readonly Partition?[] _receiving = new Partition?[256]; // by sender: the partition whose snapshot is arriving
 
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link)
     {
         _linked!.Set(peer, directory, run);
-        _facts?.OnLinkUp(peer); // first: what it says of its directory decides who believes the rest
+        _facts?.OnLinkUp(peer); // first, because its directory facts decide whether the rest is trusted
         _formation?.OnLinkUp(peer, directory);
         _kind.OnLinkUp(_now, peer, directory, run);
     }

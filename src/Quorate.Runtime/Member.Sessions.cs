@@ -5,7 +5,7 @@ using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime;
 
-/// <summary>What a member has whose root keeps sessions: all but those of register groups and of rings.</summary>
+/// <summary>The services of a member whose root has sessions. Register groups and rings do not have them.</summary>
 internal sealed partial class Member
 {
     private RulesWatch? _rules;
@@ -17,13 +17,13 @@ internal sealed partial class Member
     public IFace Face => Root.Partition.Face;
     public Membership.Membership Membership => Root.Partition.Membership;
 
-    /// <summary>The partitions of groups that this member holds; null where groups cannot be.</summary>
+    /// <summary>Gets the host of this member's group partitions, or <see langword="null"/> if groups are not supported.</summary>
     public Groups.GroupHost? Groups => Root.Groups;
 
     /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
     public Fencing.FenceLookups? Fences => Root.Fences;
 
-    /// <summary>How much the other members have to do, and their room on disk.</summary>
+    /// <summary>Gets the load and disk space that members have reported.</summary>
     public PeerLoads Loads => Root.Loads;
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
@@ -32,20 +32,20 @@ internal sealed partial class Member
     /// <summary>Gets the readiness of this member and its view of the cluster's redundancy.</summary>
     public Health.HealthMonitor Health => _health ??= new Health.HealthMonitor(this);
 
-    /// <summary>Whose disk is full.</summary>
+    /// <summary>Gets the monitor that tracks which members have full disks.</summary>
     public RoomWatch Room => Root.Room;
 
-    /// <summary>What the others are told of this member's work, about once a second.</summary>
+    /// <summary>Sends this member's load to its peers. It is called about once per second.</summary>
     public void Measured(in MeasuredLoad load)
     {
         Loads.Tell(load);
         Peers?.Carry(load.BusyPercent);
     }
 
-    /// <summary>Who is there, as far as this member knows: a hint. Null: it does not watch.</summary>
+    /// <summary>Gets the failure detector, or <see langword="null"/> if it is disabled. Its results are only hints.</summary>
     public PeerWatch? Peers => Root.Peers;
 
-    /// <summary>Messages between clients. Null: it passes none on.</summary>
+    /// <summary>Gets the router of client messages, or <see langword="null"/> if it is disabled.</summary>
     public Messages.Messenger? Messages => Root.Messages;
 
     /// <summary>
@@ -56,11 +56,12 @@ internal sealed partial class Member
     /// <summary>Where clients connect, with the port that was bound.</summary>
     public string ClientAddress => Root.ClientAddress;
 
-    /// <summary>The same of the port that encrypts.</summary>
+    /// <summary>Gets the bound address of the TLS client port.</summary>
     public string SecureClientAddress => Root.SecureClientAddress;
 
     /// <summary>
-    /// An operator's word. Who holds replicas of groups is drained before it is removed, and the answer says how far that is.
+    /// Performs an operator's membership change. A member that holds group replicas is drained before it is removed, and the answer reports
+    /// the progress.
     /// </summary>
     public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
@@ -70,8 +71,8 @@ internal sealed partial class Member
     }
 
     /// <summary>
-    /// This member's approval of a change of the voters, in a group with keys (pbft.md §17 H7): <paramref name="with"/> in the place of
-    /// whoever has its id, or the group without one. The answer: whether it counts, and what came of it.
+    /// Approves a change of voters in a keyed group (pbft.md §17 H7). The change adds or replaces <paramref name="with"/>, or removes
+    /// <paramref name="without"/>. The answer tells whether the approval counts, and describes the outcome.
     /// </summary>
     public void Approve(ConfiguredMember? with, ReplicaId without, Action<bool, string> answer)
     {
@@ -80,7 +81,8 @@ internal sealed partial class Member
     }
 
     /// <summary>
-    /// The group and whoever has voted in it since, for one that joins: what its keys file has to say. Null in groups without keys.
+    /// Describes a keyed group and its later electorates for the keys file of a joining member. Returns <see langword="null"/> for other
+    /// groups.
     /// </summary>
     public Signatures.KeyedGroup? DescribeGroup() => (Host as CertifiedHost)?.Describe();
 }

@@ -10,14 +10,13 @@ using Quorate.Transport;
 namespace Quorate.Runtime;
 
 /// <summary>
-/// One member, whole, behind the five doors. It has the mesh, the store, formation, what members tell each other, and the order of a turn;
-/// its kind (<see cref="IMemberKind"/>) has the partition at its root.
-/// It has no thread of its own: in production the main loop pumps it, in simulation a seeded scheduler pumps the very same object.
-/// This part: its life and its turn. Others: .Links (what the mesh hears), .Sessions (what only members with clients have).
+/// One cluster member. It owns the mesh, the store, bootstrap and the order of work in a turn; <see cref="IMemberKind"/> supplies the root
+/// partition. A member has no thread and reaches the outside only through I/O interfaces: the event loop polls it in production, and a
+/// seeded scheduler polls the same object in simulation.
 /// </summary>
 internal sealed partial class Member : IFormationStore, IDisposable
 {
-    /// <summary>What stays in memory of the log when a recorder copies the member.</summary>
+    /// <summary>The bytes of log that stay cached when the flight recorder captures the member.</summary>
     private const long LightBytes = 4 * 1024 * 1024;
 
     private readonly MemberOptions _options;
@@ -26,7 +25,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     private Mesh? _mesh;
     private PeerRuns? _linked;
 
-    // Null in a member that needs no formation: it has no past either that others could remember.
+    // These are null in a member that needs no bootstrap, because it keeps no history either.
     private Bootstrap.Formation? _formation;
     private PeerFacts? _facts;
     private CopyWatch? _copies;
@@ -40,7 +39,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
         (_options, Disk, Network, Seed, Notes, _kind) = (options, disk, network, seed, notes, kind);
     }
 
-    /// <summary>One that serves clients.</summary>
+    /// <summary>Creates a member that serves clients.</summary>
     public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, INotes notes, IFaceFactory faces)
         : this(options, disk, network, seed, notes, new SessionMember(faces))
     {
@@ -54,23 +53,23 @@ internal sealed partial class Member : IFormationStore, IDisposable
     public MemberStore Store => _store!;
     public Mesh Mesh => _mesh!;
 
-    /// <summary>With which directory and run of each peer it is linked.</summary>
+    /// <summary>Gets the directory and run of each linked peer.</summary>
     public PeerRuns Linked => _linked!;
 
-    /// <summary>What the other members say of themselves.</summary>
+    /// <summary>Gets the facts that peers have announced.</summary>
     public PeerFacts Facts => _facts!;
 
-    /// <summary>Whose data directory is an older copy.</summary>
+    /// <summary>Gets the detector of data directories that were restored from an older copy.</summary>
     public CopyWatch Copies => _copies!;
 
-    /// <summary>The replica of the root. Null before formation.</summary>
+    /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
     public ReplicaHost? Host => _kind.Host;
 
     public Standing Standing => Host?.Standing ?? default;
     public ulong ClusterId => Formed ? Store.Identity.ClusterId : 0;
     public bool Formed => _formation is null ? _kind.UnformedCluster != 0 : _formation.Formed is not null;
 
-    /// <summary>Its clients are served.</summary>
+    /// <summary>Gets a value indicating whether the member is serving clients.</summary>
     public bool Serving => !_closing && Formed && _kind.Serving;
 
     /// <summary>Gets a value indicating whether the member has caught up since it started (partitions.md §9.3).</summary>
@@ -85,8 +84,8 @@ internal sealed partial class Member : IFormationStore, IDisposable
     public DiskException? Failed => _unsaved ?? _store?.Failed;
 
     /// <summary>
-    /// Opens the store, listens, and begins. Throws StorageRefusal, DiskException or NetworkException with one clear line; nothing was
-    /// served then.
+    /// Opens the store, starts listening and starts the member. If it throws StorageRefusal, DiskException or NetworkException, no client
+    /// has been served.
     /// </summary>
     public void Start(Instant now)
     {
@@ -136,8 +135,8 @@ internal sealed partial class Member : IFormationStore, IDisposable
     }
 
     /// <summary>
-    /// Before the doors give this turn's first byte: after a gap every link is pinged, and what comes before the answer is old (DESIGN §3,
-    /// Time).
+    /// Starts a turn, before any input is read. After a pause, every link is pinged, and input that arrives before the reply counts as
+    /// stale (DESIGN §3, Time).
     /// </summary>
     public void BeginTurn(Instant now)
     {
@@ -148,7 +147,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
         if (!_closing) _kind.BeginReading(now);
     }
 
-    /// <summary>One turn, after the doors gave their bytes. Returns the monotone micros of the next thing to do.</summary>
+    /// <summary>Runs one turn after the input has been read. Returns the next deadline in monotonic microseconds.</summary>
     public long Pump(Instant now)
     {
         _now = now;
@@ -158,7 +157,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
             return _store.NextWake;
         }
         if (_unsaved is null) _formation?.Pump(now);
-        if (_unsaved is not null) return Instant.Never; // whoever pumps sees that it Failed
+        if (_unsaved is not null) return Instant.Never; // the caller checks Failed
         BeginWhenFormed();
         if (Host is not { } host) _store!.Pump(now);
         else
@@ -170,7 +169,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
             _memory?.Pump(now);
         }
         _kind.PumpClients(now);
-        _mesh!.Pump(now); // last: chunks of bodies stand behind the turn's urgent frames
+        _mesh!.Pump(now); // last, so that snapshot chunks follow the turn's urgent frames
         return _wakeAsked = NextWake;
     }
 
@@ -186,7 +185,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
         }
     }
 
-    /// <summary>Begins to stop: leadership is handed over when this member has it. Go on pumping until <see cref="Retired"/>.</summary>
+    /// <summary>Starts a graceful stop by transferring leadership. Keep polling until <see cref="Retired"/> is true.</summary>
     public void Retire()
     {
         if (_stopping) return;
@@ -194,12 +193,12 @@ internal sealed partial class Member : IFormationStore, IDisposable
         _kind.Retire(_now);
     }
 
-    /// <summary>Nothing of this member is needed any more: it does not lead, or nobody else could.</summary>
+    /// <summary>Gets a value indicating whether the member no longer leads, or no other member could take over.</summary>
     public bool Retired => _stopping && _kind.Retired;
 
     /// <summary>
-    /// Whoever waits is told so; what was gathered goes to the disk, and the empty batch behind it (storage.md §1.6). Go on pumping until
-    /// <see cref="Closed"/>.
+    /// Fails pending requests, and writes the open batch followed by an empty one (storage.md §1.6). Keep polling until
+    /// <see cref="Closed"/> is true.
     /// </summary>
     public void BeginClose()
     {
@@ -211,7 +210,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
 
     public bool Closed => _closing && _store!.IsClosed;
 
-    /// <summary>Lets everybody and the files go; a clean stop calls <see cref="BeginClose"/> before.</summary>
+    /// <summary>Disconnects all clients and closes the files. A clean stop calls <see cref="BeginClose"/> first.</summary>
     public void Dispose()
     {
         _kind.Stop();
@@ -220,8 +219,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     }
 
     /// <summary>
-    /// Lets go what can be read again from the disk, but for what members that keep up still want: before a recorder copies all that a
-    /// member is.
+    /// Drops cached log entries, except those that current followers still need, before the flight recorder captures the member.
     /// </summary>
     internal void Lighten() => _store?.Journal.Lighten(LightBytes);
 

@@ -5,12 +5,12 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime;
 
-/// <summary>Everything that a member is told at its start.</summary>
+/// <summary>The settings that a member starts with.</summary>
 internal sealed class MemberOptions
 {
     public required ReplicaId Self { get; init; }
 
-    /// <summary>Every member with its mesh address, this one too. After formation it only says where to dial.</summary>
+    /// <summary>Gets the peer address of every member, including this one. After bootstrap, the list is used only for dialing.</summary>
     public required IReadOnlyList<(ReplicaId Id, string Address)> Members { get; init; }
 
     /// <summary>Where the mesh listens; null when this member is alone.</summary>
@@ -19,43 +19,43 @@ internal sealed class MemberOptions
     /// <summary>Where clients connect; null for none.</summary>
     public string? ClientAddress { get; init; }
 
-    /// <summary>A second client port behind doors of its own, which encrypt; null for none.</summary>
+    /// <summary>Gets the address and network of the TLS client port, or <see langword="null"/> if there is none.</summary>
     public (string Address, INetwork Doors)? SecureClients { get; init; }
 
-    /// <summary>The doors of the members' links where those are encrypted; null: the network's own.</summary>
+    /// <summary>Gets the network for encrypted peer links, or <see langword="null"/> to use the default network.</summary>
     public INetwork? Peers { get; init; }
 
-    /// <summary>Where operators ask this member, told to the others; empty: nowhere.</summary>
+    /// <summary>Gets the HTTP address that is announced to peers, or an empty string.</summary>
     public string HttpAddress { get; init; } = "";
 
     public string ClusterName { get; init; } = "quorate";
 
     /// <summary>
-    /// Form when a majority of the listed members is there. It risks a second cluster of the rest, should they ever form without this one.
+    /// Gets a value indicating whether a majority of the listed members is enough to bootstrap. This risks a second cluster if the
+    /// remaining members ever bootstrap without this one.
     /// </summary>
     public bool FormWithQuorum { get; init; }
 
     public required StorageOptions Storage { get; init; }
 
-    /// <summary>How a group that is formed now counts its votes; afterwards the recorded configuration says it.</summary>
+    /// <summary>Gets the quorum rule for bootstrap. Afterwards, the recorded configuration determines it.</summary>
     public Bootstrap.QuorumChoice Quorums { get; init; } = Bootstrap.QuorumChoice.Majority;
 
     /// <summary>
-    /// The group as its keys file says it; null for one whose members believe their links. It is formed by that alone.
+    /// Gets the group that the keys file describes, or <see langword="null"/> if members trust their links. The file alone determines the
+    /// bootstrap.
     /// </summary>
     public Signatures.KeyedGroup? Group { get; init; }
 
-    /// <summary>The door of signatures, for a group with keys.</summary>
+    /// <summary>Gets the signature service of a keyed group.</summary>
     public Signatures.ISignatures? Signatures { get; init; }
 
-    /// <summary>
-    /// The door of its link keys; null: links are believed, as in groups without keys and in worlds that have no strangers.
-    /// </summary>
+    /// <summary>Gets the keys that authenticate links, or <see langword="null"/> if links are trusted.</summary>
     public ILinkKeys? Links { get; init; }
 
     public GroupProtocol Protocol { get; init; } = GroupProtocol.Raft(new RaftOptions());
 
-    /// <summary>What the protocols of groups are told.</summary>
+    /// <summary>Gets the consensus settings for the partitions of groups.</summary>
     public AgreementOptions Agreement { get; init; } = new();
 
     public SessionOptions Sessions { get; init; } = new();
@@ -65,20 +65,18 @@ internal sealed class MemberOptions
     /// <summary>The hash of the password with which its HTTP side logs in at other members; empty without users (access.md §4).</summary>
     public string HttpLogin { get; init; } = "";
 
-    /// <summary>What its operator says of it: its zone, its rack, and whatever groups may ask for.</summary>
+    /// <summary>Gets the member's labels, such as its zone and rack, which groups use for placement.</summary>
     public IReadOnlyList<Wire.Label> Labels { get; init; } = [];
 
-    /// <summary>
-    /// The version of its software, told to everybody who wants to know who is there; empty: it neither watches nor tells.
-    /// </summary>
+    /// <summary>Gets the software version that the failure detector announces. An empty string disables the detector.</summary>
     public string Release { get; init; } = "";
 
-    /// <summary>Groups that are to exist.</summary>
+    /// <summary>Gets the groups to create if they are missing.</summary>
     public IReadOnlyList<Groups.WantedGroup> Groups { get; init; } = [];
 
-    /// <summary>Check every local promise after every step (simulation and debug builds).</summary>
+    /// <summary>Gets a value indicating whether invariants are checked after every step, as in simulation and debug builds.</summary>
     public bool CheckInvariants { get; init; }
 
-    /// <summary>Where the list of this member's settings has it; empty when it was started without one.</summary>
+    /// <summary>Gets this member's address in <see cref="Members"/>, or an empty string if it is not listed.</summary>
     public string ListedAddress => Members.FirstOrDefault(m => m.Id == Self).Address ?? "";
 }

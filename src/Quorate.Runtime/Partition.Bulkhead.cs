@@ -2,24 +2,24 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime;
 
-/// <summary>What came of a snapshot's body.</summary>
-/// <param name="from">Whose it is.</param>
-/// <param name="bytes">Its header, or the next bytes.</param>
+/// <summary>The header or a chunk of an incoming snapshot.</summary>
+/// <param name="from">The sender.</param>
+/// <param name="bytes">The header, or the next bytes.</param>
 internal readonly ref struct BodyPart(Sender from, ReadOnlySpan<byte> bytes)
 {
     public Sender From { get; } = from;
     public ReadOnlySpan<byte> Bytes { get; } = bytes;
     public Instant Now { get; init; }
 
-    /// <summary>Of the whole body.</summary>
+    /// <summary>Gets the total length of the snapshot.</summary>
     public long Length { get; init; }
 }
 
-/// <summary>A frame of another member, for one partition.</summary>
-/// <param name="now">When it is read.</param>
-/// <param name="from">Whose it is.</param>
-/// <param name="kind">What it would be in the root.</param>
-/// <param name="body">Behind the partition's number.</param>
+/// <summary>A frame from another member that is addressed to one partition.</summary>
+/// <param name="now">The time at which it was read.</param>
+/// <param name="from">The sender.</param>
+/// <param name="kind">The kind that the frame would have in the root.</param>
+/// <param name="body">The bytes after the partition number.</param>
 internal readonly ref struct PeerFrame(Instant now, Sender from, FrameKind kind, ReadOnlySpan<byte> body)
 {
     public Instant Now { get; } = now;
@@ -28,16 +28,16 @@ internal readonly ref struct PeerFrame(Instant now, Sender from, FrameKind kind,
     public ReadOnlySpan<byte> Body { get; } = body;
 }
 
-/// <summary>How others call what is in a partition, so that its failures stay in it.</summary>
+/// <summary>Runs calls into the partition inside its bulkhead.</summary>
 internal sealed partial class Partition
 {
-    /// <summary>Null for the root, whose failures end the member.</summary>
+    /// <summary>Gets the bulkhead, or <see langword="null"/> for the root, whose failures stop the member.</summary>
     public Bulkhead? Bulkhead { get; init; }
 
-    /// <summary>What broke in it; null: nothing.</summary>
+    /// <summary>Gets the failure that closed the partition, or <see langword="null"/>.</summary>
     public string? Broken => Bulkhead?.Broken;
 
-    /// <summary>Asks it for something. A partition that is broken is not asked, and gives <paramref name="otherwise"/>.</summary>
+    /// <summary>Runs a function inside the bulkhead. Returns <paramref name="otherwise"/> if the partition has failed.</summary>
     public TResult Within<T, TResult>(T with, Func<Partition, T, TResult> act, TResult otherwise) where T : allows ref struct
     {
         if (Broken is not null) return otherwise;
@@ -47,11 +47,11 @@ internal sealed partial class Partition
         }
         catch (Exception broken) when (Bulkhead?.Holds(broken) == true)
         {
-            return otherwise; // whoever pumps all partitions closes it
+            return otherwise; // the group host closes the partition
         }
     }
 
-    /// <summary>Has it do something. A partition that is broken does nothing.</summary>
+    /// <summary>Runs an action inside the bulkhead, unless the partition has failed.</summary>
     public void Within<T>(T with, Action<Partition, T> act) => Within((With: with, Act: act), static (partition, call) =>
     {
         call.Act(partition, call.With);

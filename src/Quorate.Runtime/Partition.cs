@@ -6,21 +6,21 @@ using Quorate.Transport;
 namespace Quorate.Runtime;
 
 /// <summary>
-/// One replicated log at one member: its replica, the sessions of its clients, and their face. A member has the root, which is partition 0,
-/// and those of its groups. Pumped; whoever owns it does what all partitions of a member share.
+/// One replicated log at one member, with its replica, its client sessions and their frontend. A member holds the root, which is partition
+/// 0, and partitions of groups. The owner polls each partition and does the work that they share.
 /// </summary>
 internal sealed partial class Partition(int number, SessionHost sessions, IFace face, Membership.Membership membership, PeerRuns linked)
 {
     /// <summary>
-    /// All partitions that a member leads have their time at the lines of one grid, so that their heartbeats leave in one packet
-    /// (partitions.md §2). 0: each has its own.
+    /// Gets the interval to which the timers of all led partitions are aligned, so that their heartbeats share one packet (partitions.md
+    /// §2). Zero disables the alignment.
     /// </summary>
     public long GridMicros { get; init; }
 
-    /// <summary>Its leader may leave every other line of the grid out while nobody has a session there.</summary>
+    /// <summary>Gets a value indicating whether the leader may skip every second heartbeat while there are no sessions.</summary>
     public bool MayRest { get; init; }
 
-    /// <summary>So long a new leader does not rest.</summary>
+    /// <summary>How long a new leader keeps the full heartbeat rate.</summary>
     private const long SettleMicros = 1_000_000;
 
     private long _due, _wake, _pumpedAt;
@@ -37,10 +37,11 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
 
     public Standing Standing => Host?.Standing ?? default;
 
-    /// <param name="now">When.</param>
-    /// <param name="host">Its replica.</param>
-    /// <param name="seed">Of what the core does by chance.</param>
-    /// <param name="formed">What stands at index 0.</param>
+    /// <summary>Starts the replica.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="host">The replica.</param>
+    /// <param name="seed">The seed for the core's random choices.</param>
+    /// <param name="formed">The configuration at index 0.</param>
     public void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {
         membership.Host = Host = host;
@@ -49,8 +50,8 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     }
 
     /// <summary>
-    /// Before a client is read: who slept past its permission to serve hangs up first (sessions.md §6.2). True: something is to be sent at
-    /// once.
+    /// Disconnects the clients if the permission to serve has expired, before any request is read (sessions.md §6.2). Returns true if
+    /// output must be sent immediately.
     /// </summary>
     public bool BeginReading(Instant now)
     {
@@ -65,7 +66,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
         if (Host is not null) sessions.BeginTurn(now, Host.Standing);
     }
 
-    /// <summary>Its directory is known to be no older copy.</summary>
+    /// <summary>Starts the core, because the data directory is known not to be stale.</summary>
     public void LetGo(Instant now)
     {
         if (Host is not { Held: true }) return;
@@ -75,23 +76,23 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     }
 
     /// <summary>
-    /// Something happened to it since its last turn: a link or a frame of another member, a client's request, a word or a question to its
-    /// replica, or what the disk has done for that. The root and all others ask here alone whether they need a turn.
+    /// Gets a value indicating whether a link event, frame, client request, host message or disk completion has occurred since the last
+    /// turn. This is the only place that decides it, for the root and for all other partitions.
     /// </summary>
     private bool IsCalled => _isCalled || sessions.IsCalled || Host!.IsCalled;
 
-    /// <summary>Something happened to it, or its time has come: a turn costs what the partitions cost that have something to do.</summary>
-    /// <param name="now">When.</param>
-    /// <param name="pauseMicros">
-    /// So long it rests between two turns. Where many partitions are busy, each so has more to do at once: a batch costs much, and an entry
-    /// in it little.
-    /// </param>
+    /// <summary>
+    /// Determines whether the partition has work or a deadline. Idle partitions therefore add nothing to the cost of a turn.
+    /// </summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="pauseMicros">The minimum time between two turns. With many busy partitions, it makes batches larger and so cheaper per
+    /// entry.</param>
     public bool IsDue(Instant now, long pauseMicros) =>
         now.Micros - _pumpedAt >= pauseMicros && (IsCalled || now.Micros >= _due);
 
     public long NextWake(long pauseMicros) => IsCalled ? _pumpedAt + pauseMicros : Math.Min(_wake, face.NextWake);
 
-    /// <summary>Its face has something to do: its partition had a turn, or its own time has come.</summary>
+    /// <summary>Determines whether the frontend must be polled, because the partition had a turn or a frontend deadline is due.</summary>
     public bool FaceIsDue(Instant now) => _pumpedAt == now.Micros || face.NextWake <= now.Micros;
 
     public void Pump(Instant now)
@@ -111,7 +112,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     }
 
     /// <summary>
-    /// No client would be hung up for a proof that comes later (partitions.md §2). Three heartbeats still fit into an election time-out.
+    /// Determines whether a later proof would disconnect no client (partitions.md §2). Three heartbeats still fit into an election timeout.
     /// </summary>
     private bool Rests(Instant now)
     {
@@ -120,9 +121,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
         return MayRest && isUnused && IsSettled && now.Micros - sessions.LeadsSince > SettleMicros;
     }
 
-    /// <summary>
-    /// When the root has a turn that it wants at this time: at the line of the grid that follows within half of it, or at once.
-    /// </summary>
+    /// <summary>Rounds a deadline of the root up to the next grid line, if that is at most half an interval away.</summary>
     internal static long NearLine(long wanted, long grid)
     {
         if (grid == 0 || wanted == Instant.Never) return wanted;
@@ -131,12 +130,12 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     }
 
     /// <summary>
-    /// When a group's partition that wants a turn at this time has one, and when its member wakes for that at the latest: half a grid
-    /// later, for until then it mostly was awake for something else.
+    /// Aligns a deadline of a group's partition to the grid. The member wakes half an interval later at the latest, because it usually
+    /// wakes earlier for other work.
     /// </summary>
     internal static (long Due, long Wake) OnGrid(long now, long wanted, long grid, bool leads, bool rests = false)
     {
-        // Who follows and wants it soon stands for election: on a grid all would stand at once, and nobody win.
+        // A follower's near deadline is its election timeout. Aligning it would make all followers campaign at once and split the vote.
         if (wanted <= now || wanted == Instant.Never || (!leads && wanted - now < grid / 2)) return (wanted, wanted);
         long step = rests ? 2 * grid : grid, line = (wanted + step - 1) / step * step;
         return (line, line + grid / 2);
@@ -177,10 +176,10 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
         LinkChanged(now, peer);
     }
 
-    /// <summary>The sender as this partition counts it: with its directory at this storage level.</summary>
+    /// <summary>Returns the sender with its directory id at this partition's storage level.</summary>
     public Sender Named(in Sender sender) => linked.Named(sender);
 
-    /// <summary>False when it cannot be read.</summary>
+    /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, in Sender sender, FrameKind kind, ReadOnlySpan<byte> body)
     {
         if (Host is null) return true;
@@ -198,13 +197,13 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     }
 
     /// <summary>
-    /// It leads, and nothing waits: to such a partition most frames say that its heartbeat was heard, for which it needs no turn.
+    /// Gets a value indicating whether this is an idle leader. Most frames then only acknowledge a heartbeat and need no turn.
     /// </summary>
     private bool IsSettled => sessions.IsSettled && Host is { Standing.Role: Role.Leader, Waits: false };
 
     /// <summary>
-    /// What was reported to the leader may be lost with the link: the core hears of it before the next frame of the same turn makes an
-    /// acknowledgement that claims it (sessions.md §6.1, decision 0005).
+    /// Tells the core that reports to the leader may have been lost with the link, before another frame in this turn causes an
+    /// acknowledgment that claims them (sessions.md §6.1, decision 0005).
     /// </summary>
     private void LinkChanged(Instant now, ReplicaId peer)
     {

@@ -4,7 +4,7 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime;
 
-/// <summary>With which directory and run of each peer this member is linked.</summary>
+/// <summary>Tracks the directory id and run number of each linked peer, and derives its directory ids at each storage level.</summary>
 internal sealed class PeerRuns
 {
     private readonly Mesh _mesh;
@@ -22,15 +22,15 @@ internal sealed class PeerRuns
 
     private PeerRuns(PeerRuns own, StorageLevel level) => (_mesh, _runs, _level) = (own._mesh, own._runs, level);
 
-    /// <summary>The same links, with the directories that the members have at level mapped; null: these are not the members' own.</summary>
+    /// <summary>Gets the view for storage level mapped. It is <see langword="null"/> in a derived view.</summary>
     public PeerRuns? Mapped { get; }
 
-    /// <summary>The same, with those that they have in memory.</summary>
+    /// <summary>Gets the view for storage level memory. It is <see langword="null"/> in a derived view.</summary>
     public PeerRuns? InMemory { get; }
 
     public void Set(ReplicaId peer, ulong directory, ulong run) => _runs[peer.Value] = (directory, run);
 
-    /// <summary>Of the last link; 0: there was none.</summary>
+    /// <summary>Gets a peer's directory id from its latest link, or 0 if it was never linked.</summary>
     public ulong DirectoryOf(ReplicaId peer) => StoreOf(peer) + IncarnationOf(peer);
 
     /// <summary>Creates a view of the same links that tracks the incarnations of one partition's replicas (partitions.md §4.3).</summary>
@@ -53,7 +53,7 @@ internal sealed class PeerRuns
     private ulong StoreOf(ReplicaId peer) =>
         _runs[peer.Value] is { Directory: not 0 } known ? NameOf(known.Directory, known.Run) : 0;
 
-    /// <summary>The id of what a member keeps at this level, while its own directory is in this run.</summary>
+    /// <summary>Derives the directory id at this storage level from a member's own directory id and run.</summary>
     public ulong NameOf(ulong directory, ulong run) => _level switch
     {
         StorageLevel.Memory => DirectoryIds.InMemory(directory, run),
@@ -74,7 +74,7 @@ internal sealed class PeerRuns
         }
     }
 
-    /// <summary>Tells a core of the links that came up before it was there. False: it is not there yet.</summary>
+    /// <summary>Notifies a core of the links that came up before it started. Returns false if it has not started yet.</summary>
     public bool TellWhenBegun(Instant now, ReplicaHost host)
     {
         if (!host.Begun) return false;

@@ -2,16 +2,19 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Bootstrap;
 
-/// <summary>What formation keeps in the identity file: the list with everybody's directory and how they are counted, and the protocol that it was formed with. An offer until it is formed.</summary>
-/// <param name="Number">Of the offer.</param>
-/// <param name="Configuration">Who, and how they are counted.</param>
-/// <param name="Protocol">How they agree.</param>
-/// <param name="Rules">What else they were formed with (<see cref="Signatures.GroupRules"/>), a line each; mostly nothing.</param>
+/// <summary>
+/// The bootstrap record in the identity file: the initial members with their directory ids, the quorum rule and the protocol. Until
+/// bootstrap completes, it is only an offer.
+/// </summary>
+/// <param name="Number">The number of the offer.</param>
+/// <param name="Configuration">The members and their quorum rule.</param>
+/// <param name="Protocol">The consensus protocol.</param>
+/// <param name="Rules">The <see cref="Signatures.GroupRules"/>, one per line; usually empty.</param>
 internal sealed record FormedList(long Number, ClusterConfiguration Configuration, string Protocol = FormedList.Raft, string Rules = "")
 {
     public ConfiguredMember[] Members => Configuration.Members;
 
-    /// <summary>Its lists name no protocol: they are those of format 1, from before there was another one.</summary>
+    /// <summary>The default protocol. Its records use format 1, which predates the other protocols and names none.</summary>
     public const string Raft = "raft";
 
     private const byte Unnamed = 1, Named = 2, Ruled = 3;
@@ -27,7 +30,7 @@ internal sealed record FormedList(long Number, ClusterConfiguration Configuratio
         return w.Written.ToArray();
     }
 
-    /// <summary>Null when the bytes are no list.</summary>
+    /// <summary>Decodes a record, or returns <see langword="null"/> if the bytes are malformed.</summary>
     public static FormedList? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
@@ -39,7 +42,10 @@ internal sealed record FormedList(long Number, ClusterConfiguration Configuratio
         return r.Ok && configuration is not null ? new FormedList(number, configuration, protocol, rules) : null;
     }
 
-    /// <summary>The cluster's id: the hash of the list with its directories, so that a cluster formed a second time is another one (storage.md §6.2). Never 0.</summary>
+    /// <summary>
+    /// Gets the cluster id, which is never 0. It hashes the record including the directory ids, so a second bootstrap yields another
+    /// cluster (storage.md §6.2).
+    /// </summary>
     public ulong ClusterId
     {
         get
@@ -50,7 +56,7 @@ internal sealed record FormedList(long Number, ClusterConfiguration Configuratio
         }
     }
 
-    /// <summary>Why a directory that holds this list cannot be served by another protocol; null when it is its own.</summary>
+    /// <summary>Returns an error message if the record belongs to another protocol, or <see langword="null"/>.</summary>
     public string? Refusal(string protocol) => Protocol == protocol ? null : "this data directory belongs to a cluster that was formed "
         + $"with the protocol {Protocol}, so it cannot be served with {protocol}. Start the member with --protocol {Protocol}, or use a "
         + "different --data directory";
@@ -58,16 +64,20 @@ internal sealed record FormedList(long Number, ClusterConfiguration Configuratio
     public bool Names(ReplicaId id, ulong directory) => Members.Any(m => m.Id == id && m.Directory == directory);
 }
 
-/// <summary>Where formation keeps what it promised: synced before it returns (at level memory: held).</summary>
+/// <summary>Stores the bootstrap record. A save is synced before it returns, except at storage level memory.</summary>
 internal interface IFormationStore
 {
-    /// <summary>False when the disk said no: the member stops with this turn, and nothing may follow from what was to be saved (storage.md §2.5, §6.1).</summary>
+    /// <summary>
+    /// Saves the record. Returns false if the write failed; the member then stops, and the caller must not act on the record (storage.md
+    /// §2.5, §6.1).
+    /// </summary>
     bool Save(ulong clusterId, ReadOnlySpan<byte> list, bool formed);
 }
 
 /// <summary>
-/// First formation (storage.md §6.2): members compare hash(name, list); the lowest id proposes the list with all directories; every listed member syncs it; formed, for ever, is who knows that all did.
-/// A synced list is an offer: a later one of the lowest id replaces it, and nobody votes on it. A formed member answers an unformed one with its own list, which that one adopts.
+/// Forms a new cluster (storage.md §6.2). Members compare a hash of the cluster name and member list, the lowest id offers the list with
+/// all directory ids, and every listed member syncs it. A member is permanently formed once it knows that all have done so. Until then, no
+/// member votes, and a later offer may replace the list. An unformed member adopts the record of a formed one.
 /// </summary>
 internal sealed class Formation
 {
@@ -120,12 +130,15 @@ internal sealed class Formation
             "quorums " + _quorums.Text];
     }
 
-    /// <summary>The formed list; null until this member knows that all synced it.</summary>
+    /// <summary>Gets the final record, or <see langword="null"/> until this member knows that all members have synced it.</summary>
     public FormedList? Formed { get; private set; }
 
     public long NextWake => Formed is null ? _next : Instant.Never;
 
-    /// <summary>What the identity file held. A list of one forms by itself, and so does one that a keys file <paramref name="given"/> to everybody says: nobody is asked (pbft.md §17 H6).</summary>
+    /// <summary>
+    /// Starts from the content of the identity file. A single member forms immediately, and so does a group whose record is
+    /// <paramref name="given"/> by a keys file (pbft.md §17 H6).
+    /// </summary>
     public void Start(FormedList? stored, bool formed, FormedList? given = null)
     {
         if (formed) Formed = stored;
@@ -145,7 +158,7 @@ internal sealed class Formation
 
     public void OnLinkDown(ReplicaId peer) => _heard[peer.Value] = default;
 
-    /// <summary>Unformed members announce themselves and, at the lowest id, the offer goes out again.</summary>
+    /// <summary>Repeats this member's announcement and, at the lowest id, the offer.</summary>
     public void Pump(Instant now)
     {
         if (Formed is not null || now.Micros < _next) return;
@@ -157,7 +170,7 @@ internal sealed class Formation
     }
 
     /// <summary>
-    /// A second after the start, and whenever it changes: an operator who starts the first of three members would else see nothing at all.
+    /// Logs the missing members one second after the start and whenever they change, so that the operator sees why nothing happens.
     /// </summary>
     private void NoteWhoIsMissing()
     {
@@ -169,7 +182,7 @@ internal sealed class Formation
             $"waiting for {text}: a new cluster needs {(WithQuorum ? "a majority" : "all")} of its members to form");
     }
 
-    /// <summary>A formation frame; false when it cannot be read. <paramref name="present"/> is the configuration that this member has applied.</summary>
+    /// <summary>Handles a bootstrap frame, given the applied configuration. Returns false if the frame is malformed.</summary>
     public bool OnFrame(in Sender from, ReadOnlySpan<byte> body, ClusterConfiguration present)
     {
         var r = new ByteReader(body);
@@ -220,7 +233,7 @@ internal sealed class Formation
 
     private static Func<ConfiguredMember, bool> IsSender(Sender from) => m => m.Id == from.Id;
 
-    /// <summary>The lowest id's part: an offer when everybody is there with the same list, forming when everybody accepted.</summary>
+    /// <summary>Sends an offer once all members are linked and have the same list. Only the lowest id calls it.</summary>
     private void Propose()
     {
         int present = 1;
@@ -248,7 +261,7 @@ internal sealed class Formation
         return true;
     }
 
-    /// <summary>The own list, to who stands in it or in the configuration: anybody else is no member of this cluster (storage.md §6.4).</summary>
+    /// <summary>Sends the record to a peer, but only if the record or the configuration lists it (storage.md §6.4).</summary>
     private void Answer(in Sender from, FormedList formed, ClusterConfiguration present)
     {
         if (formed.Members.Any(IsSender(from)) || present.Find(from.Id) is not null) SendList(from.Id, FormationFrame.Formed, formed);

@@ -1,13 +1,14 @@
 namespace Quorate.Runtime.Bootstrap;
 
-/// <summary>The first byte of every frame of <see cref="Transport.FrameKind.Formation"/>. All of them are named here, so that no two get
-/// the same number.</summary>
+/// <summary>
+/// The first byte of a <see cref="Transport.FrameKind.Formation"/> frame. All values are defined here so that they stay unique.
+/// </summary>
 internal enum FormationFrame : byte
 {
-    /// <summary>A member that is not formed yet says with which list it was started.</summary>
+    /// <summary>An unformed member announces the member list that it was started with.</summary>
     Announce = 1,
 
-    /// <summary>The lowest id proposes the list with everybody's directory.</summary>
+    /// <summary>The lowest id offers the list with every member's directory id.</summary>
     Offer = 2,
 
     /// <summary>The offer is on this member's disk.</summary>
@@ -16,6 +17,6 @@ internal enum FormationFrame : byte
     /// <summary>The list that the cluster was formed with.</summary>
     Formed = 4,
 
-    /// <summary>The receiver is not in the configuration any more (<see cref="Membership.Farewell"/>).</summary>
+    /// <summary>The receiver was removed from the configuration (<see cref="Membership.Farewell"/>).</summary>
     Removed = 5,
 }

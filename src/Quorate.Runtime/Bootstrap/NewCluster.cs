@@ -5,15 +5,13 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>
-/// Makes a new cluster of one voter out of what a <see cref="Survivor"/> holds, beside its old data, and puts it in their place when it
-/// is whole. What the lost members may have given out since is not known, so everything that is counted
-/// goes on far above it, and no client is let in until every lock that they may have granted has timed out (<see
-/// cref="Sessions.SessionTable.HoldBack"/>).
-/// Pumped; the disk works meanwhile.
+/// Builds a new cluster with a single voter from the data of a <see cref="Survivor"/>. It writes next to the old data, and replaces that
+/// only when it is complete. The lost members may have issued unknown tokens and ids, so all counters jump ahead, and clients are refused
+/// until every earlier lock has expired (<see cref="Sessions.SessionTable.HoldBack"/>).
 /// </summary>
 internal sealed class NewCluster : IDisposable
 {
-    /// <summary>Ids of sessions, numbers of sequential nodes and versions of znodes go on so far above.</summary>
+    /// <summary>The amount by which session ids, sequential node numbers and znode versions jump ahead.</summary>
     public const int Jump = 1 << 20;
 
     private readonly uint _usedEpoch;
@@ -23,11 +21,13 @@ internal sealed class NewCluster : IDisposable
     private readonly OfflineSnapshots _snapshots = new();
     private bool _closing;
 
-    /// <summary>Begins. Throws <see cref="StorageRefusal"/> or <see cref="DiskException"/>; then the old data are as they were.</summary>
-    /// <param name="survivor">Its state is changed: it becomes the new cluster's.</param>
-    /// <param name="disk">The real one.</param>
-    /// <param name="seed">Draws the new directory's id and key.</param>
-    /// <param name="notes">Hears what the new store has to say.</param>
+    /// <summary>
+    /// Starts the recovery. If it throws <see cref="StorageRefusal"/> or <see cref="DiskException"/>, the old data is unchanged.
+    /// </summary>
+    /// <param name="survivor">The surviving member. Its state is modified to become that of the new cluster.</param>
+    /// <param name="disk">The real disk.</param>
+    /// <param name="seed">The source of the new directory's id and key.</param>
+    /// <param name="notes">Receives the log events of the new store.</param>
     /// <param name="above">Every token and version of the new cluster, in every partition of every group, is greater than this.</param>
     public NewCluster(Survivor survivor, IDisk disk, ISeed seed, INotes notes, long above = 0)
     {
@@ -45,8 +45,8 @@ internal sealed class NewCluster : IDisposable
     }
 
     /// <summary>
-    /// So much more, by the new directory's random id: two clusters that begin with one state give out other versions, tokens and ids. A
-    /// multiple of 256, so that the low byte of a ballot stays its owner's.
+    /// Gets a random addition to the jumps, so that two clusters recovered from the same state issue different versions, tokens and ids. It
+    /// is a multiple of 256, because the low byte of a ballot identifies its owner.
     /// </summary>
     private int Drawn
     {
@@ -60,14 +60,18 @@ internal sealed class NewCluster : IDisposable
 
     public ulong ClusterId { get; }
 
-    /// <summary>The survivor votes alone; the others come back by themselves, each with an empty directory (storage.md §6.3).</summary>
+    /// <summary>
+    /// Gets the new configuration. Only the survivor votes; the other members rejoin with empty directories (storage.md §6.3).
+    /// </summary>
     public ClusterConfiguration Configuration { get; }
 
     /// <summary>The file that keeps what the directory was before; empty until it is done.</summary>
     public string Former { get; private set; } = "";
 
-    /// <summary>True when the new cluster has the data directory. Throws <see cref="DiskException"/> when it cannot be written; then the
-    /// old data are as they were.</summary>
+    /// <summary>
+    /// Continues the recovery, and returns true once the new cluster owns the data directory. If it throws <see cref="DiskException"/>, the
+    /// old data is unchanged.
+    /// </summary>
     public bool Pump(Instant now)
     {
         _store.Pump(now);
@@ -85,7 +89,7 @@ internal sealed class NewCluster : IDisposable
 
     private static bool IsSaved(MemberStore store) => store.Seats.Saved == store.Seats.Version;
 
-    /// <summary>Its state is the new cluster's from now on. Returns the term that nobody may vote below.</summary>
+    /// <summary>Moves a replica into the new cluster. Returns the lowest term in which votes are allowed.</summary>
     private ulong Take(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration, EpochJump jump)
     {
         ulong term = replica.BeginAnew(configuration, jump, Drawn);
@@ -94,7 +98,8 @@ internal sealed class NewCluster : IDisposable
     }
 
     /// <summary>
-    /// Partitions go on under their numbers (partitions.md §4.7). The catalogue is changed before the root's state is written.
+    /// Recovers the partitions of groups under their old numbers (partitions.md §4.7). The catalog is updated before the root's state is
+    /// written.
     /// </summary>
     private void TakeGroups(SurvivingGroups groups)
     {
@@ -123,14 +128,16 @@ internal sealed class NewCluster : IDisposable
         }
     }
 
-    /// <summary>The survivor holds each partition that goes on, in the place of another member where it held none.</summary>
+    /// <summary>Puts the survivor into a partition's configuration, replacing another member if it held no replica.</summary>
     private ClusterConfiguration Among(ClusterConfiguration present) =>
         present.Find(_survivor.Self) is not null || present.Members.Length == 0 ? present
         : present.Without(present.Members[^1].Id).With(new ConfiguredMember(_survivor.Self, 0, true,
             _survivor.Configuration.Find(_survivor.Self)?.Address ?? ""));
 
-    /// <summary>Whoever else belonged to it is listed as one that comes back. Weights and zones stay; a rule that one voter alone cannot
-    /// meet gives way to majorities.</summary>
+    /// <summary>
+    /// Makes this member the only voter and marks the other voters as returning. Weights and zones are kept, unless one voter cannot
+    /// satisfy the rule; it then becomes a simple majority.
+    /// </summary>
     internal static ClusterConfiguration WithOnlyVoter(ClusterConfiguration former, ReplicaId self, ulong directory)
     {
         var own = former.Find(self) ?? new ConfiguredMember(self, 0, true, "");

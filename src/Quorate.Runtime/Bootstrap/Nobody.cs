@@ -3,7 +3,7 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Bootstrap;
 
-/// <summary>The network of a state that is worked on while no member runs: it has no peers, and no chance.</summary>
+/// <summary>Stub I/O for working on a state while no member is running. It has no peers, no network and no randomness.</summary>
 internal sealed class Nobody : INetwork, IMeshHandler, ISeed, IApplySink
 {
     public static Nobody Instance { get; } = new();

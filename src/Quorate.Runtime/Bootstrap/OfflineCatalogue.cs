@@ -5,11 +5,11 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>
-/// Changes the catalogue of groups in a root's state that no member runs: by the functions that judge it always, and without a log.
+/// Changes the group catalog in the root state of a stopped member. It runs the regular catalog functions, but without a log.
 /// </summary>
 internal sealed class OfflineCatalogue(SessionHost root)
 {
-    /// <summary>No client's: nothing is kept for it.</summary>
+    /// <summary>A session id that belongs to no client, so no response is kept for it.</summary>
     private const long Nobodys = long.MaxValue;
 
     private long _said;
@@ -23,8 +23,9 @@ internal sealed class OfflineCatalogue(SessionHost root)
         w.UInt32(epochsLeftOut);
     }).UInt32();
 
-    /// <param name="group">Its name.</param>
-    /// <param name="kept">Its partitions that go on with their state.</param>
+    /// <summary>Records the recovery of a group.</summary>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="kept">The partitions that continue with their state.</param>
     public void BeginAnew(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) => Say(w =>
     {
         w.Text(group);

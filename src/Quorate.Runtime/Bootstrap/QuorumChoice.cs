@@ -4,8 +4,8 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>
-/// How a group's quorums are to be counted, as its user says it: <c>majority</c> · <c>weights:1=2,2=1,3=1</c> · <c>zones:1=a,2=a,3=b</c> (<c>a*2</c>: with weight 2) · <c>flexible:4/3</c> (so many elect, so many decide).
-/// It becomes part of the configuration when the group is formed.
+/// The quorum rule as the user specifies it: <c>majority</c>, <c>weights:1=2,2=1,3=1</c>, <c>zones:1=a,2=a,3=b</c> (<c>a*2</c> adds a
+/// weight) or <c>flexible:4/3</c> (election and write quorum sizes). It becomes part of the configuration at bootstrap.
 /// </summary>
 internal sealed class QuorumChoice
 {
@@ -19,7 +19,10 @@ internal sealed class QuorumChoice
 
     public QuorumRule Rule { get; }
 
-    /// <summary>Null, with the reason, when the text is no choice for these members or its quorums need not meet.</summary>
+    /// <summary>
+    /// Parses a rule. Returns <see langword="null"/> and a reason if it is invalid for these members, or if its quorums might not
+    /// intersect.
+    /// </summary>
     public static QuorumChoice? Parse(string text, IReadOnlyList<byte> ids, out string reason)
     {
         reason = "";
@@ -43,7 +46,7 @@ internal sealed class QuorumChoice
         return null;
     }
 
-    /// <summary>The configuration of these members with the rule, and each with its weight and zone.</summary>
+    /// <summary>Creates the configuration of these members with this rule and their weights and zones.</summary>
     public ClusterConfiguration Over(IReadOnlyList<ConfiguredMember> members) =>
         new(members.Select(m => _members.TryGetValue(m.Id.Value, out var own) ? m with { Weight = own.Weight, Zone = own.Zone } : m), rule: Rule);
 

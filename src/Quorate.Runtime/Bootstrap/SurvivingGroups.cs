@@ -5,23 +5,23 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Bootstrap;
 
-/// <summary>How partitions of groups are read, whose state machines this assembly does not know.</summary>
-/// <param name="CatalogueOf">The catalogue in the root's state.</param>
-/// <param name="MakeMachine">An empty state of one partition.</param>
+/// <summary>Supplies the state machines that recovery needs to read groups, which this assembly does not reference.</summary>
+/// <param name="CatalogueOf">Gets the catalog in the root's state.</param>
+/// <param name="MakeMachine">Creates the empty state machine of a partition.</param>
 internal sealed record GroupReader(Func<IStateMachine, ICatalogue> CatalogueOf, Func<IStateMachine> MakeMachine);
 
-/// <summary>A partition of a group that served, and the copy of it that goes on.</summary>
+/// <summary>A partition that was serving, and the copy from which it is recovered.</summary>
 /// <param name="Group">Its group.</param>
-/// <param name="Row">As the catalogue has it.</param>
-/// <param name="Copy">Null: there is none.</param>
+/// <param name="Row">Its row in the catalog.</param>
+/// <param name="Copy">The surviving copy, or <see langword="null"/> if there is none.</param>
 internal sealed record SurvivingPartition(GroupRow Group, GroupPartition Row, SurvivingReplica? Copy)
 {
-    /// <summary>Nobody has it after all members are gone, and nobody expects that.</summary>
+    /// <summary>Gets a value indicating whether the partition was kept in memory, so that no copy is expected.</summary>
     public bool IsInMemory => Group.Storage == GroupRow.Memory;
 }
 
 /// <summary>
-/// What stopped members still hold of partition groups (partitions.md §4.7): a partition goes on with the copy that is furthest.
+/// The group partitions that stopped members still hold (partitions.md §4.7). Each partition is recovered from its newest copy.
 /// </summary>
 internal sealed class SurvivingGroups
 {
@@ -42,7 +42,7 @@ internal sealed class SurvivingGroups
             try
             {
                 var copy = new SurvivingReplica(store, seat.Partition, reader.MakeMachine(), seat.Formed, seat.Epoch, notes);
-                if (copy.Sessions.AppliedIndex > 0) _copies.Add(seat.Partition, copy); // else it was to get one, and has nothing yet
+                if (copy.Sessions.AppliedIndex > 0) _copies.Add(seat.Partition, copy); // otherwise it was joining and has no data yet
             }
             catch (StorageRefusal refusal)
             {
@@ -53,19 +53,19 @@ internal sealed class SurvivingGroups
 
     public ICatalogue Catalogue { get; }
 
-    /// <summary>Those that served, in the order of their groups.</summary>
+    /// <summary>Gets the partitions that were serving, ordered by group.</summary>
     public IEnumerable<SurvivingPartition> All => Catalogue.Groups.Where(static g => g.State == GroupState.Listed)
         .SelectMany(g => g.Partitions.Where(static p => p.State == GroupState.Listed)
         .Select(p => new SurvivingPartition(g, p, _copies.GetValueOrDefault(p.Number))));
 
-    /// <summary>Another member's directory is there, too.</summary>
+    /// <summary>Merges the copies from another member's data directory.</summary>
     public void Add(SurvivingGroups other)
     {
         foreach (var (number, copy) in other._copies)
             if (!_copies.TryGetValue(number, out var known) || IsFurther(copy, known)) _copies[number] = copy;
     }
 
-    /// <summary>The copy was still being made, or its member was left behind: others may have had much that it lacks.</summary>
+    /// <summary>Determines whether the copy may lack committed data, because it was still joining or had fallen out of sync.</summary>
     public bool MayLack(SurvivingPartition partition)
     {
         if (partition.Copy is not { } copy) return true;

@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>
-/// One partition as a stopped member has it. Its whole log is applied, also what the member did not know to be committed: that may have
-/// been acknowledged.
+/// The replica of one partition at a stopped member. Its whole log is applied, including entries that the member did not know to be
+/// committed, because they may have been acknowledged.
 /// </summary>
 internal sealed class SurvivingReplica
 {
@@ -15,13 +15,13 @@ internal sealed class SurvivingReplica
     private readonly uint _begun;
     private bool _skipped;
 
-    /// <summary>Throws <see cref="StorageRefusal"/> with one line when nothing can be made of what is there.</summary>
-    /// <param name="store">Of the member.</param>
-    /// <param name="number">Which partition; 0: the root.</param>
-    /// <param name="machine">An empty one.</param>
-    /// <param name="formed">What stands at index 0.</param>
-    /// <param name="begun">In which epoch its versions begin.</param>
-    /// <param name="notes">For people.</param>
+    /// <summary>Loads the replica. Throws <see cref="StorageRefusal"/> if its data is unusable.</summary>
+    /// <param name="store">The member's store.</param>
+    /// <param name="number">The partition number; 0 for the root.</param>
+    /// <param name="machine">An empty state machine.</param>
+    /// <param name="formed">The configuration at index 0.</param>
+    /// <param name="begun">The epoch in which the partition's versions begin.</param>
+    /// <param name="notes">The event log.</param>
     public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun, INotes notes)
     {
         (_store, Number, _begun) = (store, number, begun);
@@ -36,21 +36,21 @@ internal sealed class SurvivingReplica
     public int Number { get; }
     public SessionHost Sessions { get; }
 
-    /// <summary>Whose copy it is.</summary>
+    /// <summary>Gets the member and directory that hold this copy.</summary>
     public (ReplicaId Id, ulong Directory) Owner => (_store.Identity.Self, _store.DirectoryOf(Number));
 
     /// <summary>The members, as the newest configuration in its log has them.</summary>
     public ClusterConfiguration Latest => _store.LatestConfiguration(Number) ?? Sessions.Configuration;
 
-    /// <summary>Entries behind its position that are left out: what is damaged, and all that rests on it.</summary>
+    /// <summary>Gets the number of entries that are discarded because they are damaged or depend on a damaged entry.</summary>
     public long LeftOut => _log.Map.Last - Sessions.AppliedIndex;
 
-    /// <summary>No epoch, ballot or ring that this member promised or saw is above it.</summary>
+    /// <summary>Gets the highest epoch, ballot or ring number that this member has promised or seen.</summary>
     public ulong HighestTerm => Math.Max(_log.Promise.Term, Math.Max(_log.Map.LastTerm, Sessions.Table.Epoch - _begun));
 
     /// <summary>
-    /// It becomes a new cluster's, with this configuration: everything that is counted goes on above what the lost members may have given
-    /// out, and <paramref name="drawn"/> more. Returns the term that nobody may vote below.
+    /// Adopts the configuration of the recovered cluster, and moves all counters above anything that the lost members may have issued, plus
+    /// <paramref name="drawn"/>. Returns the lowest term in which votes are allowed.
     /// </summary>
     /// <param name="configuration">The first configuration in the new cluster.</param>
     /// <param name="jump">Where its epochs continue.</param>
@@ -104,10 +104,13 @@ internal sealed class SurvivingReplica
     }
 
     /// <summary>
-    /// Under Multi-Paxos a member may hold votes of an older ballot above those of a newer one. 1. A newer leader decided another value
-    /// for slot 9 than the one voted for here. 2. Slot 10 still holds what the older leader had computed on its own slot 9.
-    /// 3. Applied, it would rest on a write that does not exist. It shows in the log: a command of the last opened term behind one that
-    /// the fence skips (sessions.md §3.2).
+    /// Determines whether an entry may be applied. With Multi-Paxos, votes of an older ballot can follow those of a newer one. In the log,
+    /// this shows as a command of the last opened term after one that the term fence skips (sessions.md §3.2).
+    /// <code>
+    /// 1. A newer leader decided another value for slot 9 than the one that this member voted for.
+    /// 2. Slot 10 still holds what the older leader computed from its own slot 9.
+    /// 3. Applying slot 10 would depend on a write that does not exist.
+    /// </code>
     /// </summary>
     private bool Follows(in EntryView entry)
     {
@@ -117,7 +120,7 @@ internal sealed class SurvivingReplica
             return true;
         }
         var command = Command.Read(entry.Payload);
-        if (command.Kind >= CommandKind.Request) return true; // judged at apply, whatever stands before it
+        if (command.Kind >= CommandKind.Request) return true; // validated at apply time, so earlier entries do not matter
         bool counts = command.Term == Sessions.Table.OpenedTerm;
 #if MUTANTS
         if (Mutants.On(Mutant.NewClusterTakesAnyVote)) return true;

@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>
-/// What a stopped member still holds, when those that it needs for a quorum are gone for good. Its directory is read and left as it is.
-/// <see cref="NewCluster"/> begins with this state.
+/// The data of a stopped member whose cluster has permanently lost its quorum. The data directory is read but never modified.
+/// <see cref="NewCluster"/> starts from this state.
 /// </summary>
 internal sealed class Survivor : IDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class Survivor : IDisposable
         Root = new SurvivingReplica(store, 0, machine, formed.Configuration, 0, notes);
     }
 
-    /// <summary>What it knows of itself, and where it keeps it.</summary>
+    /// <summary>Gets the member's id, storage level and data directory.</summary>
     public StorageOptions Storage { get; private init; } = null!;
 
     public ReplicaId Self => _store.Identity.Self;
@@ -30,10 +30,10 @@ internal sealed class Survivor : IDisposable
     /// <summary>The members, as the newest configuration in its directory has them.</summary>
     public ClusterConfiguration Configuration { get; private init; } = ClusterConfiguration.None;
 
-    /// <summary>Everything up to here is in the state.</summary>
+    /// <summary>Gets the index of the last entry in the state.</summary>
     public long Position => Sessions.AppliedIndex;
 
-    /// <summary>The leader's stamp of the last write, wall millis; 0: there was none.</summary>
+    /// <summary>Gets the leader's wall-clock time of the last write in milliseconds, or 0 if there was none.</summary>
     public long LastWriteMillis => Sessions.Table.LogTimeMillis;
 
     public int SessionCount => Sessions.SessionCount;
@@ -41,7 +41,7 @@ internal sealed class Survivor : IDisposable
     /// <summary>Whether the member needs no other member to serve. It is then recovered only to restore a backup.</summary>
     public bool IsOnlyVoter => Configuration.VoterCount == 1 && Configuration.IsVoter(Self, _store.Identity.Directory);
 
-    /// <summary>Entries behind <see cref="Position"/> that are left out: what is damaged, and all that rests on it.</summary>
+    /// <summary>Gets the number of entries after <see cref="Position"/> that are discarded because of damage.</summary>
     public long LeftOut => Root.LeftOut;
 
     /// <summary>What is damaged, by file and offset.</summary>
@@ -51,13 +51,13 @@ internal sealed class Survivor : IDisposable
     internal SurvivingReplica Root { get; }
     internal SessionHost Sessions => Root.Sessions;
 
-    /// <summary>What is left of partition groups; null where the caller reads none.</summary>
+    /// <summary>Gets the surviving group partitions, or <see langword="null"/> if the caller did not read them.</summary>
     public SurvivingGroups? Groups { get; private init; }
 
     /// <summary>
-    /// Reads the directory of a member that does not run. Throws <see cref="StorageRefusal"/> with one line that says why no cluster can
-    /// begin with it, and <see cref="DiskException"/> when the disk says no.
-    /// The caller holds the directory (<see cref="MemberStore.Hold"/>), found by <see cref="Find"/>.
+    /// Reads the directory of a stopped member, which the caller has located with <see cref="Find"/> and locked with
+    /// <see cref="MemberStore.Hold"/>. Throws <see cref="StorageRefusal"/> if no cluster can be recovered from it, and
+    /// <see cref="DiskException"/> on an I/O error.
     /// </summary>
     public static Survivor Read(IDisk disk, StorageOptions options, IStateMachine machine, INotes notes, GroupReader? reader = null)
     {
@@ -86,8 +86,9 @@ internal sealed class Survivor : IDisposable
         throw new StorageRefusal($"{lost.Damage[0]}: the damaged content is unknown, so a cluster cannot be recovered from this directory. "
             + "Restore that file from a backup, or try the directory of another member");
 
-    /// <summary>Whose directory it is, and at which storage level. Throws <see cref="StorageRefusal"/> when no cluster can begin with
-    /// it.</summary>
+    /// <summary>
+    /// Identifies the member and storage level of a directory. Throws <see cref="StorageRefusal"/> if no cluster can be recovered from it.
+    /// </summary>
     public static StorageOptions Find(IDisk disk, string dataDirectory, StorageLevel? level)
     {
         var disked = level == StorageLevel.Mapped ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Disk);
@@ -114,7 +115,7 @@ internal sealed class Survivor : IDisposable
         _disk.Dispose();
     }
 
-    /// <summary>Protocols in which one member alone cannot know what was decided.</summary>
+    /// <summary>Refuses the protocols in which a single member cannot know what was decided.</summary>
     private static string? WhyNot(string protocol) => protocol switch
     {
         "pbft" => "with the protocol pbft, the data of a single member is not trusted. Replace lost members with `quorate members "

@@ -4,12 +4,16 @@ using Quorate.Runtime.Signatures;
 
 namespace Quorate.Runtime.Certified;
 
-// An operator's word on who votes, under this member's signature (pbft.md §17 H7): it counts when it is applied, and does something when f + 1 members say the same.
+// Membership changes (pbft.md §17 H7). An operator's approval is signed by this member and counts once it is applied. The change takes
+// effect when f + 1 members have approved it.
 internal sealed partial class CertifiedHost
 {
     private readonly List<(Approval Approval, Action<bool, string> Answer)> _approvals = [];
 
-    /// <summary>Approves of the present voters with this one, in the place of whoever has its id; or, when there is none, without that one. The answer says what came of it once it is applied.</summary>
+    /// <summary>
+    /// Approves adding or replacing <paramref name="with"/>, or else removing <paramref name="without"/>. The answer reports the outcome
+    /// once the approval is applied.
+    /// </summary>
     public void Approve(ConfiguredMember? with, ReplicaId without, Action<bool, string> answer)
     {
         var latest = _state.Membership.Latest;
@@ -28,7 +32,10 @@ internal sealed partial class CertifiedHost
         });
     }
 
-    /// <summary>Whoever joins cannot learn from a log who rules it: its keys file says so, and that is its first record (Pbft/README.md, What the host must do, 9).</summary>
+    /// <summary>
+    /// Writes a joining member's first record from its keys file, because it cannot learn the electorate from the log (Pbft/README.md, What
+    /// the host must do, 9).
+    /// </summary>
     private void Invite(ReplicaId self, ulong seed)
     {
         var log = _store.Journal.Partition(Partition);
@@ -39,8 +46,8 @@ internal sealed partial class CertifiedHost
     }
 
     /// <summary>
-    /// Who voted ever since the group was formed. The state has the last three electorates only. But a joiner may have to verify the log
-    /// from its first slot on, or a snapshot of long ago: the checkpoints at which the others took over name them.
+    /// Describes every electorate since bootstrap. The state has only the last three, but a joining member may have to verify the log from
+    /// its first slot, or an old snapshot. The handover checkpoints supply the others.
     /// </summary>
     public KeyedGroup Describe()
     {

@@ -3,19 +3,24 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Certified;
 
-/// <summary>Direct clients (C99 §4.1; pbft.md §7): they send what they sign to every member and believe what f + 1 say alike. Here: what one of those members does for them.</summary>
+/// <summary>
+/// Serves direct clients (C99 §4.1; pbft.md §7), which send signed requests to every member and accept f + 1 matching replies.
+/// </summary>
 internal sealed partial class CertifiedHost
 {
-    /// <summary>A result that is hardly longer than its digest is said by everybody: then no single member's silence costs a second question.</summary>
+    /// <summary>Every member sends results up to this size in full, so that one silent member does not cost a second request.</summary>
     private const int ShortResult = 256;
 
     private static readonly PbftCodec s_messages = new();
     private readonly SortedDictionary<ulong, Asker> _askers = []; // by client
 
-    /// <summary>Who brought a client's newest operation first. Any member may bring it again over a connection of its own, and must not take the answer away with that; whoever comes later is answered when he asks again.</summary>
+    /// <summary>
+    /// The connection that first delivered a client's latest operation. Any member can replay the operation on its own connection, and must
+    /// not divert the reply that way. Later connections are answered when they retry.
+    /// </summary>
     private readonly record struct Asker(DirectConnection Connection, long Sequence, bool InFull);
 
-    /// <summary>The door of link keys: without it nobody can tell a member's answer from another one's, and direct clients are hung up.</summary>
+    /// <summary>Gets the link keys. Without them, replies cannot be authenticated and direct clients are disconnected.</summary>
     public ILinkKeys? Links { get; init; }
 
     internal Signer Self => new(_self.Id, _self.Directory);
@@ -81,9 +86,9 @@ internal sealed partial class CertifiedHost
         return result.Length <= ShortResult || voters.Length == 0 || voters[(int)((ulong)number % (ulong)voters.Length)] == Self;
     }
 
-    /// <summary>A read past the order (pbft.md §7.5): the own state's answer, or none, at once.</summary>
-    /// <param name="read">Anybody's.</param>
-    /// <param name="bytes">What had to be looked at for it, whatever is said of it.</param>
+    /// <summary>Answers an unordered read from the local state immediately, or declines it (pbft.md §7.5).</summary>
+    /// <param name="read">The unauthenticated request.</param>
+    /// <param name="bytes">The number of bytes that were examined.</param>
     internal Reply Read(ClientRead read, out int bytes)
     {
         bytes = read.Question.Length;

@@ -5,8 +5,9 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// Snapshots of a certified state (Pbft/README.md, What the host must do, 6 and 7). They begin where all members begin theirs, are written a part after the other while the state goes on, and are stored only when a stable checkpoint names them.
-/// Others take them part by part, from everybody who has them at once.
+/// Writes and serves certified snapshots (Pbft/README.md, What the host must do, 6 and 7). All members start them at the same slot and
+/// write them in parts while the state changes. A snapshot is stored only once a stable checkpoint names it. Peers fetch its parts from all
+/// members in parallel.
 /// </summary>
 internal sealed partial class CertifiedHost
 {

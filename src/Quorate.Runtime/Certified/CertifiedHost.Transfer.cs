@@ -3,8 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// Taking another one's snapshot, part by part (pbft.md §8.3, §17 H5). A part is kept only if it is what the certified list says, and the core hears what it is either way.
-/// When all parts stand here they become a file, and only then the core hears of the last one: it may install at once.
+/// Fetches a snapshot from peers, part by part (pbft.md §8.3, §17 H5). A part is kept only if it matches the certified list, and the core
+/// is told its digest either way. The last part is reported only after the file is written, because the core may install it immediately.
 /// </summary>
 internal sealed partial class CertifiedHost
 {

@@ -9,8 +9,9 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// The host of a core that believes no single member (Pbft/README.md, What the host must do). What it adds to every host: words of the own core are signed before they leave, words of others are verified before the core sees them, both off the strand;
-/// the commands of a turn go into one signed envelope; and what is decided is a batch of envelopes, whose state is certified at checkpoints.
+/// The replica host for PBFT, where no single member is trusted (Pbft/README.md, What the host must do). It signs the core's messages and
+/// verifies those of peers outside the event loop, packs the commands of a turn into one signed envelope, and applies decided batches,
+/// whose state is certified at checkpoints.
 /// </summary>
 internal sealed partial class CertifiedHost : ReplicaHost
 {
@@ -22,18 +23,20 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private readonly SessionHost _sessions;
     private readonly KeyedGroup _group;
     private readonly Queue<ProtocolMessage> _ownWords = new(); // that need no signature
-    private readonly int[] _unverified = new int[256];         // by member: what of it is at the door
+    private readonly int[] _unverified = new int[256]; // by member: messages awaiting verification
     private readonly int[] _undecided = new int[256];          // and how many decisions are in that
     private readonly (long Since, long Bytes)[] _brought = new (long, long)[256];
     private readonly ByteWriter _commands = new(1024); // that no envelope holds yet
     private readonly Queue<long> _sealed = new();      // own envelopes that are not applied: since when
     private readonly ConditionalWeakTable<ProtocolMessage, SaidWork> _saying = []; // for as long as the core or a held send knows the message
 
-    /// <summary>Own envelopes on their way at once, and when one counts as lost: then it is not waited for.</summary>
+    /// <summary>The maximum number of this member's envelopes in flight, and the time after which one no longer counts.</summary>
     private const int MaxSealed = 4;
     private const long LostMicros = Limits.PbftTimeoutMicros;
 
-    /// <summary>Messages of one member that are at the door at most: what a flood has beyond is dropped, and whoever does not lie says it again (AA §4.3).</summary>
+    /// <summary>
+    /// The maximum number of one member's messages awaiting verification. The rest is dropped, and a correct member resends it (AA §4.3).
+    /// </summary>
     private const int MaxUnverified = 4096;
 
     public CertifiedHost(PbftCore core, IProtocolCodec codec, INetwork network, PeerFrames mesh, MemberStore store, SessionHost sessions,
@@ -66,15 +69,15 @@ internal sealed partial class CertifiedHost : ReplicaHost
             + "trusts the member that it is connected to");
     }
 
-    /// <summary>Whose words are verified from here on.</summary>
+    /// <summary>Registers the keys of a configuration's members for verification.</summary>
     private void Know(ClusterConfiguration configuration)
     {
         foreach (var m in configuration.Members) _door.Know(new Signer(m.Id, m.Directory), m.Key);
     }
 
     /// <summary>
-    /// A beat that is late says at once who is there: in a long turn it would go out much later, and its time is the turn's. What it is for
-    /// otherwise waits until what came was read.
+    /// Sends an overdue heartbeat immediately, because a long turn would delay it further although it carries the turn's time. Its other
+    /// work waits until the input has been read.
     /// </summary>
     public override bool BeginTurn(Instant now)
     {
@@ -114,8 +117,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     }
 
     /// <summary>
-    /// One window of a member's decisions is at the door at most. 1 A member that lags asks for decisions. 2 To verify them takes longer
-    /// than it waits, and it asks again. 3 Each answer makes the next one later, and it never catches up.
+    /// Limits each member to one window of unverified decisions. Otherwise a lagging member would repeat its request while it is still
+    /// verifying, each reply would delay the next, and it would never catch up.
     /// </summary>
     private bool MayCatchUp(in Sender from, Decisions message)
     {
@@ -126,7 +129,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     }
 
     /// <summary>
-    /// Others' envelopes are brought when a primary ignores them (pbft.md §17 H8), which takes little. Whoever brings without end brings old ones, which would be ordered again and fill their origin's place.
+    /// Limits how many envelopes of other origins a member may forward. Forwarding is needed only when a primary ignores them (pbft.md §17
+    /// H8). Without a limit, replayed envelopes would be ordered again and fill their origin's queue.
     /// </summary>
     private bool MayBring(in Sender from, Request request)
     {
@@ -225,7 +229,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     }
 
     /// <summary>
-    /// An envelope costs one signature here and a verification at every other member, however much is in it. So what comes while several are on their way waits for one of them to be applied: alone a write goes at once, and under load many go together.
+    /// Seals the pending commands unless too many envelopes are in flight. Each envelope costs one signature and one verification per
+    /// member, so a single write goes immediately and writes under load are batched.
     /// </summary>
     private void SealWhenDue()
     {

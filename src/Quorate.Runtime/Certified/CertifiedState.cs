@@ -5,8 +5,9 @@ using Voters = Quorate.Protocols.Pbft.Membership;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// What a slot does to the state (Pbft/README.md, What the host must do, 4 and 5): its envelopes' commands in order, all under the time that was agreed on with them; approvals of another membership; and at a checkpoint the digests that a quorum certifies.
-/// Certificates and signatures in an entry differ from member to member: nothing of them enters the state.
+/// Applies decided PBFT slots (Pbft/README.md, What the host must do, 4 and 5): the commands of each envelope at the batch's agreed time,
+/// and membership approvals. At checkpoints, it computes the digests that a quorum certifies. Certificates and signatures differ between
+/// members and never enter the state.
 /// </summary>
 internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
 {
@@ -65,7 +66,10 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         if (Membership.Latest is { Number: > 0 } latest && latest.Above == entry.Index) sessions.Adopt(latest.Configuration);
     }
 
-    /// <summary>A member speaks for itself only, and no clock of a single member counts: the time is the batch's (pbft.md §17 H4, H10). What is no command of a member that does not lie is nothing.</summary>
+    /// <summary>
+    /// Applies a member's commands at the batch's time (pbft.md §17 H4, H10). A member may act only for itself, and commands that a correct
+    /// member would not send are ignored.
+    /// </summary>
     private void ApplyRequests(Envelope envelope, long stamp)
     {
         if (Array.Find(sessions.Configuration.Members, m => m.Directory == envelope.Origin) is not { } member) return;
@@ -83,7 +87,10 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
 
     // ---- Certified
 
-    /// <summary>The state at a checkpoint, which is now. True when a snapshot begins here: the log since the last one is larger than the state, and than a number that all members were started with.</summary>
+    /// <summary>
+    /// Computes the checkpoint state. Returns true if a snapshot starts here, because the log since the last one exceeds both the state and
+    /// a size that all members share.
+    /// </summary>
     public bool Reach(out StateAt state)
     {
         var parts = Digests();
@@ -176,7 +183,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     private byte[] _restored = [];
     private bool _restoredWell;
 
-    /// <summary>Null when it is not the state that its name says.</summary>
+    /// <summary>Finishes restoring. Returns <see langword="null"/> if the state does not match the snapshot's identity.</summary>
     public ConfigurationAt? EndRestore(in SnapshotIdentity identity)
     {
         var r = new ByteReader(_restored);

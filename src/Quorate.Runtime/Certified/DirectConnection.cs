@@ -3,13 +3,13 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Certified;
 
-/// <summary>A connection that brings signed requests of direct clients, of as many as share it.</summary>
+/// <summary>A connection that carries the signed requests of one or more direct clients.</summary>
 internal sealed class DirectConnection(CertifiedHost host, Connection connection) : IConnectionOwner, IDisposable
 {
     /// <summary>Requests whose signatures are being looked at; past that nothing more is read.</summary>
     private const int MaxUnverified = 1024;
 
-    /// <summary>Bytes that reads past the order may have looked at in a turn: a question costs its sender forty, and a member's strand a megabyte.</summary>
+    /// <summary>The bytes that unordered reads may examine per turn. A request of 40 bytes can cost the event loop a megabyte.</summary>
     private const int TurnBytes = 512 * 1024;
 
     private readonly ClientLink _link = new();
@@ -67,7 +67,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
         return true;
     }
 
-    /// <summary>Whose card the greeting showed, or nobody's.</summary>
+    /// <summary>Continues the handshake after the client's link key was verified or rejected.</summary>
     private void OnCard(CardQuestion card)
     {
         if (_gone) return;

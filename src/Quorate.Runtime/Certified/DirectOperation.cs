@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Certified;
 
-/// <summary>What a direct client may have ordered. The first thing is <see cref="Open"/>: from there on the session is bound to the key that signed it.</summary>
+/// <summary>The operations of a direct client. The first must be <see cref="Open"/>, which binds the session to the signing key.</summary>
 internal enum DirectKind : byte
 {
     /// <summary>A slot that was decided lately, and the milliseconds of silence that end the session.</summary>
@@ -12,12 +12,12 @@ internal enum DirectKind : byte
     /// <summary>A question to the machine.</summary>
     Read = 3,
 
-    /// <summary>Nothing: it is still there.</summary>
+    /// <summary>Keeps the session alive.</summary>
     Touch = 4,
     Close = 5,
 }
 
-/// <summary>The operations as bytes, and what members answer.</summary>
+/// <summary>Encodes the operations of direct clients.</summary>
 internal static class DirectOperation
 {
     /// <param name="timeoutMillis">Silence that ends the session.</param>
@@ -34,7 +34,10 @@ internal static class DirectOperation
     public static byte[] Of(DirectKind kind, ReadOnlySpan<byte> what = default) => [(byte)kind, .. what];
 }
 
-/// <summary>What members answered: whether there is such a session, the session's number or the transaction's, and the machine's own words. Without a session the number is the slot at which that was so, which the next open has to name.</summary>
+/// <summary>
+/// A member's reply to a direct client: whether the session exists, the session or transaction number, and the state machine's result.
+/// Without a session, the number is the slot that the next open must name.
+/// </summary>
 internal readonly record struct DirectAnswer(bool HasSession, long Number, ReadOnlyMemory<byte> Rest)
 {
     private const int HeadBytes = 1 + 8;

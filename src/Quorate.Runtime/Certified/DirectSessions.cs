@@ -3,13 +3,22 @@ using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Certified;
 
-/// <summary>A direct client as the log knows it: the key that its session is bound to, and what came of its last operation, so that whoever asks again is answered and nothing happens twice (pbft.md §5 N10). Result empty: what was read was too long to keep. Session 0: it ended in that slot.</summary>
+/// <summary>
+/// The replicated state of a direct client: its key and the result of its last operation, so that a retry is answered without being
+/// executed twice (pbft.md §5 N10). The result is empty if a read was too long to keep. Session is 0 if the session ended in slot EndedIn.
+/// </summary>
 internal sealed record DirectClient(PublicKey Key, long Session, long Sequence, byte[] Result, long EndedIn = 0);
 
-/// <summary>Direct clients' sessions and operations: replicated, a part of the certified state. Signatures were verified before; what counts here is the same everywhere.</summary>
+/// <summary>
+/// Executes the sessions and operations of direct clients as part of the certified state. Signatures are verified earlier, so everything
+/// here is deterministic.
+/// </summary>
 internal sealed class DirectSessions
 {
-    /// <summary>Longer answers to reads are not kept: a flood of short questions would fill everybody's state with them. For who asks again it is read again (<see cref="Again"/>).</summary>
+    /// <summary>
+    /// Longer read results are not kept, because small requests could fill every member's state with them. A retry reads again
+    /// (<see cref="Again"/>).
+    /// </summary>
     private const int KeptRead = 4096;
 
     private readonly SessionHost _sessions;
@@ -26,7 +35,7 @@ internal sealed class DirectSessions
 
     public DirectClient? Find(ulong origin) => _clients.GetValueOrDefault(origin);
 
-    /// <summary>What its members are to answer; null: nothing, it was done before or is nobody's.</summary>
+    /// <summary>Applies an operation and returns its reply, or <see langword="null"/> if it is a duplicate or invalid.</summary>
     public byte[]? Apply(Envelope envelope, long stamp, out long sequence)
     {
         sequence = 0;
@@ -52,8 +61,8 @@ internal sealed class DirectSessions
     public static byte[] NoSession(long slot) => DirectAnswer.End(DirectAnswer.Begin(), session: false, slot);
 
     /// <summary>
-    /// What came of the client's last operation, for who asks again. What was too long to keep is read from the present state: that is behind the operation's place, so it is as good as if it had been asked now.
-    /// To order it once more would take until the next checkpoint (<see cref="RequestQueues"/>), which in a quiet group never comes.
+    /// Returns the result of a retried operation. A read that was too long to keep is repeated on the current state, which is at least as
+    /// new. Ordering it again would have to wait for the next checkpoint (<see cref="RequestQueues"/>), which an idle group never reaches.
     /// </summary>
     public byte[] Again(DirectClient known, in ClientOperation asked)
     {
@@ -66,8 +75,8 @@ internal sealed class DirectSessions
     }
 
     /// <summary>
-    /// An open names a slot that was decided a short while ago, and whoever's session ended is remembered for as long: so nobody can say again what a client signed once, and begin its session anew with it.
-    /// A client that names none learns it from the answer.
+    /// Opens a session. The request must name a recent slot, and ended sessions are remembered for as long, so a signed open cannot be
+    /// replayed. A client learns the slot from the refusal.
     /// </summary>
     private DirectClient? Open(in PublicKey key, ReadOnlySpan<byte> what, long stamp)
     {
@@ -107,8 +116,8 @@ internal sealed class DirectSessions
     }
 
     /// <summary>
-    /// The answer to a read that has no place in the order; null: it needs one, for the answer is not anybody's. Its number is that of the last transaction that touched what was read: members that say the same have the same state of it,
-    /// and not two that only look alike, with another one in between that somebody has seen.
+    /// Answers an unordered read, or returns <see langword="null"/> if the result is not public and the read must be ordered. The number is
+    /// that of the last transaction that changed the data, so matching replies come from the same version and not merely from equal values.
     /// </summary>
     public byte[]? Read(ReadOnlySpan<byte> operation)
     {

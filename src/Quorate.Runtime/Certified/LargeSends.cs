@@ -3,9 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// Large messages to members that have not read what they were sent before: they wait here, and votes and heartbeats go past them.
-/// The core says again what a member lacks; what waits here already is not added twice, or a slow link would get more to carry the slower
-/// it is.
+/// Queues large messages for congested peers, so that votes and heartbeats overtake them. The core resends what a peer lacks, so duplicates
+/// are dropped; otherwise a slower link would get more traffic.
 /// </summary>
 internal sealed class LargeSends
 {
@@ -22,8 +21,8 @@ internal sealed class LargeSends
     public int Count => _waiting.Count;
 
     /// <summary>
-    /// True when the message waits from here on, or does so already. Past the bound of a link's queue it is dropped, and its receiver
-    /// asks for it.
+    /// Returns true if the message was queued, was queued already, or was dropped because the queue is full. The receiver then requests it
+    /// again.
     /// </summary>
     public bool Takes(ReplicaId to, ProtocolMessage message, bool busy)
     {
@@ -52,7 +51,7 @@ internal sealed class LargeSends
         return false;
     }
 
-    /// <summary>The link changed: whoever is there now says what it lacks.</summary>
+    /// <summary>Drops the queue for a peer whose link changed. The peer reports what it lacks.</summary>
     public void Drop(ReplicaId to)
     {
         _waiting.RemoveAll(w => w.To == to);

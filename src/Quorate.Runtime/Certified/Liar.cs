@@ -3,12 +3,15 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Runtime.Certified;
 
-/// <summary>What a member says that lies, under its own good signature: another batch to one than to another, votes for what nobody proposed, states that nobody reached. No release contains it.</summary>
+/// <summary>
+/// Makes a member Byzantine for tests. Under its valid signature, it sends conflicting batches, votes for values that were never proposed,
+/// and reports false states. It is not part of release builds.
+/// </summary>
 internal sealed class Liar
 {
     private Prng _chance = new(7);
 
-    /// <summary>What is said instead: the truth, a lie, or both to the same member.</summary>
+    /// <summary>Returns the messages to send instead: the original, a corrupted one, or both.</summary>
     public ProtocolMessage[] Says(ProtocolMessage message)
     {
         if (_chance.Below(2) == 0) return [message];

@@ -3,7 +3,7 @@ using Quorate.Runtime.Signatures;
 
 namespace Quorate.Runtime.Certified;
 
-/// <summary>A peer's message: the core sees it only when everything holds that it claims (<see cref="Claims"/>).</summary>
+/// <summary>Verifies all signatures in a peer's message (<see cref="Claims"/>) before the core sees it.</summary>
 internal sealed class HeardWork(Sender from, ProtocolMessage message, Digest domain) : SignatureWork
 {
     public Sender From { get; } = from;
@@ -21,7 +21,7 @@ internal sealed class HeardWork(Sender from, ProtocolMessage message, Digest dom
     internal static bool AllHold(List<Claim> claims, IKeys keys) => claims.TrueForAll(c => c.Key.IsNone ? keys.Holds(c) : keys.Holds(c, c.Key));
 }
 
-/// <summary>Requests that came together from direct clients: each by itself holds or does not.</summary>
+/// <summary>Verifies a batch of requests from direct clients, each one independently.</summary>
 internal sealed class AskedWork(DirectConnection from, List<ClientRequest> requests, Digest domain) : SignatureWork
 {
     public DirectConnection From { get; } = from;
@@ -40,24 +40,26 @@ internal sealed class AskedWork(DirectConnection from, List<ClientRequest> reque
     }
 }
 
-/// <summary>A word of the own core, signed once for all whom it goes to.</summary>
+/// <summary>Signs a message of the local core once for all of its receivers.</summary>
 internal sealed class SaidWork(ProtocolMessage said, Digest domain) : SignatureWork
 {
     /// <summary>As the core said it.</summary>
     public ProtocolMessage Said { get; } = said;
 
-    /// <summary>The strand's: more may come while it is being signed.</summary>
+    /// <summary>Gets the receivers. Only the event loop uses this list, and it may grow during signing.</summary>
     public List<ReplicaId> To { get; } = [];
     public ProtocolMessage? Signed { get; private set; }
 
-    /// <summary>It came back to the strand: whoever it goes to from here on gets it at once.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether the result has returned to the event loop, so that later receivers get it immediately.
+    /// </summary>
     public bool IsTaken { get; set; }
     public override bool IsSmall => Said is not Signed<NewView>;
 
     public override void Run(IKeys keys) => Signed = Claims.Sign(Said, domain, digest => keys.Sign(digest));
 }
 
-/// <summary>The commands of a turn under one signature (pbft.md §17 H2).</summary>
+/// <summary>Signs the commands of one turn as a single envelope (pbft.md §17 H2).</summary>
 internal sealed class EnvelopeWork(byte[] commands, Digest domain) : SignatureWork
 {
     public Payload Envelope { get; private set; }

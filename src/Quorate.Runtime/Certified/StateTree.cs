@@ -3,8 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// The digests of a machine's state: of each bucket, of each part (a run of buckets), only what changed is hashed again (pbft.md §17 H5). And a view of it that stays as it is while the state goes on:
-/// a bucket that changes before its part was written is kept as it was.
+/// Maintains the digests of a state machine's buckets, and of its parts, which are ranges of buckets (pbft.md §17 H5). Only changed buckets
+/// are hashed again. It also provides a frozen view for snapshots, by copying a bucket that changes before its part is written.
 /// </summary>
 internal sealed class StateTree : IBucketWatcher
 {
@@ -30,8 +30,6 @@ internal sealed class StateTree : IBucketWatcher
         _parts.AsSpan().Fill(DigestOf(_buckets.AsSpan(0, _bucketsOfPart)));
         machine.Watch(this);
     }
-
-    public bool IsFrozen => _unwritten < Parts;
 
     public void Changing(int bucket)
     {
@@ -101,7 +99,7 @@ internal sealed class StateTree : IBucketWatcher
         return into.Length - 4;
     }
 
-    /// <summary>The digest that a part of these bytes has; of bytes that are no part one that none has.</summary>
+    /// <summary>Computes the digest of an encoded part. Malformed bytes yield a digest that matches no part.</summary>
     public Digest DigestOf(ReadOnlySpan<byte> part)
     {
         Span<Digest> buckets = new Digest[_bucketsOfPart];

@@ -1,12 +1,12 @@
 namespace Quorate.Runtime.Frontends;
 
-/// <summary>A change that somebody asked for, and what came of it.</summary>
-/// <param name="Who">A user, what a certificate names, an identity; else the address.</param>
-/// <param name="From">Address and port; empty: this process.</param>
+/// <summary>A requested change and its outcome, as recorded in the audit log.</summary>
+/// <param name="Who">The user, certificate name or identity; otherwise the client's address.</param>
+/// <param name="From">The client's address and port, or an empty string for this process.</param>
 /// <param name="What">The operation.</param>
-/// <param name="Name">Of what was to be changed.</param>
-/// <param name="Outcome">done, or why not.</param>
-/// <param name="Zxid">The version of the change; 0: there is none.</param>
+/// <param name="Name">The name of the affected object.</param>
+/// <param name="Outcome">"done", or the reason for the failure.</param>
+/// <param name="Zxid">The version of the change, or 0 if there is none.</param>
 internal readonly record struct AuditedChange(string Who, string From, string What, string Name, string Outcome, long Zxid = 0)
 {
     /// <summary>Gets the group of the data, or <see langword="null"/> for the default group.</summary>
@@ -16,7 +16,7 @@ internal readonly record struct AuditedChange(string Who, string From, string Wh
     public string? Transaction { get; init; }
 }
 
-/// <summary>Keeps who changed what. Called on any thread, and never waits.</summary>
+/// <summary>Records who changed what. It may be called on any thread, and never blocks.</summary>
 internal interface IAudit
 {
     const string Done = "done", Refused = "refused: ", Unknown = "unknown: the client left before it was decided";
@@ -30,7 +30,7 @@ internal interface IAudit
     void Changed(in AuditedChange change);
 }
 
-/// <summary>What one client has under way, in the order in which it will be decided.</summary>
+/// <summary>Tracks one client's pending requests in the order in which they are decided, and audits their outcomes.</summary>
 internal sealed class AuditedClient(IAudit audit, Connection connection)
 {
     private readonly Queue<Request> _open = new();
@@ -41,10 +41,10 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
     /// <summary>Gets or sets the group that the client is connected to; empty or <see langword="null"/> for the default group.</summary>
     public string? Group { get; set; }
 
-    /// <summary>One with an empty <paramref name="what"/> changes nothing, and has its place in the order.</summary>
+    /// <summary>Adds a pending request. If <paramref name="what"/> is empty, it only keeps its position and is not audited.</summary>
     public void Begin(string who, string what, string name, string? transaction = null) => _open.Enqueue(new(who, what, name, transaction));
 
-    /// <summary>The oldest one was decided.</summary>
+    /// <summary>Audits the outcome of the oldest pending request.</summary>
     public void End(string outcome, long zxid)
     {
         if (_open.TryDequeue(out var change)) Say(change, outcome, zxid);
@@ -62,11 +62,11 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
         if (_postponed is not null && _postponed.Remove(number, out var change)) Say(change, outcome, zxid);
     }
 
-    /// <summary>It was refused, and is none of those that wait.</summary>
+    /// <summary>Audits a request that was refused before it became pending.</summary>
     public void Refuse(string who, string what, string name, string outcome, string? transaction = null) =>
         Say(new(who, what, name, transaction), outcome, 0);
 
-    /// <summary>The client is gone: nobody here hears what became of the rest.</summary>
+    /// <summary>Audits all pending requests as unknown, because the client has disconnected.</summary>
     public void Leave()
     {
         while (_postponed is { Count: > 0 }) EndPostponed(_postponed.GetKeyAtIndex(0), IAudit.Unknown, 0);

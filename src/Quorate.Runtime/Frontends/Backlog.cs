@@ -1,16 +1,18 @@
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// Output that clients have not read yet (sessions.md §7.2). Answers are made only while there is room for them, so that who reads slowly
-/// is served slowly and costs little memory.
-/// What cannot wait are watch events and the old state that a long answer still needs. A client is cut off in three cases: it reads
-/// nothing for its whole session time-out; events come faster than it reads
-/// and <see cref="ServingLimits.MaxUnsentBytes"/> of them wait; or all clients together hold <see
-/// cref="ServingLimits.MaxUnsentMemberBytes"/>: then the one goes that has not read for longest.
+/// Limits the output that clients have not read (sessions.md §7.2). Responses are produced only while there is capacity, so a slow reader
+/// is served slowly and costs little memory. Watch events, and old state that a long response needs, cannot wait. A client is disconnected
+/// in three cases:
+/// <code>
+/// 1. It reads nothing for its whole session timeout.
+/// 2. Its pending events exceed ServingLimits.MaxUnsentBytes.
+/// 3. All clients together exceed ServingLimits.MaxUnsentMemberBytes, and this client has been stalled the longest.
+/// </code>
 /// </summary>
 internal sealed class Backlog(ServingLimits options)
 {
-    /// <summary>A long list is looked through less often: a look at each costs about a tenth of this.</summary>
+    /// <summary>Long lists are checked less often. Checking one client costs about a tenth of its share of the interval.</summary>
     private const int MicrosEach = 1, ManyClients = 1000;
 
     /// <summary>
@@ -22,13 +24,13 @@ internal sealed class Backlog(ServingLimits options)
     private readonly long _most = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
     private long _nextLook, _written;
 
-    /// <summary>Bytes that one connection may have unread while answers are made for it.</summary>
+    /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
     public long Room { get; private set; } = options.MaxAheadBytes;
 
     /// <summary>Unread bytes of all connections at the last look.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>When somebody who waits for room must be looked at again.</summary>
+    /// <summary>Gets the time at which waiting clients must be checked again.</summary>
     public long NextWake => IsFlooded ? 0 : _clients.Count > ManyClients ? _nextLook : Instant.Never;
 
     /// <summary>
@@ -45,7 +47,7 @@ internal sealed class Backlog(ServingLimits options)
     /// <summary>Counts bytes that this turn has written for any client.</summary>
     public void Wrote(int bytes) => _written += bytes;
 
-    /// <summary>It has output.</summary>
+    /// <summary>Starts tracking a client that has output.</summary>
     public void Add(PacedConnection client)
     {
         if (client.InBacklog) return;
@@ -82,7 +84,10 @@ internal sealed class Backlog(ServingLimits options)
         }
     }
 
-    /// <summary>Who has not read for longest; of several the one with most. Null when nobody has anything of an earlier turn.</summary>
+    /// <summary>
+    /// Finds the client that has been stalled the longest, preferring the larger backlog. Returns <see langword="null"/> if no output is
+    /// left from earlier turns.
+    /// </summary>
     private PacedConnection? Longest()
     {
         PacedConnection? longest = null;

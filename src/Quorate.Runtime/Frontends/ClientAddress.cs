@@ -4,10 +4,10 @@ using System.Text;
 
 namespace Quorate.Runtime.Frontends;
 
-/// <summary>Addresses of clients, in Java's form: access lists, whoAmI and the four-letter words show them.</summary>
+/// <summary>Formats client addresses as Java does, for access lists, whoAmI and the four-letter words.</summary>
 internal static class ClientAddress
 {
-    /// <summary>ADDRESS of ADDRESS:PORT, an IPv4 address that came over an IPv6 socket in its own form.</summary>
+    /// <summary>Removes the port from an address, and unwraps an IPv4 address that is mapped to IPv6.</summary>
     public static ReadOnlySpan<char> HostOf(string remote)
     {
         int colon = remote.LastIndexOf(':');
@@ -15,7 +15,7 @@ internal static class ClientAddress
         return address.StartsWith("::ffff:", StringComparison.OrdinalIgnoreCase) && address.Contains('.') ? address[7..] : address;
     }
 
-    /// <summary>An IPv6 address with all of its eight groups; others as they are.</summary>
+    /// <summary>Expands an IPv6 address to all eight groups. Other addresses are unchanged.</summary>
     public static string Whole(ReadOnlySpan<char> address)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -40,7 +40,7 @@ internal static class ClientAddress
         return address.Contains(':', StringComparison.Ordinal) ? $"[{address}]:{port}" : $"{address}:{port}";
     }
 
-    /// <summary>The first bytes of something that is not understood, for a log line.</summary>
+    /// <summary>Describes the first bytes of unrecognized input for a log line.</summary>
     public static string Shown(ReadOnlySpan<byte> bytes)
     {
         if (bytes is [0x16, 0x03, ..]) return "a TLS handshake, but this port does not use TLS";

@@ -3,13 +3,13 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// One port for all clients. Whoever begins with a word of four bytes is handed to the face that has that word, or to the members' own link
-/// for direct clients (pbft.md §7); everybody else is ZooKeeper's, whose requests begin with a length that no word has.
+/// Routes each connection on the shared client port by its four-byte protocol prefix, to another frontend or to the link for direct clients
+/// (pbft.md §7). All other connections belong to ZooKeeper, whose length prefix never matches one of these.
 /// </summary>
-/// <param name="first">ZooKeeper's face. It has every connection from the start: its limits, its patience and its figures hold for those
-/// who say nothing yet.</param>
-/// <param name="sessions">Says whether there are direct clients.</param>
-/// <param name="others">The other faces by their words.</param>
+/// <param name="first">The ZooKeeper frontend. It owns each new connection, so its limits, timeout and metrics apply until the prefix
+/// arrives.</param>
+/// <param name="sessions">Supplies the handler for direct clients, if any.</param>
+/// <param name="others">The other frontends, by prefix.</param>
 internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[] Word, IFace Face)[] others) : IFace
 {
     internal const int WordBytes = 4;
@@ -56,7 +56,9 @@ internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[]
         foreach (var (_, face) in others) face.WindowOpened();
     }
 
-    /// <summary>Whose word this is; null: nobody's. <paramref name="mayBe"/>: more bytes could make it one.</summary>
+    /// <summary>
+    /// Finds the handler for a prefix, or returns <see langword="null"/>. <paramref name="mayBe"/> is set if more bytes could still match.
+    /// </summary>
     internal Func<Connection, IConnectionOwner?>? Find(ReadOnlySpan<byte> begin, out bool mayBe)
     {
         mayBe = false;
@@ -75,7 +77,7 @@ internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[]
     }
 }
 
-/// <summary>Owns a connection until its first bytes say whose it is.</summary>
+/// <summary>Owns a new connection until its first bytes identify the protocol.</summary>
 internal sealed class Newcomer(ClientPort port, IConnectionOwner owner) : IConnectionOwner
 {
     public void OnConnected(Connection connection)
@@ -91,7 +93,7 @@ internal sealed class Newcomer(ClientPort port, IConnectionOwner owner) : IConne
             connection.Owner = owner;
             return owner.OnBytes(connection, bytes);
         }
-        owner.OnClosed(connection, ""); // for ZooKeeper's face it came and went without a word
+        owner.OnClosed(connection, ""); // the ZooKeeper frontend sees a connection that closed without sending
         if (accept(connection) is not { } other)
         {
             connection.Close();

@@ -3,8 +3,8 @@ using Quorate.Runtime.Memory;
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// What all clients of a member share, whichever face serves them: the memory for what they have not read, the work of a turn, the count of
-/// their addresses, and the log lines about those that were disconnected. Whoever makes it pumps it, once a turn.
+/// The resources that all clients of a member share across frontends: memory for unread output, the work budget of a turn, connection
+/// counts per address, and the log of disconnects. Its owner polls it once per turn.
 /// </summary>
 internal sealed class ClientShares
 {
@@ -36,7 +36,7 @@ internal sealed class ClientShares
     internal ClientMemory Memory { get; }
     internal long Turn { get; private set; }
 
-    /// <summary>Micros of the last pump. The sessions have no time before the cluster is formed; clients may connect sooner.</summary>
+    /// <summary>Gets the time of the last poll. Clients may connect before bootstrap, when the sessions have no clock yet.</summary>
     internal long Now { get; private set; }
 
     internal long NextWake
@@ -121,10 +121,10 @@ internal sealed class ClientShares
         _awaitingWindow.Clear();
     }
 
-    /// <summary>It is called when the member knows whether it may serve (sessions.md §6.2).</summary>
+    /// <summary>Queues a client until the member knows whether it may serve (sessions.md §6.2).</summary>
     internal void AwaitProof(PacedConnection client) => _awaitingProof.Add(client);
 
-    /// <summary>All of them are clients of one member, so the first one speaks for them.</summary>
+    /// <summary>Resumes the waiting clients. They share one member, so the result for the first applies to all.</summary>
     private void GoOnProven()
     {
         if (_awaitingProof.Count == 0 || !_awaitingProof[0].GoOnProven()) return;

@@ -4,9 +4,8 @@ using System.Text;
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// Says why clients were disconnected: a line for each, or one line with a count when many go for the same reason. After a line about
-/// many the reason is quiet for a while,
-/// and then says how many more there were, so that a client that comes back at once and fails again does not fill the log.
+/// Logs why clients were disconnected: one line each, or a summary when many share a reason. After a summary, that reason is suppressed for
+/// a while and then summarized again, so that a reconnecting client cannot flood the log.
 /// </summary>
 internal sealed class ClosingNotes(INotes notes)
 {
@@ -18,23 +17,23 @@ internal sealed class ClosingNotes(INotes notes)
         public readonly string Reason = reason;
         public readonly List<string> Lines = [], Names = [];
 
-        /// <summary>Not said yet, and said since the span began.</summary>
+        /// <summary>The numbers of disconnects that are not logged yet, and that were logged in this interval.</summary>
         public int Count, Said;
         public int Level;
 
-        /// <summary>A line with a count was said: the next one comes when the span is over.</summary>
+        /// <summary>Whether a summary was logged, so that the next line waits for the end of the interval.</summary>
         public bool IsQuiet;
         public long Until;
     }
 
     private readonly List<Group> _groups = [];
 
-    /// <summary>A connection was closed by us, or broke.</summary>
-    /// <param name="level">Of the log line.</param>
-    /// <param name="reason">The same words for the same reason; what differs from client to client is the detail.</param>
-    /// <param name="client">Its address and port.</param>
-    /// <param name="session">Its session; 0 for none.</param>
-    /// <param name="detail">Follows the reason in a line of its own.</param>
+    /// <summary>Records a disconnect.</summary>
+    /// <param name="level">The log level.</param>
+    /// <param name="reason">The reason, which must be identical for clients that are to be summarized together.</param>
+    /// <param name="client">The client's address and port.</param>
+    /// <param name="session">Its session, or 0.</param>
+    /// <param name="detail">Text that follows the reason if the client gets its own line.</param>
     public void Add(int level, string reason, string client, long session, string detail = "")
     {
         var group = GroupOf(reason);
@@ -45,7 +44,7 @@ internal sealed class ClosingNotes(INotes notes)
         group.Lines.Add($"client {name} was disconnected: {reason}{detail}");
     }
 
-    /// <summary>Once a turn: everything of one turn and reason is one matter.</summary>
+    /// <summary>Logs the disconnects of this turn, grouped by reason.</summary>
     public void Pump(Instant now)
     {
         for (int i = _groups.Count - 1; i >= 0; i--)
@@ -57,7 +56,7 @@ internal sealed class ClosingNotes(INotes notes)
         }
     }
 
-    /// <summary>When something is left to say.</summary>
+    /// <summary>Gets the time at which the next summary is due.</summary>
     public long NextWake
     {
         get

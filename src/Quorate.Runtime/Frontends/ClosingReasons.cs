@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Frontends;
 
-/// <summary>Why the face closes connections, in the words of the log.</summary>
+/// <summary>The reasons that are logged when a frontend closes a connection.</summary>
 internal static class ClosingReasons
 {
     public const string Early = "it did not open a session in time";

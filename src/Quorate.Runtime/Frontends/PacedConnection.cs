@@ -3,26 +3,26 @@ using System.Globalization;
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// A client's connection, served at the client's own pace (sessions.md §7.2): its share of a turn, and the room for answers that nobody
-/// has read yet. Who must wait reads nothing from its socket meanwhile, and is called again by whatever it waits for.
+/// A client connection that is served at the client's own pace (sessions.md §7.2), within its share of a turn and the capacity for unread
+/// responses. While it waits for a resource, its socket is not read; the owner of that resource resumes it.
 /// </summary>
 internal abstract class PacedConnection : SessionConnection, IConnectionOwner, IAdmittedClient
 {
     private protected enum Stage : byte
     {
-        /// <summary>Nothing understood yet: whatever begins a session comes.</summary>
+        /// <summary>No message has been received yet.</summary>
         Fresh,
 
         /// <summary>The log has not yet answered.</summary>
         Handshaking,
         Open,
 
-        /// <summary>Nothing more is heard; it closes when the last reply is written and sent.</summary>
+        /// <summary>Input is ignored, and the connection closes after its last response is sent.</summary>
         Ending,
         Gone,
     }
 
-    /// <summary>What the socket is not read for.</summary>
+    /// <summary>The reasons for which reading is paused.</summary>
     [Flags]
     private protected enum Hold : byte
     {
@@ -34,7 +34,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         /// <summary>The stream's window is full, and a write or a handshake is next.</summary>
         Window = 2,
 
-        /// <summary>As many requests are parked as may be.</summary>
+        /// <summary>The limit of parked requests is reached.</summary>
         Parked = 4,
 
         /// <summary>A long answer is being made.</summary>
@@ -43,14 +43,14 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         /// <summary>The client has not read enough of its answers.</summary>
         Room = 16,
 
-        /// <summary>The member's turn has done its share.</summary>
+        /// <summary>The work budget of the turn is used up.</summary>
         Line = 32,
 
-        /// <summary>The member has yet to see whether it may serve.</summary>
+        /// <summary>The member does not know yet whether it may serve.</summary>
         Proof = 64,
     }
 
-    /// <summary>What a connection is taken to cost a turn until it has had one.</summary>
+    /// <summary>The estimated cost of a connection's first turn.</summary>
     private const int UnknownCost = 64 * 1024;
 
     private protected readonly ClientShares _shares;
@@ -82,11 +82,11 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     public bool IsFresh => _stage == Stage.Fresh;
     public bool IsSecure => _connection.IsSecure;
 
-    /// <summary>Its place among those who wait for the window; -1 for none.</summary>
+    /// <summary>Gets or sets its index in the list of clients that wait for the window, or -1.</summary>
     internal int Awaiting { get; set; } = -1;
     internal bool InBacklog { get; set; }
 
-    /// <summary>Micros when the client last took something of what waited for it.</summary>
+    /// <summary>Gets the time at which the client last read pending output.</summary>
     internal long ReadAt { get; private set; }
 
     /// <summary>Unread bytes that earlier turns left over.</summary>
@@ -97,7 +97,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// <summary>Bytes of memory that wait for the client to read.</summary>
     internal long UnreadBytes => _stage == Stage.Gone ? 0 : _connection.Unsent + BehindBytes + KeptBytes;
 
-    // ---- What a face adds
+    // ---- Frontend hooks
 
     /// <summary>Something is to be written as soon as the client has read enough; <see cref="CatchUp"/> is called then.</summary>
     private protected virtual bool IsBehind => false;
@@ -115,10 +115,10 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
     }
 
-    /// <summary>Between two turns, after <see cref="CallLong"/>. Returns what it cost.</summary>
+    /// <summary>Continues a long response that <see cref="CallLong"/> scheduled, and returns its cost.</summary>
     private protected virtual int GoOnLong() => 0;
 
-    /// <summary>The connection is over, whoever ended it: the face forgets it.</summary>
+    /// <summary>Notifies the frontend that the connection has ended, for any reason.</summary>
     private protected abstract void OnLeft();
 
     public abstract int OnBytes(Connection connection, ReadOnlySpan<byte> bytes);
@@ -129,13 +129,13 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
     }
 
-    // ---- Its end
+    // ---- Closing
 
     public override void HangUp(string reason) => HangUp(1, reason);
 
     public void EndHandshake() => HangUp(1, ClosingReasons.Early);
 
-    /// <summary>Closes at once, and the log says why.</summary>
+    /// <summary>Closes the connection immediately and logs the reason.</summary>
     internal virtual void HangUp(int level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone) return;
@@ -144,9 +144,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         _connection.Abort();
     }
 
-    /// <summary>
-    /// Closes after what is written; nothing more is said or heard. A reply that was promised to a parked request is not made.
-    /// </summary>
+    /// <summary>Closes the connection after the pending output is sent. Parked requests get no response.</summary>
     internal void End()
     {
         if (_stage == Stage.Gone) return;
@@ -155,7 +153,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         _connection.Close();
     }
 
-    /// <summary>Closes after what is written, and the log says why.</summary>
+    /// <summary>Closes the connection after the pending output is sent, and logs the reason.</summary>
     private protected void Refuse(int level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone) return;
@@ -174,7 +172,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         if (known) _sessions.Gone(this);
     }
 
-    // ---- Its turns
+    // ---- Scheduling
 
     /// <summary>Bytes of unhandled and parked requests that are charged to the member's client memory, and the unhandled ones.</summary>
     private int _input, _unhandled;
@@ -186,7 +184,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes)) HangUp(2, Memory.ClientMemory.InputFull);
     }
 
-    /// <summary>The member calls it out of the line. Returns about what it will cost.</summary>
+    /// <summary>Gives the waiting connection its turn. Returns its estimated cost.</summary>
     internal int Call()
     {
         if (_stage == Stage.Gone) return 0;
@@ -227,7 +225,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     private bool BudgetUsed => _turnRequests >= _shares.Limits.TurnRequests || _turnBytes >= _shares.Limits.TurnReplyBytes;
 
-    /// <summary>Whether another request may be answered now; if not, what it waits for calls again.</summary>
+    /// <summary>Determines whether another request may be handled now. If not, the connection is resumed later.</summary>
     private protected virtual bool MayGoOn()
     {
         if (BudgetUsed) _connection.Again();
@@ -281,7 +279,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         _shares.AwaitProof(this);
     }
 
-    /// <summary>False: its member has yet to see whether it may serve.</summary>
+    /// <summary>Resumes the connection. Returns false if the member still does not know whether it may serve.</summary>
     internal bool GoOnProven()
     {
         if (_sessions.IsSilent) return false;
@@ -302,15 +300,17 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// <summary>The stream's window or the log has room again.</summary>
     internal void Resume() => Release(Hold.Window);
 
-    // ---- What its client has not read
+    // ---- Unread output
 
     private protected bool HasRoom => _connection.Unsent <= _shares.Backlog.Room && !_shares.Backlog.IsFlooded;
 
-    /// <summary>It has read half of what it may leave unread, so that it goes on in large steps.</summary>
+    /// <summary>
+    /// Gets a value indicating whether at most half of the capacity is in use. The margin makes the connection resume in large steps.
+    /// </summary>
     private bool HasRead => _connection.Unsent <= _shares.Backlog.Room / 2;
 
     /// <summary>
-    /// Once in a while, as long as it has unread output: whoever reads may go on, and who does not is cut off in the end.
+    /// Checks a client that has unread output: resumes it if it is reading, and disconnects it if it has stalled for too long.
     /// </summary>
     internal void LookAtOutput(long now)
     {
@@ -336,14 +336,13 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     }
 
     /// <summary>
-    /// Micros that a client may read nothing while something waits for it. A client gives its connection up by itself when it has heard
-    /// nothing for two thirds of its time-out.
+    /// Gets how long a client may leave pending output unread. Clients disconnect by themselves after two thirds of their timeout.
     /// </summary>
     private long Patience => (_timeout > 0 ? _timeout : _shares.Limits.HandshakeMillis) * Instant.MicrosPerMilli;
 
     /// <summary>
-    /// What has left since the last look was read, or is on its way. A client whose socket is not read keeps its session by reading: its
-    /// pings are behind the requests that wait.
+    /// Records the client's read progress. While its socket is paused, reading keeps its session alive, because its pings are queued behind
+    /// its requests.
     /// </summary>
     private void Look()
     {
@@ -369,7 +368,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         else if (_sessions.IsSilent) WaitForProof();
     }
 
-    /// <summary>The turn has come in which its output leaves.</summary>
+    /// <summary>Sends output that was deferred to this turn.</summary>
     internal void Send()
     {
         if (_stage == Stage.Gone) return;

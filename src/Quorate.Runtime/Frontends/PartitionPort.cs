@@ -3,43 +3,43 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// Where clients of groups come in: behind their word (<see cref="TypedFrames.PartitionWord"/>) stands the number of a partition, whose own
-/// face has the connection from then on.
+/// Accepts the clients of groups. Their protocol prefix (<see cref="TypedFrames.PartitionWord"/>) is followed by a partition number, and
+/// the frontend of that partition takes over the connection.
 /// </summary>
 internal sealed class PartitionPort(Member member) : IFace
 {
     public IConnectionOwner? Accept(Connection connection) => new Newcomer(member);
 
-    /// <summary>The number.</summary>
+    /// <summary>Gets the size of the partition number.</summary>
     public int HeadBytes => sizeof(int);
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
     {
-        // The tree's.
+        // Only the ZooKeeper tree has watch events.
     }
 
     public void HangUpAll(string reason)
     {
-        // Each partition hangs its own clients up.
+        // Each partition disconnects its own clients.
     }
 
     public void Pump(Instant now)
     {
-        // Each partition is pumped with its replica.
+        // Each partition is polled with its replica.
     }
 
     public long NextWake => Instant.Never;
 
     public void WindowOpened()
     {
-        // Each partition has its own.
+        // Each partition has its own window.
     }
 
     private sealed class Newcomer(Member member) : IConnectionOwner
     {
         public void OnConnected(Connection connection)
         {
-            // It came from there.
+            // Only outgoing connections get this call.
         }
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
@@ -66,7 +66,7 @@ internal sealed class PartitionPort(Member member) : IFace
 
         public void OnClosed(Connection connection, string reason)
         {
-            // It never said what it wants.
+            // The connection has no state yet.
         }
 
         private void TurnAway(Connection connection, Verdict verdict, string why)

@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Frontends;
 
-/// <summary>What a member does for its clients, whichever face serves them; settings that ZooKeeper has carry its names.</summary>
+/// <summary>The limits that apply to the clients of all frontends. Settings that ZooKeeper also has use its names.</summary>
 internal class ServingLimits
 {
     public int TickTimeMillis { get; init; } = 2000;
@@ -39,6 +39,6 @@ internal class ServingLimits
     internal int SmallestTimeout => MinSessionTimeoutMillis < 0 ? 2 * TickTimeMillis : MinSessionTimeoutMillis;
     internal int LargestTimeout => MaxSessionTimeoutMillis < 0 ? 20 * TickTimeMillis : MaxSessionTimeoutMillis;
 
-    /// <summary>What a client gets that asked for this time-out.</summary>
+    /// <summary>Clamps a requested session timeout to the allowed range.</summary>
     public int Negotiate(int asked) => Math.Max(SmallestTimeout, Math.Min(asked, LargestTimeout));
 }

@@ -1,5 +1,6 @@
 namespace Quorate.Runtime.Frontends;
 
+/// <summary>The outcome of opening or attaching a session.</summary>
 internal enum HandshakeVerdict : byte
 {
     /// <summary>The session is attached to this connection.</summary>
@@ -9,11 +10,11 @@ internal enum HandshakeVerdict : byte
     UnknownSession,
     WrongPassword,
 
-    /// <summary>Others must vouch first, where a member may lie; no face sees it (pbft.md §17 H4).</summary>
+    /// <summary>In a Byzantine group, other members must vouch first. Frontends never see this value (pbft.md §17 H4).</summary>
     Claimed,
 }
 
-/// <summary>What the log says of a handshake (sessions.md §5.2).</summary>
+/// <summary>The result of a session handshake, as decided through the log (sessions.md §5.2).</summary>
 internal readonly ref struct HandshakeResult
 {
     public HandshakeVerdict Verdict { get; init; }
@@ -26,8 +27,8 @@ internal readonly ref struct HandshakeResult
 }
 
 /// <summary>
-/// A client's connection as the sessions see it; a face derives its own from it. Everything happens on the strand, inside a turn.
-/// The host calls these in log order; the face keeps the connection's queue (sessions.md §7).
+/// The base class of client connections, as the session layer sees them. The session host calls it in log order on the event loop, and the
+/// frontend keeps the connection's request queue (sessions.md §7).
 /// </summary>
 internal abstract class SessionConnection
 {
@@ -60,7 +61,7 @@ internal abstract class SessionConnection
     /// </summary>
     internal long TouchedIn;
 
-    /// <summary>When its client spoke, and when it did before that: ServeWithoutLeader lies between them, or more.</summary>
+    /// <summary>The time of the client's latest request, and of an earlier one at least ServeWithoutLeader before it.</summary>
     internal long TouchedAt, TouchedBefore;
 
     /// <summary>Its keep-alive waits to be reported.</summary>
@@ -68,16 +69,22 @@ internal abstract class SessionConnection
 
     internal bool IsGone;
 
-    /// <summary>Its place among the open connections; -1 for none.</summary>
+    /// <summary>Its index among the open connections, or -1.</summary>
     internal int LiveSlot = -1;
 
     /// <summary>The answer to <see cref="ISessions.Open"/> or <see cref="ISessions.Attach"/>, from the log.</summary>
     public abstract void OnHandshake(in HandshakeResult result);
 
-    /// <summary>The oldest unapplied write of this connection is about to be applied: answer the reads and syncs parked in front of it now (sessions.md §7.2).</summary>
+    /// <summary>
+    /// Called before the connection's oldest pending write is applied. It must answer the reads and syncs that are parked ahead of that
+    /// write (sessions.md §7.2).
+    /// </summary>
     public abstract void BeforeApply();
 
-    /// <summary>The oldest unapplied write of this connection was applied; its events were already given to the face. For a close the result is empty and the session is gone.</summary>
+    /// <summary>
+    /// Called after the connection's oldest pending write was applied and its events were delivered. An empty result means that the session
+    /// was closed.
+    /// </summary>
     public abstract void OnApplied(long zxid, ReadOnlySpan<byte> result);
 
     /// <summary>The position that <see cref="ISessions.Sync"/> asked for is applied.</summary>
@@ -86,19 +93,22 @@ internal abstract class SessionConnection
     /// <summary>The leader has heard of this session since <see cref="ISessions.Ping"/> was called.</summary>
     public virtual void OnKept(long token)
     {
-        // Whoever never pings never hears of it.
+        // Only connections that ping get this call.
     }
 
-    /// <summary>Close the client's connection at once, without a reply: moved elsewhere, cut off, expired, stale.</summary>
+    /// <summary>Closes the connection immediately without a response, for example because its session has moved or expired.</summary>
     public abstract void HangUp(string reason);
 }
 
-/// <summary>What a face may ask of the member's sessions. On the strand only.</summary>
+/// <summary>The session services that a partition offers to its frontend. They may be used only on the event loop.</summary>
 internal interface ISessions
 {
     ReplicaId Self { get; }
 
-    /// <summary>This member may serve clients now (sessions.md §6.2). While false: no handshake is begun, and every connection has been hung up.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the member may serve clients (sessions.md §6.2). While it is false, no handshake starts and all
+    /// connections are closed.
+    /// </summary>
     bool Serving { get; }
 
     /// <summary>Gets the reason that is logged for clients while <see cref="Serving"/> is false. It names a group's partition.</summary>
@@ -110,8 +120,10 @@ internal interface ISessions
     /// <summary>One voter in the configuration: "standalone" in ZooKeeper's words.</summary>
     bool Alone { get; }
 
-    /// <summary>False while beats carry LogSpace low: create, setData, setACL and multi are answered with an error and get no number
-    /// (sessions.md §4.4).</summary>
+    /// <summary>
+    /// Gets a value indicating whether there is disk space for writes. Otherwise create, setData, setACL and multi fail without being
+    /// numbered (sessions.md §4.4).
+    /// </summary>
     bool HasRoom { get; }
 
     /// <summary>True while no member is known to be out of memory. Then a write need not be classified.</summary>
@@ -128,8 +140,9 @@ internal interface ISessions
     /// <returns>The error message, or <see langword="null"/> if the connection may open a session.</returns>
     string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator) => null;
 
-    /// <summary>False while not even a session can be opened for lack of room. Else clients may come, to delete something at
-    /// least.</summary>
+    /// <summary>
+    /// Gets a value indicating whether there is enough disk space to open a session, so that clients can at least delete data.
+    /// </summary>
     bool TakesClients => HasRoom;
 
     /// <summary>False while the stream's window is full: a write that is next stays unread (sessions.md §7.2).</summary>
@@ -139,19 +152,20 @@ internal interface ISessions
     bool HasWindowFor(int bytes) => WindowOpen;
 
     /// <summary>
-    /// The state is between two positions, because the end of a session takes several turns: no request is looked at before that is done.
+    /// Gets a value indicating whether an entry is partly applied, because ending a session can take several turns. No request is handled
+    /// meanwhile.
     /// </summary>
     bool IsApplying => false;
 
     /// <summary>
-    /// This member has yet to see whether it may serve (sessions.md §6.2): clients stay connected, no request is looked at, and no answer
-    /// leaves.
+    /// Gets a value indicating whether the member does not know yet if it may serve (sessions.md §6.2). Clients stay connected, but no
+    /// request is handled and no response is sent.
     /// </summary>
     bool IsSilent => false;
 
     /// <summary>
-    /// For the filter of an exception that was thrown while a client was served. True: it ends the partition of these sessions at this
-    /// member; false: it ends the member.
+    /// Handles an exception that was thrown while serving a client, in an exception filter. Returns true if it closes only this partition,
+    /// and false if it must stop the member.
     /// </summary>
     bool EndsWith(Exception broken) => false;
 
@@ -161,7 +175,7 @@ internal interface ISessions
     /// <summary>Sessions known to the state.</summary>
     int SessionCount { get; }
 
-    /// <summary>One of them, by its place; places change when sessions come and go.</summary>
+    /// <summary>Gets a session by index. Indexes change when sessions are opened or closed.</summary>
     (long Id, int TimeoutMillis) SessionAt(int place) => default;
 
     /// <summary>Whether the state, as it is applied here, has this session.</summary>
@@ -180,7 +194,10 @@ internal interface ISessions
 
     Instant Now { get; }
 
-    /// <summary>Takes over a connection of a direct client, behind its first word (<see cref="Transport.ClientLink.Word"/>); null where every client trusts its member.</summary>
+    /// <summary>
+    /// Gets the handler for a direct client's connection after its prefix (<see cref="Transport.ClientLink.Word"/>), or
+    /// <see langword="null"/> if clients trust their member.
+    /// </summary>
     Func<Connection, IConnectionOwner>? Direct => null;
 
     /// <summary>Begins a new session; OnHandshake follows, or HangUp.</summary>
@@ -202,8 +219,8 @@ internal interface ISessions
     void Touch(SessionConnection connection);
 
     /// <summary>
-    /// The same, for a client that counts its time-out from here on: OnKept follows when the leader, or a quorum where nobody leads, has heard
-    /// of the session since now. At the leader itself a quorum has confirmed it since. Returns the token; they are answered in order.
+    /// Like <see cref="Touch"/>, but calls OnKept once the leader, or a quorum in a leaderless protocol, has seen the session after this
+    /// call. At the leader, a quorum must have confirmed its leadership since then. Returns a token; tokens are answered in order.
     /// </summary>
     long Ping(SessionConnection connection);
 
@@ -211,27 +228,29 @@ internal interface ISessions
     void Gone(SessionConnection connection);
 }
 
-/// <summary>A protocol's face for clients over one partition: created with the partition's state machine and its sessions.</summary>
+/// <summary>
+/// The server side of a client protocol for one partition. It is created with the partition's state machine and sessions.
+/// </summary>
 internal interface IFace : IApplySink
 {
     /// <summary>Names the owner of a new client connection, or null to close it.</summary>
     IConnectionOwner? Accept(Connection connection);
 
     /// <summary>
-    /// Bytes behind its word (<see cref="ClientPort"/>) without which it takes no connection: it has no patience of its own for who does
-    /// not send them.
+    /// Gets the number of bytes that must follow the prefix (<see cref="ClientPort"/>) before this frontend accepts a connection, because
+    /// it has no timeout of its own for them.
     /// </summary>
     int HeadBytes => 0;
 
-    /// <summary>Hang every client connection up, those without a session too.</summary>
+    /// <summary>Disconnects all clients, including those without a session.</summary>
     void HangUpAll(string reason);
 
-    /// <summary>Timers of the face; called each turn.</summary>
+    /// <summary>Runs the frontend's timers. It is called in every turn.</summary>
     void Pump(Instant now);
 
     /// <summary>Monotone micros of its next deadline.</summary>
     long NextWake { get; }
 
-    /// <summary>A message was applied or the window opened: connections that waited for room may go on.</summary>
+    /// <summary>Resumes the connections that were waiting for capacity in the write window.</summary>
     void WindowOpened();
 }

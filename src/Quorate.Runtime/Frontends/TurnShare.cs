@@ -1,9 +1,8 @@
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// How much work for clients one turn of the main loop does, so that heartbeats leave in time whatever clients ask. Past <see
-/// cref="ServingLimits.TurnBytes"/> connections wait in a line for the next turns;
-/// long answers are made in turns of their own beside it.
+/// Limits the client work in one turn of the event loop, so that heartbeats are sent on time under any load. Beyond
+/// <see cref="ServingLimits.TurnBytes"/>, connections queue for later turns. Long responses are produced in slices from a separate queue.
 /// </summary>
 internal sealed class TurnShare(ServingLimits options)
 {
@@ -17,10 +16,12 @@ internal sealed class TurnShare(ServingLimits options)
     private long _spent;
     private int _sends;
 
-    /// <summary>A newcomer waits when this turn has done its share, and behind those who wait already.</summary>
+    /// <summary>
+    /// Gets a value indicating whether a connection must queue, because the budget is used up or others are already waiting.
+    /// </summary>
     public bool IsOver => _spent >= options.TurnBytes || _line.Count > 0;
 
-    /// <summary>Somebody can go on at once.</summary>
+    /// <summary>Gets a value indicating whether any connection is queued.</summary>
     public bool HasWork => _line.Count > 0 || _long.Count > 0 || _unsent.Count > 0;
 
     public void Spend(long bytes) => _spent += bytes;
@@ -39,10 +40,10 @@ internal sealed class TurnShare(ServingLimits options)
         return false;
     }
 
-    /// <summary>Its long answer can go on.</summary>
+    /// <summary>Queues a connection for the next slice of its long response.</summary>
     public void Long(PacedConnection client) => _long.Enqueue(client);
 
-    /// <summary>Between two turns: a slice for each long answer as far as it goes, and the next ones of the line are called.</summary>
+    /// <summary>Continues long responses, sends deferred output, and gives the next queued connections their turn.</summary>
     public void Pump()
     {
         long left = options.TurnBytes / 2;

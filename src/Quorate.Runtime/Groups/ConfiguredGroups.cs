@@ -4,12 +4,12 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Whoever leads the root makes the groups that its settings name and that are missing. What is there is neither changed nor deleted:
-/// another member may have other settings.
+/// Creates the missing groups that the settings list, while this member leads the root. Existing groups are never changed or deleted,
+/// because other members may have different settings.
 /// </summary>
 internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatalogue catalogue, OwnClient client, INotes notes)
 {
-    /// <summary>So long nothing is asked for again that did not come.</summary>
+    /// <summary>The delay before a creation that had no effect is repeated.</summary>
     private const long AgainMicros = 5_000_000;
 
     private readonly long[] _askedAt = new long[wanted.Count];
@@ -18,9 +18,9 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
 
     public bool IsEmpty => wanted.Count == 0;
 
-    /// <summary>Where the root is led. True: something was said.</summary>
-    /// <param name="now">When.</param>
-    /// <param name="whyNot">Why a group cannot be made yet; null: it can.</param>
+    /// <summary>Creates the next missing group. Returns true if a command was queued.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="whyNot">Returns why a group cannot be created yet, or <see langword="null"/>.</param>
     public bool Pump(Instant now, Func<WantedGroup, string?> whyNot)
     {
         for (int i = 0; i < wanted.Count; i++)
@@ -66,7 +66,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
         return true;
     }
 
-    /// <summary>Null when it is as the settings say.</summary>
+    /// <summary>Describes how a group differs from the settings, or returns <see langword="null"/>.</summary>
     private static string? Difference(WantedGroup wanted, GroupRow present)
     {
         var differs = new List<string>();

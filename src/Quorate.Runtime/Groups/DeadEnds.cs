@@ -3,12 +3,13 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Partitions that cannot end, since members that would have to say so are gone for good (partitions.md §4.8).
+/// Detects partitions whose deletion cannot finish, because the members that must confirm it are permanently lost (partitions.md §4.8).
 /// </summary>
 internal sealed class DeadEnds(Member member, ICatalogue catalogue, GroupLevels levels, PrimaryWatch primaries)
 {
     /// <summary>
-    /// Before an operator deletes a group by force: null when that is needed. Members that are here end their replicas by themselves.
+    /// Refuses a forced deletion that is not needed, because the reachable members can finish it. Returns <see langword="null"/> if force
+    /// is needed.
     /// </summary>
     public string? WhyNotForced(string name)
     {
@@ -19,10 +20,10 @@ internal sealed class DeadEnds(Member member, ICatalogue catalogue, GroupLevels 
             : $"each partition of \"{name}\" has its members: delete the group without force";
     }
 
-    /// <summary>Those who have ended it, and those who are here and will, are enough.</summary>
+    /// <summary>Determines whether the members that have ended the partition, plus the reachable ones, are enough.</summary>
     public bool CanEnd(GroupRow group, GroupPartition p)
     {
-        bool ends = p.StateIn(group) == GroupState.Leaving; // else members have said that they begin
+        bool ends = p.StateIn(group) == GroupState.Leaving; // otherwise the confirmations refer to its creation
         List<byte> said = ends ? [.. p.Said] : [], emptied = ends ? [.. p.Emptied] : [];
         foreach (var m in levels.MembersFor(group).Members)
         {

@@ -2,21 +2,21 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Groups;
 
-/// <summary>A partition that does nothing at this member until the member starts again. Its records stay where they are.</summary>
-/// <param name="Number">Its number.</param>
-/// <param name="Why">What an operator reads: the broken rule, or what is damaged.</param>
-/// <param name="Epoch">Above every version that this replica can have given out.</param>
+/// <summary>A partition that is inactive at this member until the member restarts. Its stored data is kept.</summary>
+/// <param name="Number">The partition number.</param>
+/// <param name="Why">The violated invariant or the damage, for the operator.</param>
+/// <param name="Epoch">An epoch above every version that this replica can have issued.</param>
 internal sealed record ClosedPartition(int Number, string Why, uint Epoch)
 {
     private const int BriefChars = 160;
 
-    /// <summary>For others to show; this member's log has all of it.</summary>
+    /// <summary>Gets the shortened reason that is sent to peers. This member's log has the full text.</summary>
     public string Brief => Why.Length <= BriefChars ? Why : Why[..BriefChars] + "...";
 }
 
 /// <summary>
-/// One bad partition hurts no other one (partitions.md §5). What is thrown in it stays in its <see cref="Bulkhead"/>; here it is taken out
-/// of all that the partitions share, and named.
+/// Closes a failed partition so that it cannot affect the others (partitions.md §5). Its <see cref="Bulkhead"/> catches the exception; this
+/// part detaches it from shared resources and reports it.
 /// </summary>
 internal sealed partial class GroupHost
 {
@@ -27,7 +27,7 @@ internal sealed partial class GroupHost
 
     public ClosedPartition? FindClosed(int partition) => _closed.GetValueOrDefault(partition);
 
-    /// <summary>Why a replica of another member, or of this one, is closed; null: it is not, or the member is away.</summary>
+    /// <summary>Returns why a member's replica is closed, or <see langword="null"/> if it is open or the member is unreachable.</summary>
     public string? WhyClosed(ReplicaId at, int partition)
     {
         if (at == _member.Options.Self) return FindClosed(partition)?.Brief;
@@ -68,7 +68,7 @@ internal sealed partial class GroupHost
 
     private void TellClosed() => _member.Facts.Say(_closed.Values.Select(static c => (c.Number, c.Brief)));
 
-    /// <summary>Of records that cannot be used nobody knows what they say: each entry may have raised the epoch by one.</summary>
+    /// <summary>Closes a partition whose records are unreadable. Each entry is assumed to have raised the epoch by one.</summary>
     private void CloseUnread(Seat seat, string why, Bulkhead? bulkhead)
     {
         string own = $"partition {seat.Partition}: ";
@@ -78,7 +78,7 @@ internal sealed partial class GroupHost
         Close(seat, why, (uint)Math.Min(above, uint.MaxValue / 2), bulkhead);
     }
 
-    /// <summary>Its state may be anything by now, and to hang up must not need it.</summary>
+    /// <summary>Disconnects the partition's clients without relying on its state, which may be corrupt.</summary>
     private void HangUp(Partition partition)
     {
         try
@@ -87,7 +87,7 @@ internal sealed partial class GroupHost
         }
         catch (Exception again) when (partition.Bulkhead!.Holds(again))
         {
-            // Whoever is still connected is not read any more, and leaves when its pings are not answered.
+            // Remaining clients are no longer read, and disconnect when their pings time out.
             _doors.Notes.Note(NoteKind.PartitionClosed, 0, again.ToString());
         }
     }

@@ -4,26 +4,26 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Comes and goes with the catalogue (partitions.md §4).
+/// Reconciles this member's replica assignments with the catalog (partitions.md §4).
 /// <code>
-/// 1. The catalogue offers a partition to this directory. It is written down; when that is on the disk, Ready is said.
-/// 2. When all have said so the catalogue lists it, and whoever has that record begins.
-/// 3. Who is listed without a record came back with another directory, or is to get a replica that moves: its first configuration does not
-///    name it, so it has no vote until the partition's leader gives it one.
-/// 4. The group is deleted: clients are hung up, the seat is written down as over, Over is said, and the room is free. So it is, without a
-///    word, when the catalogue says that this directory has given the partition up.
-/// 5. A member that gets such a partition back clears what is left of it, and joins as in step 3 under a new directory id.
+/// 1. The catalog offers a partition to this directory. The member persists the assignment, and then reports Ready.
+/// 2. When all members are ready, the catalog lists the partition, and each member with an assignment starts it.
+/// 3. A listed member without an assignment has a new directory, or is the target of a move. The first configuration does not name it,
+///    so it has no vote until the partition's leader gives it one.
+/// 4. When the group is deleted, the member disconnects the clients, persists the assignment as over, reports Over and frees the space.
+///    It does the same without a report when the catalog shows that the replica has moved away.
+/// 5. A member that gets such a partition back clears the old data, and joins as in step 3 with a new directory id.
 /// </code>
 /// </summary>
 internal sealed partial class GroupHost
 {
-    /// <summary>So often what was said in vain is said again.</summary>
+    /// <summary>The interval at which a report that had no effect is repeated.</summary>
     private const long AgainMicros = 1_000_000;
 
     /// <summary>How often a member checks whether the records of an earlier replica are cleared.</summary>
     private const long ClearMicros = 50_000;
 
-    private readonly Dictionary<int, long> _written = []; // the version of the seats that must be on the disk
+    private readonly Dictionary<int, long> _written = []; // the assignment version that must be durable
     private readonly SortedSet<int> _kept = [];            // over, and not forgotten yet
     private readonly HashSet<string> _unknown = [];        // groups of storage levels that this release does not know
     private long _seenCatalogue = -1, _seenSaved = -1, _reviewAt = Instant.Never;
@@ -176,7 +176,7 @@ internal sealed partial class GroupHost
     }
 
     /// <summary>
-    /// Above every version that anybody can have got from this log: what is applied here, and one for each entry that may still raise it.
+    /// Returns an epoch above every version that this log can have issued: the applied epoch, plus one for each unapplied entry.
     /// </summary>
     private static uint EpochAbove(Partition partition, uint first)
     {

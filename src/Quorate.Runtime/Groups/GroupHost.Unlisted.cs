@@ -3,16 +3,16 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Partitions that members hold and the catalogue does not know (partitions.md §4.4): the root lost what it had written of them, and went
-/// on by an operator's word. They stay as they are. Nobody gets their numbers, for a member would take the one for the other; nor a group
-/// their names, for whoever holds a lock there still believes in it.
+/// Tracks partitions that members hold but the catalog does not list, because an operator accepted a loss in the root (partitions.md §4.4).
+/// They are kept. Their numbers are never reused, because members would confuse the partitions. Their group names are not reused either,
+/// because clients may still hold locks there.
 /// </summary>
 internal sealed partial class GroupHost
 {
     private (int Partition, string Group)[] _unlisted = [];
     private bool _rootServed;
 
-    /// <summary>Above all numbers that anybody is known to hold so; 0: there are none.</summary>
+    /// <summary>Gets a number above all unlisted partitions that any member holds, or 0 if there are none.</summary>
     public int AboveUnlisted
     {
         get
@@ -24,7 +24,7 @@ internal sealed partial class GroupHost
         }
     }
 
-    /// <summary>Why no group of this name can begin, in a line; null: it can.</summary>
+    /// <summary>Returns why a group of this name cannot be created, or <see langword="null"/>.</summary>
     public string? WhyTaken(string group)
     {
         foreach (var (at, partition, name) in AllUnlisted)
@@ -44,7 +44,7 @@ internal sealed partial class GroupHost
         }
     }
 
-    /// <summary>Before the root serves here, its state may be an old one.</summary>
+    /// <summary>Updates the unlisted partitions, but only while the root serves, because its state may otherwise be outdated.</summary>
     private void FindUnlisted()
     {
         if (!_member.Sessions.Serving) return;

@@ -6,13 +6,12 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 
-/// <summary>What a partition is made with beside its member.</summary>
+/// <summary>The I/O interfaces and the frontend factory with which partitions are created.</summary>
 internal sealed record PartitionDoors(INetwork Network, ISeed Seed, INotes Notes, IFaceFactory Faces);
 
 /// <summary>
-/// The partitions of groups that a member holds (partitions.md §4): begun by what is written down here, or by the catalogue's word; ended
-/// by that alone.
-/// This part: what all partitions share. Others: .Seats, .Closed.
+/// Hosts the group partitions of a member (partitions.md §4), and does the work that they share in a turn. A partition starts from a stored
+/// assignment or when the catalog assigns it. Only the catalog can end it.
 /// </summary>
 internal sealed partial class GroupHost
 {
@@ -53,7 +52,7 @@ internal sealed partial class GroupHost
 
     public PrimaryWatch Primaries { get; }
 
-    /// <summary>Null: these members know no such groups.</summary>
+    /// <summary>Gets the gossip groups, or <see langword="null"/> if they are not supported.</summary>
     public IGossipGroups? Gossip { get; }
 
     public LossWatch Losses { get; }
@@ -76,34 +75,34 @@ internal sealed partial class GroupHost
         return low < _all.Count && _all[low].Number == partition ? _all[low] : null;
     }
 
-    /// <summary>With what it was written down that this member holds the partition; null: it never was, at this start's levels.</summary>
+    /// <summary>Finds the stored assignment of a partition at the open storage levels, or returns <see langword="null"/>.</summary>
     public Seat? FindSeat(int partition) => _levels.FindSeat(partition);
 
-    /// <summary>Of every partition that it holds, or held, at all levels.</summary>
+    /// <summary>Gets the current and former assignments at all storage levels.</summary>
     public IEnumerable<Seat> Seats => _levels.Seats;
 
-    /// <summary>Clients of this partition need not look for it any more.</summary>
+    /// <summary>Determines whether a partition has ended, so that clients can stop looking for it.</summary>
     public bool IsOver(int partition) => _catalogue.IsGone(partition)
         || _catalogue.Groups.Any(g => g.Partitions.Any(p => p.Number == partition && p.StateIn(g) == GroupState.Leaving));
 
-    /// <summary>An operator's word: replicas are to move until all members have about as many.</summary>
+    /// <summary>Requests that replicas be moved until all members hold about the same number.</summary>
     public void Balance() => _client.Say(GroupOperation.Balance, static w => w.Bool(true));
 
     public GroupPlanner Planner => _planner;
 
-    /// <summary>What was begun goes on, whether the root can be asked or not.</summary>
+    /// <summary>Restarts the stored partitions, even if the root is unavailable.</summary>
     public void Start(Instant now)
     {
         foreach (var seat in _levels.Seats)
             if (seat.State == SeatState.Begun) Begin(now, seat, _levels.StoreOf(seat.Partition));
     }
 
-    /// <summary>Before a client is read, in all of them (sessions.md §6.2).</summary>
+    /// <summary>Checks each partition's permission to serve before any request is read (sessions.md §6.2).</summary>
     public void BeginReading(Instant now)
     {
         if (_all.Count == 0)
         {
-            _member.Sessions.Share = null; // alone again, the root has all the room
+            _member.Sessions.Share = null; // without partitions, the root has the whole window
             return;
         }
         CountWindows();
@@ -142,7 +141,7 @@ internal sealed partial class GroupHost
     {
         _now = now;
         _levels.Pump(now);
-        CloseBroken(); // by what was read
+        CloseBroken(); // partitions that failed while input was read
         Review(now);
         TellOfDirectory();
         Primaries.Tell(now, _all);
@@ -167,7 +166,9 @@ internal sealed partial class GroupHost
         _client.Pump(now);
     }
 
-    /// <summary>The first group waits for that (<see cref="GroupPlanner"/>).</summary>
+    /// <summary>
+    /// Announces that the directory's format includes groups. The first group waits for this (<see cref="GroupPlanner"/>).
+    /// </summary>
     private void TellOfDirectory()
     {
         if (IsBound) return;
@@ -178,12 +179,10 @@ internal sealed partial class GroupHost
         _member.Facts.Say(MemberFeatures.DirectoryOfGroups);
     }
 
-    /// <summary>No release without groups opens this directory any more.</summary>
+    /// <summary>Gets a value indicating whether releases without groups now refuse this directory.</summary>
     public bool IsBound { get; private set; }
 
-    /// <summary>
-    /// Who is busy alone, or with one other, never rests: in memory it goes on in the same turn. 32 that are rest for 0.8 ms.
-    /// </summary>
+    /// <summary>Gets the pause between two turns of a partition. It is zero for up to two busy partitions, and 0.8 ms for 32.</summary>
     private long PauseMicros => _busy / BusyParts is var busy && busy > 2 ? 25 * busy : 0;
 
     /// <summary>Partitions that had something to write in the last turns, in sixteenths.</summary>
@@ -191,7 +190,7 @@ internal sealed partial class GroupHost
 
     private long _busy;
 
-    /// <summary>Each has its turn, then all are sent and written at once. False: none had anything to do.</summary>
+    /// <summary>Polls the partitions that are due, and then flushes and writes once for all. Returns false if none was due.</summary>
     private bool PumpDue(Instant now)
     {
         int count = 0, writing = 0;
@@ -243,7 +242,7 @@ internal sealed partial class GroupHost
         Losses.OnLinkDown(peer);
     }
 
-    /// <summary>False when it cannot be read. A partition that is not here may come, or have been here.</summary>
+    /// <summary>Handles a frame, and returns false if it is malformed. Frames for partitions that are not held here are ignored.</summary>
     public bool OnFrame(Instant now, in Sender from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
@@ -266,7 +265,7 @@ internal sealed partial class GroupHost
         foreach (var partition in _all) partition.Within(now, static (p, now) => p.Host!.Tell(now, new Retire()));
     }
 
-    /// <summary>Some partition is led here, and another member could.</summary>
+    /// <summary>Gets a value indicating whether this member leads a partition that another member could lead.</summary>
     public bool LeadsOthers => _all.Exists(static p => p.Standing.Role == Role.Leader && p.Sessions.Configuration.VoterCount > 1);
 
     /// <summary>The member stops.</summary>
@@ -277,7 +276,9 @@ internal sealed partial class GroupHost
         _levels.Close();
     }
 
-    /// <summary>Under load, too, since there may be many: a leader that dies is noticed by its link.</summary>
+    /// <summary>
+    /// Gets the heartbeat interval. It stays slow under load, because there may be many partitions, and links detect a dead leader.
+    /// </summary>
     private long BeatMicros
     {
         get
@@ -310,7 +311,7 @@ internal sealed partial class GroupHost
         }
         catch (StorageRefusal refusal)
         {
-            CloseUnread(seat, refusal.Message, null); // damage costs its own partition its seat, and no other one anything
+            CloseUnread(seat, refusal.Message, null); // damage closes only this partition
         }
         catch (Exception broken) when (bulkhead.Holds(broken))
         {

@@ -4,13 +4,13 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Where a member keeps its partitions of groups (storage.md §5). Most lie in its own store. Those of the levels mapped and memory have a
-/// store each beside it, opened at first use: the same journal, whose writes are not synced, or which lies over files in memory.
+/// Manages the store of each storage level (storage.md §5). Level disk uses the member's own store. The levels mapped and memory each have
+/// a separate store that is opened on first use: the same journal, without syncs or over in-memory files.
 /// <code>
-/// 1. Such a store may have forgotten what it promised: after a reboot of the machine, or when the process restarts. So it has a directory
-///    id that follows from the id of the member's own directory and from its run (DirectoryIds). Everybody knows it from the greeting.
-/// 2. Who has forgotten has another id. It is then a member that lost its data, and takes its votes back as such (partitions.md §4.5).
-///    Its seats are gone with the rest.
+/// 1. Such a store can lose its promises in a reboot or restart. Its directory id is therefore derived from the member's directory id
+///    and run (DirectoryIds), which peers know from the link handshake.
+/// 2. A store that lost its data has a new id and no assignments. Its replicas regain their votes like those of any member that lost its
+///    data (partitions.md §4.5).
 /// </code>
 /// </summary>
 internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors doors)
@@ -20,12 +20,12 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
 
     public static bool Knows(string storage) => storage is GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory;
 
-    /// <summary>Grows with what is written down, at any level.</summary>
+    /// <summary>Gets a counter that grows whenever an assignment is persisted at any level.</summary>
     public long SavedSeats => member.Store.Seats.Saved + (Mapped?.Seats.Saved ?? 0) + (_memory?.Seats.Saved ?? 0);
 
     public IEnumerable<Seat> Seats => member.Store.Seats.All.Concat(Mapped?.Seats.All ?? []).Concat(_memory?.Seats.All ?? []);
 
-    /// <summary>Some partition lies where it may be forgotten.</summary>
+    /// <summary>Gets a value indicating whether a mapped or in-memory store is open.</summary>
     public bool HasForgetful => Mapped is not null || _memory is not null;
 
     public MemberStore? Memory => _memory;
@@ -34,15 +34,17 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
 
     private IdentityFile Own => member.Store.Identity;
 
-    /// <summary>Those that this member holds a partition with.</summary>
+    /// <summary>Finds the assignment of a partition at any level.</summary>
     public Seat? FindSeat(int partition) =>
         member.Store.Seats.Find(partition) ?? Mapped?.Seats.Find(partition) ?? _memory?.Seats.Find(partition);
 
-    /// <summary>Where a partition lies that has a seat here.</summary>
+    /// <summary>Gets the store that holds an assigned partition.</summary>
     public MemberStore StoreOf(int partition) => Mapped?.Seats.Find(partition) is not null ? Mapped
         : _memory?.Seats.Find(partition) is not null ? _memory : member.Store;
 
-    /// <summary>Opened if need be; null when that cannot be now: the log says why, and it may be asked for again.</summary>
+    /// <summary>
+    /// Gets or opens the store of a group. If that fails, logs the error and returns <see langword="null"/>; the caller may retry.
+    /// </summary>
     public MemberStore? FindStore(GroupRow group)
     {
         if (group.Storage == GroupRow.Memory) return _memory ??= OpenMemory();
@@ -60,18 +62,18 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
         }
     }
 
-    /// <summary>What it holds is there when the process starts again.</summary>
+    /// <summary>Determines whether a store survives a restart of the process.</summary>
     public bool Keeps(MemberStore store) => store != _memory;
 
-    /// <summary>After some restart it holds nothing, and has another directory id.</summary>
+    /// <summary>Determines whether a store can lose its data, and so change its directory id, in a restart or reboot.</summary>
     public bool IsForgetful(MemberStore store) => store != member.Store;
 
-    /// <summary>With which directories the others are linked, as partitions in this store count them.</summary>
+    /// <summary>Gets the directory ids of the peers at a store's level.</summary>
     public PeerRuns LinkedOf(MemberStore store) => store == member.Store ? linked : store == _memory ? linked.InMemory! : linked.Mapped!;
 
     public ulong DirectoryOf(GroupRow group) => LinkedAt(group).NameOf(Own.Directory, Own.Run);
 
-    /// <summary>The root's members, with their directories at the group's level as far as they were linked: others are away.</summary>
+    /// <summary>Gets the root's members, with their directory ids at the group's storage level where these are known.</summary>
     public ClusterConfiguration MembersFor(GroupRow group)
     {
         var (root, at) = (member.Sessions.Configuration, LinkedAt(group));
@@ -84,7 +86,7 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
 
     public long NextWake => _isClosed ? Instant.Never : _memory?.NextWake ?? Instant.Never;
 
-    /// <summary>The one of level mapped has its turn with the member's own.</summary>
+    /// <summary>Polls the in-memory store. The mapped store is polled with the member's own store.</summary>
     public void Pump(Instant now)
     {
         if (!_isClosed) _memory?.Pump(now);

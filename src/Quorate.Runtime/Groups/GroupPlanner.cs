@@ -5,16 +5,16 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// What whoever leads the root does for groups: gives a wanted one its seats, offers a founding that is stuck to others, moves replicas,
-/// and lets a deleted name go when nobody can hold anything under it any more. Its words name the version that they were planned from, so a
-/// deposed leader changes nothing. And at every member: it looks after the partitions that are led there.
+/// Drives the life cycle of groups. The root's leader places new groups, replaces stuck offers, moves replicas, and frees a deleted name
+/// once no client can hold anything under it. Each command names the catalog version that it was planned from, so a deposed leader changes
+/// nothing. Every member also uses this class to maintain the partitions that it leads.
 /// </summary>
 internal sealed class GroupPlanner(
     Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels, LossWatch losses, PrimaryWatch primaries, INotes notes)
 {
     private const long LookMicros = 250_000;
 
-    /// <summary>So often it is looked whether something should move though no group has changed.</summary>
+    /// <summary>The interval at which moves are planned while the catalog is unchanged.</summary>
     private const long IdleMicros = 1_000_000;
 
     /// <summary>How long an offer may make no progress before it is replaced, if a member that it waits for cannot answer.</summary>
@@ -27,7 +27,7 @@ internal sealed class GroupPlanner(
     private const long SettleMicros = 2_000_000;
 
     private readonly Dictionary<string, (string State, long Since)> _since = [];
-    private readonly long[] _seenAt = new long[256]; // members that are away: when they were here last
+    private readonly long[] _seenAt = new long[256]; // when each member was last reachable
     private readonly LeaderSpread _spread = new(member);
     private readonly PartitionMover _mover = new(member, client);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalogue, client, notes);
@@ -35,13 +35,13 @@ internal sealed class GroupPlanner(
 
     public required DeadEnds DeadEnds { get; init; }
 
-    /// <summary>So long a member is away before others take its replicas, if there are any.</summary>
+    /// <summary>Gets or sets how long a member may be unreachable before its replicas move to other members.</summary>
     public long ReplaceAfterMicros { get; set; } = 600_000_000;
 
-    /// <summary>So long one that was to get a replica may be away before another one is asked.</summary>
+    /// <summary>Gets or sets how long the target of a move may be unreachable before another one is chosen.</summary>
     public long CallOffAfterMicros { get; set; } = 60_000_000;
 
-    /// <summary>Nothing is planned before there is a cluster. An idle member looks in a turn that it has for heartbeats.</summary>
+    /// <summary>Gets the next deadline. It has some slack, so that an idle member plans in a turn for heartbeats.</summary>
     public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + LookMicros / 4;
 
     private bool IsIdle => catalogue.Version == 0 && _configured.IsEmpty;
@@ -66,7 +66,7 @@ internal sealed class GroupPlanner(
         NoteLostPartitions(now);
         if (client.IsBusy || _configured.Pump(now, g => WhyNotYet() ?? (g.Labels.Count > 0 ? WhyNoLabels() : null))) return;
         foreach (var group in catalogue.Groups)
-            if (Plan(now, group)) return; // the next one from the state with this change
+            if (Plan(now, group)) return; // plan the next change from the updated state
         PlanMoves(now);
     }
 
@@ -145,7 +145,7 @@ internal sealed class GroupPlanner(
         else ForgetWhoLeft();
     }
 
-    /// <summary>Whom partitions wait for, what hinders a move, and a replica that its member holds and does not serve.</summary>
+    /// <summary>Describes stalled partitions, blocked moves and closed replicas. The text is replicated in the catalog.</summary>
     private string TroubleOf(Instant now, GroupRow group, Moves moves)
     {
         if (group.State == GroupState.Leaving)
@@ -191,7 +191,7 @@ internal sealed class GroupPlanner(
             }
     }
 
-    /// <summary>True: something was said.</summary>
+    /// <summary>Takes the next step for a group. Returns true if a command was queued.</summary>
     private bool Plan(Instant now, GroupRow group) => group.State switch
     {
         GroupState.Wanted => Offer(now, group),
@@ -212,11 +212,12 @@ internal sealed class GroupPlanner(
         bool CanConfirm(ConfiguredMember m) => IsHere(m.Id) && members.Names(m.Id, m.Directory);
     }
 
-    /// <summary>Nobody is left in any partition who could confirm a lock to somebody.</summary>
+    /// <summary>Determines whether no partition of the group can still confirm a lock.</summary>
     private bool IsLeft(GroupRow group) => group.Partitions.All(p => IsLeft(group, p));
 
     /// <summary>
-    /// An operator deleted the group by force, and who is here cannot end this partition. Members that come up meanwhile end it first.
+    /// Abandons a partition of a force-deleted group that the reachable members cannot end. Members that start in the meantime end it
+    /// first.
     /// </summary>
     private bool Abandon(Instant now, GroupRow group)
     {
@@ -231,8 +232,7 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>
-    /// What a member kept in memory, or unsynced, is gone when an operator removed it from the cluster and it does not run: nobody waits
-    /// for its word.
+    /// Reports the end of a volatile replica on behalf of a member that was removed and is not running, since its data is gone.
     /// </summary>
     private bool SpeakForRemoved(GroupRow group, GroupPartition p)
     {
@@ -252,7 +252,7 @@ internal sealed class GroupPlanner(
     private bool IsLeft(GroupRow group, GroupPartition p) =>
         group.Protocol == GroupRow.PrimaryBackup ? primaries.IsLeft(group, p) : p.IsLeft;
 
-    /// <summary>A client holds what it has for one time-out from the last answer of a quorum on.</summary>
+    /// <summary>Gets the longest time for which a client can hold a lock after the last response of a quorum.</summary>
     private long LongestHold => member.Options.Sessions.LongestTimeoutMillis * Instant.MicrosPerMilli
         + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
 
@@ -287,8 +287,8 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>
-    /// A partition that all have forgotten (<see cref="LossWatch"/>) begins again when no client can believe any more in what it
-    /// held. True: something was said.
+    /// Recreates a lost partition (<see cref="LossWatch"/>) once no client can still rely on its locks. Returns true if a command was
+    /// queued.
     /// </summary>
     private bool Renew(Instant now, GroupRow group, GroupPartition p)
     {
@@ -335,13 +335,13 @@ internal sealed class GroupPlanner(
         }
     }
 
-    /// <summary>And it has said where it stands.</summary>
+    /// <summary>Determines whether a member is linked and has announced its labels.</summary>
     public bool IsHere(ReplicaId id) => id == member.Options.Self || (member.Mesh.IsUp(id) && member.Facts.HasSpoken(id));
 
     private IReadOnlyList<Label> LabelsOf(ReplicaId id) =>
         id == member.Options.Self ? member.Options.Labels : member.Facts.Of(id)?.Labels ?? [];
 
-    /// <summary>Which member is of a release that would hold no partition, and plan none while it leads the root; null: nobody.</summary>
+    /// <summary>Returns an error that names a member whose release has no groups, or <see langword="null"/>.</summary>
     public string? WhoIsOutdated()
     {
         foreach (var m in member.Sessions.Configuration.Members)
@@ -350,7 +350,7 @@ internal sealed class GroupPlanner(
         return null;
     }
 
-    /// <summary>Who could not read the row of a group that asks for labels (partitions.md §8); null: nobody.</summary>
+    /// <summary>Returns an error that names a member that may not support labels (partitions.md §8), or <see langword="null"/>.</summary>
     public string? WhyNoLabels()
     {
         foreach (var m in member.Sessions.Configuration.Members)
@@ -363,8 +363,8 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>
-    /// The first group needs everybody: each member writes down that there are groups, and from then on no older release opens its
-    /// directory (partitions.md §8). One that was away could come back as that release.
+    /// Returns why groups cannot be created yet, or <see langword="null"/>. The first group needs all members, because each must raise its
+    /// directory format (partitions.md §8). An unreachable member could return with an older release.
     /// </summary>
     private string? WhyNotYet()
     {
@@ -376,7 +376,7 @@ internal sealed class GroupPlanner(
         return null;
     }
 
-    /// <summary>They have written down that there are groups.</summary>
+    /// <summary>Determines whether all members have raised their directory format for groups.</summary>
     private bool AreAllBound() => member.Sessions.Configuration.Members.All(m =>
         m.Id == member.Options.Self ? member.Groups!.IsBound : member.Facts.Has(m.Id, MemberFeatures.DirectoryOfGroups));
 
@@ -391,8 +391,8 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>
-    /// Before a partition comes to an epoch that the catalogue does not know to be its own: when all its replicas are gone, the next one
-    /// goes on above that (partitions.md §4.6 to §4.8).
+    /// Reserves more epochs in the catalog before a partition reaches its limit, so that a successor can start above them if all replicas
+    /// are lost (partitions.md §4.6 to §4.8).
     /// </summary>
     private void NameEpoch(Partition partition, GroupRow group, GroupPartition row)
     {

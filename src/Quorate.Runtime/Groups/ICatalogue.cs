@@ -3,11 +3,11 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// The catalogue of groups as the root's state has it here. It may be old, but what it says stays true (partitions.md §4).
+/// This member's copy of the group catalog in the root's state. It may be outdated, but what it states remains true (partitions.md §4).
 /// </summary>
 internal interface ICatalogue
 {
-    /// <summary>Differs when anything in it differs; 0: there never was a group.</summary>
+    /// <summary>Gets a version that changes with every modification. It is 0 if no group has ever existed.</summary>
     long Version { get; }
 
     /// <summary>In order of their names.</summary>
@@ -17,8 +17,8 @@ internal interface ICatalogue
     int Next { get; }
 
     /// <summary>
-    /// Who is primary of a primary-backup partition, in that protocol's bytes; the same array as long as it is the same row. Null:
-    /// nothing has changed since it began.
+    /// Gets the encoded view of a primary-backup partition, or <see langword="null"/> if it has not changed since its creation. The same
+    /// array is returned until the row changes.
     /// </summary>
     byte[]? ViewOf(int partition);
 
@@ -29,8 +29,8 @@ internal interface ICatalogue
     void CollectDecided(long newest, List<Decided> into);
 
     /// <summary>
-    /// This partition is over for ever. Only this word frees what a member holds of it, never that a group is missing: a state that was cut
-    /// back would else delete partitions that live.
+    /// Determines whether a partition has ended permanently. Only this allows its data to be freed. A missing group does not, because a
+    /// truncated root would then delete live partitions.
     /// </summary>
     bool IsGone(int partition);
 }

@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Groups;
 
-/// <summary>Groups of protocol `gossip`: they have no log and no leader, and every member has all of each.</summary>
+/// <summary>Hosts the groups of protocol <c>gossip</c>. They have no log and no leader, and every member holds a full copy.</summary>
 internal interface IGossipGroups : IMeasuredState
 {
     long NextWake { get; }

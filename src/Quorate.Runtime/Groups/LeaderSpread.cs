@@ -3,12 +3,12 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Leadership of a partition goes to whoever should have it, so that all members lead alike (partitions.md §6), and from a full disk to
-/// one that has room (§5). While that member is away, the others share what it led.
+/// Transfers the leadership of each partition to its preferred member, so that leaders are spread evenly (partitions.md §6), and away from
+/// a full disk (§5). While the preferred member is unreachable, the others share its partitions.
 /// </summary>
 internal sealed class LeaderSpread(Member member)
 {
-    /// <summary>So long somebody leads before he hands over to whom it should be.</summary>
+    /// <summary>How long a member leads before it transfers to the preferred leader.</summary>
     private const long SettleMicros = 2_000_000;
 
     /// <summary>Entries that the next leader may lack.</summary>
@@ -17,8 +17,8 @@ internal sealed class LeaderSpread(Member member)
     private readonly Dictionary<int, long> _handOverAt = [];
 
     /// <summary>
-    /// Partitions that were handed to a stand-in, which happens once in an absence. Members that see different others would else hand them
-    /// to and fro.
+    /// The partitions that were transferred to a substitute. This happens once per absence, because members with different links would
+    /// otherwise transfer them back and forth.
     /// </summary>
     private readonly HashSet<int> _lent = [];
 

@@ -3,16 +3,16 @@ using Quorate.Runtime.Replica;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Partitions whose entries wait for a full link send in turns, and those with clients first (partitions.md §5). In the order of their
-/// numbers the first one would fill the link until it has caught up, and a member would hang up on the clients of the last one.
+/// Shares a congested link between partitions in round-robin order, preferring those with clients (partitions.md §5). In a fixed order, the
+/// first partition would fill the link until it had caught up, and the clients of the last one would be disconnected.
 /// </summary>
 /// <param name="mostFetched">The most messages to one peer, of all partitions, whose entries are read ahead from the disk.</param>
 internal sealed class LinkTurns(int mostFetched)
 {
     private readonly List<Partition> _line = [], _sent = [];
-    private int _passed; // so often those without clients came last
+    private int _passed; // consecutive rounds in which partitions without clients came last
 
-    /// <summary>It has had its turn in the member's, and has entries left.</summary>
+    /// <summary>Queues a partition that has unsent entries after its turn.</summary>
     public void Join(Partition partition)
     {
         if (!_line.Contains(partition)) _line.Add(partition);
@@ -29,7 +29,9 @@ internal sealed class LinkTurns(int mostFetched)
         return fetched < mostFetched;
     }
 
-    /// <summary>Before any partition has its turn: so the room that a link has again is not the first one's.</summary>
+    /// <summary>
+    /// Sends queued entries. It runs before any partition is polled, so that the first one cannot take all the free capacity.
+    /// </summary>
     public void Pump()
     {
 #if MUTANTS

@@ -7,39 +7,38 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Notices partitions that nobody can go on with, because too many members have forgotten them (partitions.md §4.6): those in memory
-/// when they restarted, and those of level mapped when their machines did.
+/// Detects volatile partitions that cannot continue because too many members lost their data in restarts or reboots (partitions.md §4.6). A
+/// new leader of the root starts its timers from zero.
 /// <code>
-/// 1. A replica that does not serve looks at the newest configuration that it knows. Voters that were linked with another directory since
-///    are gone for good. When the rest is no quorum it says so to whoever leads the root, again and again: any of these words may be wrong,
-///    for a newer configuration may be elsewhere, and become wrong later. That somebody stands for leader means nothing.
-///    So does a member that is named without having anything: it was to give its replica up, or to get one, and restarted.
-/// 2. When all members of a partition have been saying so for a while, the catalogue is told that it is lost. Somebody who is away may have
-///    all that is needed, and is waited for.
-/// 3. Primary-backup's row knows by itself when nobody is left that has everything. It does not know who is gone for good: when that is the
-///    one that has everything, a partition begins again if the others have nothing. Else an operator may promote one.
+/// 1. A replica that is not serving checks its newest configuration. Voters that have since linked with another directory are lost. If
+///    the rest is not a quorum, it reports this to the root's leader repeatedly, because a newer configuration may exist elsewhere and any
+///    report may become wrong. An ongoing election proves nothing. A member that is named but has no data, because it restarted during a
+///    move, also reports.
+/// 2. When all members of the partition have reported for a while, the leader marks it lost in the catalog. An unreachable member may
+///    still have the data, so it is awaited.
+/// 3. A primary-backup view already shows when no complete replica is left, but not who is permanently gone. If the only complete
+///    replica is gone, the partition restarts if the others are empty. Otherwise an operator may promote one.
 /// </code>
-/// Whoever leads the root counts from his own beginning.
 /// </summary>
 internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels)
 {
-    /// <summary>So often a member says what it cannot go on with.</summary>
+    /// <summary>The interval between reports.</summary>
     private const long LookMicros = 250_000;
 
-    /// <summary>Who says nothing for so long has changed his mind, or is away.</summary>
+    /// <summary>The time after which a report expires.</summary>
     private const long HeardMicros = 1_000_000;
 
-    /// <summary>So long all say it: an election takes less.</summary>
+    /// <summary>How long all members must report a loss. It is longer than an election.</summary>
     private const long SureMicros = 2_000_000;
 
     private readonly SortedDictionary<(int Partition, byte Member), long> _heard = [];
     private readonly Dictionary<int, long> _lostSince = [];
     private long _next;
 
-    /// <summary>What is missing before a partition can begin again; of this leadership.</summary>
+    /// <summary>Gets, for each partition, what prevents its recreation. It is reset when leadership is lost.</summary>
     public Dictionary<int, string> Lacks { get; } = [];
 
-    /// <summary>An operator removes this member, or has, and it does not run: what it kept in memory is gone.</summary>
+    /// <summary>Determines whether a member is drained or removed and not running, so that its volatile data is gone.</summary>
     public bool IsGivenUp(GroupRow group, ReplicaId id)
     {
         bool isRemoved = group.Drained.Contains(id.Value) || member.Sessions.Configuration.Find(id) is null;
@@ -56,7 +55,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
 
     public void Pump(Instant now, IReadOnlyList<Partition> here)
     {
-        if (now.Micros >= _next) Look(now, here); // apart: its lambdas would cost every turn an object
+        if (now.Micros >= _next) Look(now, here); // a separate method, so that its closures are not allocated in every turn
     }
 
     private void Look(Instant now, IReadOnlyList<Partition> here)
@@ -76,7 +75,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
                 foreach (var p in group.Partitions) Judge(now, group, p);
     }
 
-    /// <summary>False when it cannot be read.</summary>
+    /// <summary>Handles a report. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
@@ -84,7 +83,9 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         return r.Ok;
     }
 
-    /// <summary>Why a partition of this group does not serve; else empty.</summary>
+    /// <summary>
+    /// Describes why a partition of the group is not serving, or returns an empty string. The text is replicated in the catalog.
+    /// </summary>
     public string TroubleOf(GroupRow group)
     {
         if (group.State != GroupState.Listed) return "";

@@ -2,57 +2,59 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 
+/// <summary>The next step of a partition's leader in moving a replica.</summary>
 internal enum MoveStep : byte
 {
     None,
 
-    /// <summary>Something is to be said to the catalogue, to know what it knows.</summary>
+    /// <summary>Send a barrier command, to bring the local catalog up to date.</summary>
     Ask,
     Add,
     Promote,
     HandOver,
     Remove,
 
-    /// <summary>The configuration is to be written once more.</summary>
+    /// <summary>Write the current configuration again.</summary>
     Write,
 
-    /// <summary>The configuration is told to the catalogue.</summary>
+    /// <summary>Report the configuration to the catalog.</summary>
     Tell,
 }
 
 /// <summary>
-/// What the leader of a partition does next for a move, in one term (partitions.md §4.3). It is pure: the catalogue's row and the newest
-/// configuration, which is committed, say it all. Who comes votes before anybody goes.
+/// Decides a partition leader's next step in a move, within one term (partitions.md §4.3). The decision depends only on the catalog's row
+/// and the committed configuration. The new replica is promoted before the old one is removed.
 /// <code>
-/// A new leader may have an old state of the catalogue. If it acted on that, it would undo what the leader before it has done, while the
-/// word of that one is on its way and ends a replica that votes again. So it first says something to the catalogue. When its own member has
-/// applied that, it knows all that any leader before it knew.
-///
-/// A move that was called off leads to the configuration that was there before. That one proves nothing: a leader that was deposed may tell
-/// it while the newcomer votes already. So the leader writes a configuration after it has heard of that, be it the same again.
-///
-/// Where a leader begins a new term with each configuration, as by Multi-Paxos, that one stands in the term before. It proves the same:
-/// what this member knew before its term began, everybody knows who leads later and has asked the catalogue.
+/// 1. A new leader may have an outdated catalog. Acting on it could undo its predecessor's change while that leader's report is in
+///    flight, and the report would then end a replica that votes again. So it first sends a barrier command to the catalog. Once its member
+///    has applied that, it knows everything that earlier leaders knew.
+/// 2. A canceled move returns to the previous configuration, which proves nothing: a deposed leader may report it although the new
+///    replica already votes. So the leader writes a configuration after it learns of the cancellation, even an identical one.
+/// 3. With Multi-Paxos, each configuration starts a new term, so that entry is in the previous term. It proves the same, because every
+///    later leader that has sent its barrier knows what this member knew before its term began.
 /// </code>
 /// </summary>
-/// <param name="term">In which this member leads.</param>
-/// <param name="last">Its office when it led last; null: it has not led since it started.</param>
+/// <param name="term">The term in which this member leads.</param>
+/// <param name="last">The sequencer of its previous leadership, or <see langword="null"/> if it has not led since it started.</param>
 internal sealed class MoveOffice(ulong term, MoveOffice? last = null)
 {
-    private int _move = last?._move ?? -1; // that is known
-    private long _before = last?._before ?? 0; // the newest configuration when it became so
+    private int _move = last?._move ?? -1; // the latest known move
+    private long _before = last?._before ?? 0; // the configuration index when that move became known
 
     public ulong Term => term;
 
-    /// <summary>Something that was said in this term was answered: the catalogue is as new here as it must be.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether a barrier command of this term was answered, so that the catalog is current.
+    /// </summary>
     public bool IsFresh { get; set; }
 
-    /// <param name="row">What the catalogue wants.</param>
+    /// <summary>Returns the next step, and the member that it concerns.</summary>
+    /// <param name="row">The partition's row in the catalog.</param>
     /// <param name="present">The newest configuration.</param>
-    /// <param name="presentAt">Where it stands in the log.</param>
-    /// <param name="isCommitted">Nothing is done before it is.</param>
-    /// <param name="self">Who leads.</param>
-    /// <param name="isHere">Who is here and on his way back to his vote is waited for: else few would vote.</param>
+    /// <param name="presentAt">The log index of that configuration.</param>
+    /// <param name="isCommitted">Whether it is committed. No step is taken before that.</param>
+    /// <param name="self">The leader.</param>
+    /// <param name="isHere">Tests reachability. A reachable member that is regaining its vote is awaited, to keep enough voters.</param>
     public (MoveStep Step, ConfiguredMember? Member) Next(
         GroupPartition row, ClusterConfiguration present, long presentAt, bool isCommitted, ReplicaId self, Func<ReplicaId, bool> isHere)
     {

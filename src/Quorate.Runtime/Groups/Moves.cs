@@ -3,23 +3,23 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>The next move of a replica.</summary>
-/// <param name="Partition">Of which partition.</param>
+/// <param name="Partition">The partition.</param>
 /// <param name="Coming">The member that gets a replica; null if the partition shrinks, or if a move is called off.</param>
 /// <param name="Going">The member that gives a replica up; none if the partition grows.</param>
 internal sealed record Move(GroupPartition Partition, ConfiguredMember? Coming, ReplicaId Going);
 
-/// <summary>What whoever leads the root knows of the members.</summary>
+/// <summary>The root leader's view of the members, for planning moves.</summary>
 /// <param name="Root">The root's present configuration: all members, with their directories.</param>
-/// <param name="AwayFor">For how many microseconds a member has not been here; 0: it is.</param>
+/// <param name="AwayFor">Returns the microseconds for which a member has been unreachable, or 0.</param>
 internal readonly record struct MembersNow(ClusterConfiguration Root, Func<ReplicaId, long> AwayFor)
 {
-    /// <summary>So long a member is away before others take its replicas, if there are any.</summary>
+    /// <summary>Gets how long a member may be unreachable before its replicas move to other members.</summary>
     public long ReplaceAfter { get; init; } = 600_000_000;
 
     /// <summary>The same members, with their directories at the storage level of this group; null: all groups have one.</summary>
     public Func<GroupRow, ClusterConfiguration>? For { get; init; }
 
-    /// <summary>Where they stand; null: nobody has labels.</summary>
+    /// <summary>Gets the members' locations, or <see langword="null"/> if no member has labels.</summary>
     public Sites? Sites { get; init; }
 
     /// <summary>Gets the rules in force. From V1 on, partitions grow and shrink, and members take partitions back.</summary>
@@ -27,19 +27,24 @@ internal readonly record struct MembersNow(ClusterConfiguration Root, Func<Repli
 
     public ClusterConfiguration Of(GroupRow group) => For?.Invoke(group) ?? Root;
 
-    /// <summary>So long one that was to get a replica may be away before another one is asked.</summary>
+    /// <summary>Gets how long the target of a move may be unreachable before another one is chosen.</summary>
     public long CallOffAfter { get; init; } = 60_000_000;
 }
 
 /// <summary>
-/// Which replica moves next, and where (partitions.md §6). It is pure: whoever leads the root asks it again behind each change of the
-/// catalogue, so that any other leader goes on in the middle. First nothing may wait for a member that cannot take what it was to get; then
-/// surplus replicas go; then members are emptied that are drained, removed or away for long; then missing replicas are added; then, if an
-/// operator asked for it, replicas go to members that have the group's labels, then apart from each other, and then all get their share.
+/// Chooses the next replica to move, and its target (partitions.md §6). It keeps no state between catalog changes, so any leader of the
+/// root can continue. The priorities are:
+/// <code>
+/// 1. Cancel moves whose target cannot take the replica.
+/// 2. Remove surplus replicas.
+/// 3. Empty the members that are drained, removed or unreachable for long.
+/// 4. Add missing replicas.
+/// 5. If an operator requested it, rebalance: by labels, then by location, then by replica count.
+/// </code>
 /// </summary>
 internal sealed class Moves
 {
-    /// <summary>Replicas that move at once: each reads a whole state from a leader that serves clients meanwhile.</summary>
+    /// <summary>The maximum number of concurrent moves. Each reads a whole state from a leader that is serving clients.</summary>
     private const int AtOnce = 4;
 
     private readonly IReadOnlyList<GroupRow> _groups;
@@ -61,13 +66,13 @@ internal sealed class Moves
         }
     }
 
-    /// <summary>Null: all is where it should be, or nothing can be done.</summary>
+    /// <summary>Returns the next move, or <see langword="null"/> if none is needed or possible.</summary>
     public Move? Next() => CalledOff() ?? (_moving >= AtOnce ? null : Shrunk() ?? Emptied() ?? Grown() ?? Balanced());
 
     /// <summary>Nothing moves, and no move would make it more even.</summary>
     public bool IsEven => _moving == 0 && Balanced() is null;
 
-    /// <summary>Why members are not emptied that an operator drains, or a move does not end; else empty.</summary>
+    /// <summary>Describes why a drain or a move is blocked, or returns an empty string. The text is replicated in the catalog.</summary>
     public string TroubleOf(GroupRow group)
     {
         foreach (var p in group.Partitions)
@@ -204,8 +209,8 @@ internal sealed class Moves
         group.Drained.Contains(id.Value) || _members.Root.Find(id) is null || _members.AwayFor(id) >= _members.ReplaceAfter;
 
     /// <summary>
-    /// What helps most: to have the labels comes before zones, these before racks, these before hosts, and last comes who has how many.
-    /// Each move makes one of these better and none before it worse, so there is an end.
+    /// Chooses the best rebalancing move, comparing labels, zones, racks, hosts and replica counts in that order. Each move improves one
+    /// criterion and worsens no earlier one, so rebalancing terminates.
     /// </summary>
     private Move? Balanced()
     {
@@ -218,7 +223,7 @@ internal sealed class Moves
             foreach (var m in p.Present.Members)
             {
                 var now = Shared(m, p, m.Id);
-                int suits = _members.AwayFor(m.Id) > 0 || _sites.Suits(group, m.Id) ? 0 : -1; // who is away may have them
+                int suits = _members.AwayFor(m.Id) > 0 || _sites.Suits(group, m.Id) ? 0 : -1; // an unreachable member may have the labels
                 foreach (var coming in members)
                 {
                     if (!MayCome(group, p, coming)) continue;
@@ -232,7 +237,7 @@ internal sealed class Moves
         return best;
     }
 
-    /// <summary>The member with the fewest replicas, of those that stand furthest from this partition's others.</summary>
+    /// <summary>Chooses the member that is farthest from the partition's other replicas and, among those, holds the fewest.</summary>
     private ConfiguredMember? Newcomer(GroupRow group, GroupPartition partition, ReplicaId going)
     {
         ConfiguredMember? best = null;

@@ -4,22 +4,22 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Whoever leads a partition brings its configuration to what the catalogue wants, one change at a time. <see cref="MoveOffice"/> says
-/// which. What is refused or lost on the way is tried again at the next look.
+/// Changes the configuration of a led partition to match the catalog, one step at a time, as <see cref="MoveOffice"/> decides. A step that
+/// is refused or lost is retried at the next check.
 /// </summary>
 internal sealed class PartitionMover(Member member, OwnClient client)
 {
-    /// <summary>So long leadership may take to go.</summary>
+    /// <summary>The time allowed for a leadership transfer.</summary>
     private const long HandOverMicros = 2_000_000;
 
-    /// <summary>So long a word is not said again.</summary>
+    /// <summary>The delay before a report is repeated.</summary>
     private const long AgainMicros = 1_000_000;
 
     private sealed class Leader(ulong term, MoveOffice? last)
     {
         public MoveOffice Office { get; } = new(term, last);
 
-        /// <summary>The first word of this term.</summary>
+        /// <summary>Gets or sets the number of this term's barrier command.</summary>
         public long Word { get; set; }
         public long SpeaksAt { get; set; }
         public long HandsOverAt { get; set; }
@@ -54,8 +54,8 @@ internal sealed class PartitionMover(Member member, OwnClient client)
     }
 
     /// <summary>
-    /// Of a primary-backup partition. The catalogue moves its replicas by changes of its row (partitions.md §7), but for one step: a
-    /// primary that is to go hands over, as soon as whoever comes is in sync.
+    /// Transfers the leadership of a primary-backup partition whose primary is moving away, once the new replica is in sync. The catalog
+    /// performs all other steps of such a move (partitions.md §7).
     /// </summary>
     public void HandOver(Instant now, Partition partition, GroupPartition row)
     {
@@ -84,7 +84,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
     private static void Propose(Partition partition, ClusterConfiguration next) =>
         partition.Host!.Ask(ProposalKind.Configuration, next, default, static (_, _) => { });
 
-    /// <summary>What is said only to be answered names no move, and counts for nothing.</summary>
+    /// <summary>Reports the configuration to the catalog. A barrier command names no move and has no effect.</summary>
     private long Tell(GroupPartition row, bool counts, long index, ClusterConfiguration present) => client.Say(GroupOperation.Moved, w =>
     {
         w.Int32(row.Number);

@@ -2,15 +2,15 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 
-/// <summary>Where a group's replicas stand, or what is missing.</summary>
-/// <param name="Partitions">The first configuration of each; none when something is missing.</param>
-/// <param name="Missing">One line that says what to do; else empty.</param>
+/// <summary>The placement of a group's replicas, or the reason why there is none.</summary>
+/// <param name="Partitions">The first configuration of each partition; empty on failure.</param>
+/// <param name="Missing">The reason and the remedy, or an empty string. It is replicated in the catalog.</param>
 internal readonly record struct Plan(ClusterConfiguration[] Partitions, string Missing);
 
 /// <summary>
-/// Chooses members for the partitions of a group (partitions.md §6). It is pure: whoever leads the root plans, and offers that. Replicas
-/// stand in different zones as far as there are so many, there in different racks, and there on different hosts; then they are spread
-/// evenly over the members. Then it sees to it that the members which should lead are spread evenly, too, without changing any of that.
+/// Chooses the members for a group's partitions (partitions.md §6), as a pure function that the root's leader calls. Replicas are spread
+/// over zones, then racks, then hosts, and then evenly over the members. Finally, preferred leaders are balanced without weakening any of
+/// that.
 /// </summary>
 internal sealed class Placement
 {
@@ -37,12 +37,13 @@ internal sealed class Placement
         }
     }
 
-    /// <param name="wanted">The group, which may have an offer that did not get on.</param>
+    /// <summary>Places a group.</summary>
+    /// <param name="wanted">The group, which may have a stuck offer.</param>
     /// <param name="root">The root's present configuration: all members, with their directories.</param>
-    /// <param name="isHere">A founding needs the word of each member that it names, so only those are chosen that can give it.</param>
-    /// <param name="groups">All groups that there are.</param>
+    /// <param name="isHere">Tests reachability. Every chosen member must confirm the offer, so only reachable ones are chosen.</param>
+    /// <param name="groups">All existing groups.</param>
     /// <param name="next">The number that the first partition will have (<see cref="ICatalogue.Next"/>).</param>
-    /// <param name="sites">Where the members stand; null: nobody has labels.</param>
+    /// <param name="sites">The members' locations, or <see langword="null"/> if no member has labels.</param>
     /// <param name="mayStartSmall">Whether a majority of the replicas is enough. <see cref="Moves"/> adds the others later.</param>
     public static Plan Of(GroupRow wanted, ClusterConfiguration root, Func<ReplicaId, bool> isHere, IReadOnlyList<GroupRow> groups,
         int next, Sites? sites = null, bool mayStartSmall = false)
@@ -83,12 +84,12 @@ internal sealed class Placement
     }
 
     /// <summary>
-    /// The member that should lead the partition. Numbers follow one another, so that the partitions of three members have each of them in
-    /// turn. One that is to go is left out at once, and one that comes counts when it is there.
+    /// Returns the preferred leader. Consecutive partition numbers rotate through the voters. A departing replica is excluded immediately,
+    /// and a new one counts once it votes.
     /// </summary>
     public static ReplicaId Preferred(GroupPartition partition) => Preferred(partition, static _ => true);
 
-    /// <summary>Among those that are there.</summary>
+    /// <summary>Returns the preferred leader among the reachable members.</summary>
     public static ReplicaId Preferred(GroupPartition partition, Func<ReplicaId, bool> isThere)
     {
         int count = 0, turn = partition.Number;
@@ -108,7 +109,7 @@ internal sealed class Placement
     private ClusterConfiguration Configuration(int[] seats) => new(seats.Select(at => _members[at]).Select(
         m => new ConfiguredMember(m.Id, m.Directory, Voter: true, m.Address)));
 
-    /// <summary>False when there is not room enough.</summary>
+    /// <summary>Assigns the replicas of all partitions. Returns false if the members lack capacity.</summary>
     private bool Seat(int replicas, int levels)
     {
         for (int p = 0; p < _seats.Length; p++)
@@ -161,8 +162,8 @@ internal sealed class Placement
     private int LeaderOf(int partition, int[] seats) => seats[(_first + partition) % seats.Length];
 
     /// <summary>
-    /// The numbers say who leads, so partitions change their seats for others until that does not help. Each change makes the sum of the
-    /// squares smaller, so there is an end.
+    /// Reassigns replicas until the leaders are balanced, since partition numbers determine the leaders. Each change lowers the sum of the
+    /// squared leader counts, so it terminates.
     /// </summary>
     private void SpreadLeaders()
     {
@@ -179,7 +180,7 @@ internal sealed class Placement
         while (helped);
     }
 
-    /// <summary>Both partitions get the other's seats.</summary>
+    /// <summary>Swaps the members of two partitions if that balances the leaders better.</summary>
     private bool SwapSeats(int p, int other)
     {
         var (here, there) = (_seats[p], _seats[other]);
@@ -194,7 +195,7 @@ internal sealed class Placement
         return false;
     }
 
-    /// <summary>A member takes another one's seat that has one replica more: so the replicas stay as even as they are.</summary>
+    /// <summary>Moves a replica to a member that holds one fewer, which keeps the replica counts balanced.</summary>
     private bool ChangeSeat(int p)
     {
         foreach (int leaving in _seats[p])
@@ -220,7 +221,7 @@ internal sealed class Placement
         return false;
     }
 
-    /// <summary>By how much that changes the sum of the squares.</summary>
+    /// <summary>Moves one leadership, and returns the change in the sum of squares.</summary>
     private int MoveLead(int from, int to)
     {
         if (from == to) return 0;

@@ -6,19 +6,19 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Between primary-backup partitions and the catalogue, which says who is primary (partitions.md §7).
+/// Connects primary-backup partitions with the catalog, which decides who is primary (partitions.md §7).
 /// <code>
-/// 1. A replica asks. A report that it lives goes to whoever leads the root, and into no log; every other question goes through the log.
-/// 2. Whoever leads the root hears the reports, and proposes another primary when one is silent.
-/// 3. Each member tells its replicas the newest row that is applied here: after each question, and whenever it has changed.
+/// 1. A replica sends requests. Liveness reports go directly to the root's leader; all other requests go through the root's log.
+/// 2. The root's leader proposes a new primary when the reports of the current one stop.
+/// 3. Each member passes the newest applied view to its replicas after each request, and whenever the view changes.
 /// </code>
 /// </summary>
 internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClient client)
 {
-    /// <summary>Who reports nothing for so long is silent.</summary>
+    /// <summary>The time without reports after which a replica counts as failed.</summary>
     private const long PatienceMicros = 250_000;
 
-    /// <summary>So often silence is looked for.</summary>
+    /// <summary>The interval between checks for failed primaries.</summary>
     private const long LookMicros = 25_000;
 
     private readonly SortedDictionary<int, ViewWatch> _watches = []; // of this leadership
@@ -30,7 +30,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
 
     public long NextWake => _told.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
 
-    /// <summary>A replica of this member asks.</summary>
+    /// <summary>Handles a request from a local replica.</summary>
     public void Ask(Instant now, int partition, in Payload question)
     {
         _told[partition] = (_told.GetValueOrDefault(partition).Row, true);
@@ -47,7 +47,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private bool IsPending(int partition, ReadOnlySpan<byte> question) =>
         _asked.TryGetValue(partition, out var last) && client.IsPending(last.Command) && question.SequenceEqual(last.Bytes);
 
-    /// <summary>A report of another member. False when it cannot be read.</summary>
+    /// <summary>Handles a report from another member. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
@@ -62,7 +62,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         foreach (var watch in _watches.Values) watch.Lost(peer);
     }
 
-    /// <summary>What the replicas here do not know yet.</summary>
+    /// <summary>Passes new views to the local replicas.</summary>
     public void Tell(Instant now, IReadOnlyList<Partition> here)
     {
         if (catalogue.Version is var version && version != _judged)
@@ -82,14 +82,14 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         }
     }
 
-    /// <summary>The row names seats. Where the members are, the root knows.</summary>
+    /// <summary>Adds the members' addresses from the root, because a view has none.</summary>
     private ClusterConfiguration WithAddresses(ClusterConfiguration seats)
     {
         var root = member.Sessions.Configuration;
         return new(seats.Members.Select(m => m with { Address = root.Find(m.Id)?.Address ?? m.Address }));
     }
 
-    /// <summary>Of whoever leads the root: looks for silent primaries.</summary>
+    /// <summary>Checks for failed primaries if this member leads the root.</summary>
     public void Pump(Instant now)
     {
         if (now.Micros < _next) return;
@@ -114,11 +114,13 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private byte[] BytesOf(GroupRow group, GroupPartition p) =>
         catalogue.ViewOf(p.Number) ?? CataloguedViews.Instance.Found(p.Formed, group.IsAsynchronous);
 
-    /// <summary>Of a deleted group: nobody can confirm anything there any more.</summary>
+    /// <summary>Determines whether a deleted partition can no longer acknowledge anything.</summary>
     public bool IsLeft(GroupRow group, GroupPartition p) =>
         CataloguedViews.Instance.IsLeft(BytesOf(group, p), p.HasSaidOver);
 
-    /// <summary>Of whoever leads the root: whom a partition without a primary waits for, and what an operator can do; else empty.</summary>
+    /// <summary>
+    /// Describes a partition without a primary and the remedy, or returns an empty string. The text is replicated in the catalog.
+    /// </summary>
     public string TroubleOf(Instant now, GroupRow group)
     {
         if (group is not { State: GroupState.Listed, Protocol: GroupRow.PrimaryBackup }) return "";

@@ -3,10 +3,10 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 
-/// <summary>Where a member stands. Equal numbers are one zone, one rack of it, one host.</summary>
+/// <summary>The location of a member. Equal numbers denote the same zone, rack or host.</summary>
 internal readonly record struct Site(int Zone, int Rack, int Host)
 {
-    /// <summary>One more stands there: with how many a member shares its zone, its rack and its host.</summary>
+    /// <summary>Adds one to each count for which the other site matches this one.</summary>
     public void CountIn(in Site other, ref (int Zone, int Rack, int Host) shared)
     {
         if (other.Zone == Zone) shared.Zone++;
@@ -16,10 +16,10 @@ internal readonly record struct Site(int Zone, int Rack, int Host)
 }
 
 /// <summary>
-/// Where members stand (partitions.md §6), by what they say of themselves and by the hosts of their addresses. Those that name no zone
-/// count as one zone, since nobody knows that they are apart; so it is with racks.
+/// Derives the location of each member from its labels and the host of its address (partitions.md §6). Members without a zone label count
+/// as one zone, because they are not known to be apart. The same applies to racks.
 /// </summary>
-/// <param name="labels">Of each member; null: nobody has any.</param>
+/// <param name="labels">Gets a member's labels, or is <see langword="null"/> if no member has any.</param>
 internal sealed class Sites(Func<ReplicaId, IReadOnlyList<Label>>? labels = null)
 {
     private readonly Dictionary<string, int> _numbers = [];
@@ -27,7 +27,7 @@ internal sealed class Sites(Func<ReplicaId, IReadOnlyList<Label>>? labels = null
 
     public IReadOnlyList<Label> LabelsOf(ReplicaId id) => labels?.Invoke(id) ?? [];
 
-    /// <summary>The group may have replicas there.</summary>
+    /// <summary>Determines whether a member has the labels that a group requires.</summary>
     public bool Suits(GroupRow group, ReplicaId id)
     {
         bool suits = Labels.Suit(group.Labels, LabelsOf(id));

@@ -4,22 +4,23 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Which partitions of a group do not get on because most of their members are away, in words for an operator. A partition itself cannot
-/// say it: without a quorum nothing is written there. A primary-backup partition has a row that says it (<see cref="PrimaryWatch"/>).
-/// The name of a deleted group waits for a majority, too: only those that are there can say that they hold nothing any more.
+/// Describes for operators which partitions are stalled because most of their members are unreachable. A partition cannot report this
+/// itself, because it writes nothing without a quorum. A deletion also needs a majority. For primary-backup, see
+/// <see cref="PrimaryWatch"/>. The text is replicated in the catalog.
 /// </summary>
 internal static class Standstill
 {
-    /// <param name="group">Which.</param>
-    /// <param name="isAway">This member cannot be reached.</param>
-    /// <param name="isClosed">This member is there, and does not serve its replica.</param>
-    /// <returns>Empty: each partition has a majority.</returns>
+    /// <summary>Describes the stalled partitions of a group.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="isAway">Tests whether a member is unreachable.</param>
+    /// <param name="isClosed">Tests whether a reachable member has closed its replica.</param>
+    /// <returns>The description, or an empty string if every partition has a majority.</returns>
     public static string Of(GroupRow group, Func<ReplicaId, bool> isAway, Func<ReplicaId, int, bool> isClosed)
     {
         if (group is not { State: GroupState.Listed or GroupState.Leaving } or { Protocol: GroupRow.PrimaryBackup }) return "";
         var stopped = new List<int>();
         var awaited = new SortedSet<byte>();
-        bool isLeaving = group.State == GroupState.Leaving; // else those have said something who hold it
+        bool isLeaving = group.State == GroupState.Leaving; // otherwise the confirmations refer to its creation
         foreach (var p in group.Partitions)
         {
             if (p.StateIn(group) != group.State || (isLeaving && p.IsLeft)) continue;

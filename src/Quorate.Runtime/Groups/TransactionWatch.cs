@@ -3,12 +3,12 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Finishes transactions that span partitions when their client does not (transactions.md §4).
+/// Finishes cross-partition transactions that their clients have abandoned (transactions.md §4).
 /// <code>
-/// 1. Whoever leads a partition asks the root about each transaction that has waited there for a while. The root's answer is a decision:
-///    what was undecided never happens from then on.
-/// 2. Whoever leads a partition finishes what the root lists as decided and not finished by it, and then says so.
-/// 3. The leader of the root does this for partitions that are not in the catalog: they are gone, or never existed.
+/// 1. A partition's leader queries the root about each transaction that has been prepared for a while. The answer is final: an undecided
+///    transaction is aborted.
+/// 2. The leader finishes the transactions that the root lists as decided but unfinished in its partition, and reports that.
+/// 3. The root's leader does this for partitions that are not in the catalog, because they are gone or never existed.
 /// </code>
 /// </summary>
 internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnClient root)

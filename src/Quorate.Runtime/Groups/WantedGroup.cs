@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 
-/// <summary>A group that the settings name. What they do not say is null: then the usual is taken, and whatever there is will do.</summary>
+/// <summary>A group that is listed in the settings. A null property uses the default on creation, and matches any existing group.</summary>
 internal sealed record WantedGroup(string Name)
 {
     public int? Partitions { get; init; }
@@ -10,6 +10,6 @@ internal sealed record WantedGroup(string Name)
     public string? Protocol { get; init; }
     public string? Storage { get; init; }
 
-    /// <summary>As <see cref="GroupRow.Labels"/>; empty: whatever there is will do.</summary>
+    /// <summary>Gets the required labels (<see cref="GroupRow.Labels"/>). An empty list matches any existing group.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 }

@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Health;
 
-/// <summary>What a member contributes to a partition in which it should have a vote.</summary>
+/// <summary>The condition of a member's replica in a partition in which it should vote.</summary>
 internal enum ReplicaCondition : byte
 {
     /// <summary>It has its vote and serves clients.</summary>

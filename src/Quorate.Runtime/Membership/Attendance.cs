@@ -3,12 +3,10 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Membership;
 
-/// <summary>
-/// How many voters a member sees, and whether the cluster could lose another one: what an operator asks when one is gone.
-/// </summary>
+/// <summary>Describes for operators how many voters are reachable, and whether the cluster can tolerate another failure.</summary>
 internal static class Attendance
 {
-    /// <summary>`2 of 3 are there, one more may not fail`; empty before a configuration is known.</summary>
+    /// <summary>Returns a text such as "3 of 3 are reachable", or an empty string if no configuration is known.</summary>
     public static string Of(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)
     {
         int voters = configuration.VoterCount, there = There(configuration, self, mesh);
@@ -22,11 +20,13 @@ internal static class Attendance
         return count + ", another failure can be tolerated";
     }
 
-    /// <summary>The same for a line about a peer; null when the configuration does not name it.</summary>
+    /// <summary>
+    /// Returns the text for a log line about a peer, or <see langword="null"/> if the configuration does not list the peer.
+    /// </summary>
     public static string? With(ReplicaId peer, ClusterConfiguration configuration, ReplicaId self, Mesh mesh) =>
         configuration.Members.Length > 0 && configuration.Find(peer) is null ? null : Of(configuration, self, mesh);
 
-    /// <summary>Voters that this member is linked with, itself among them.</summary>
+    /// <summary>Counts the linked voters, including this member.</summary>
     public static int There(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)
     {
         int there = 0;

@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Membership;
 
-/// <summary>Words the answer to an operator's change, so that an unknown outcome can be told from a refusal.</summary>
+/// <summary>Formats the result of a membership change so that an unknown outcome can be distinguished from a refusal.</summary>
 internal static class ChangeOutcome
 {
     /// <summary>Ends every message about a change that was neither confirmed nor refused. The audit log records it as unknown.</summary>

@@ -1,15 +1,15 @@
 namespace Quorate.Runtime.Membership;
 
-/// <summary>Where clients find members.</summary>
+/// <summary>Derives the address at which clients can reach a member.</summary>
 internal static class ClientPlaces
 {
     /// <summary>
-    /// Where clients of other machines find it, too; empty: nowhere. A member's own clients did reach it, so its own loopback address is
-    /// one for them.
+    /// Returns the address for clients on other machines, or an empty string if there is none. A member's own loopback address is valid for
+    /// its own clients, because they have already reached it.
     /// </summary>
-    /// <param name="client">HOST:PORT of its client port as it was bound.</param>
-    /// <param name="address">HOST:PORT by which the other members dial it.</param>
-    /// <param name="isSelf">The member that says this to its clients.</param>
+    /// <param name="client">The bound HOST:PORT of the member's client port.</param>
+    /// <param name="address">The HOST:PORT at which its peers dial it.</param>
+    /// <param name="isSelf">Whether the member is the one that the client is connected to.</param>
     public static string Reachable(string client, string address, bool isSelf)
     {
         int colon = client.LastIndexOf(':'), peerColon = address.LastIndexOf(':');

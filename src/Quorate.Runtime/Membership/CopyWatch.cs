@@ -7,35 +7,33 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Notices a data directory that is an older copy of itself: a backup of one member that was put back, a disk that was set back, or one
-/// that lost what it had called durable (storage.md §6.3). Such a member has forgotten promises that others count on.
+/// Detects a stale data directory: a restored backup of one member, a rolled-back disk, or a disk that lost synced writes (storage.md
+/// §6.3). Such a member has lost promises that others rely on. A stale copy goes undetected only if it starts while every member that saw
+/// the newer directory is unreachable.
 /// <code>
-/// 1. Every member says how often its directory was started, in which life of a process, how far its journal had come when that began,
-/// and how far it is now.
-/// 2. The others write that down, and say so. Whoever knows of more than the directory began with says that instead, and believes
-/// nothing that this member says.
-/// 3. A member that starts takes part in nothing before so many have written it down that every quorum with it has one of them, or
-/// PatienceMicros have passed.
-/// 4. An older copy takes part in nothing. When the others can go on without it, it begins anew as an empty directory; else it waits,
-/// and says what an operator can do.
+/// 1. Each member announces its directory's run number, its process nonce, and its journal position at startup and now.
+/// 2. Peers persist and acknowledge this. A peer that has seen a later state reports the directory as stale and ignores the member.
+/// 3. A starting member does not participate until every quorum that includes it has a peer that acknowledged it, or until the start
+///    timeout expires.
+/// 4. A stale member does not participate. If the others form a quorum, it discards its directory. Otherwise it waits and logs what the
+///    operator can do.
 /// </code>
-/// What is left: a copy that is started while everybody who saw the younger directory is away.
 /// </summary>
 internal sealed class CopyWatch
 {
-    /// <summary>So long a member that starts waits for those that it cannot reach.</summary>
+    /// <summary>How long a starting member waits for unreachable peers.</summary>
     private const long PatienceMicros = 300_000;
 
-    /// <summary>So often it says how far its journal is, while that goes on.</summary>
+    /// <summary>The interval at which a growing journal position is announced.</summary>
     private const long TellMicros = 1_000_000;
 
-    /// <summary>So often the others write that down.</summary>
+    /// <summary>The interval at which a peer's journal position is persisted.</summary>
     private const long SaveMicros = 10_000_000;
 
-    /// <summary>So long an older copy waits before it begins anew: until then it has heard whether others are older copies, too.</summary>
+    /// <summary>How long a stale member waits before discarding its directory, so that it learns whether others are stale too.</summary>
     private const long SureMicros = 1_000_000;
 
-    /// <summary>So long it waits for others before it says what can be done without them.</summary>
+    /// <summary>How long a stale member waits for a quorum before it logs advice.</summary>
     private const long AloneMicros = 5_000_000;
 
     private readonly SessionHost? _sessions;
@@ -54,23 +52,23 @@ internal sealed class CopyWatch
 
     private struct Peer
     {
-        /// <summary>What it says of this member's directory.</summary>
+        /// <summary>The peer's assessment of this member's directory.</summary>
         public Word OfThis;
 
-        /// <summary>Its directory is an older copy, as far as is known here.</summary>
+        /// <summary>Whether the peer's directory is known to be stale.</summary>
         public bool IsOlder;
 
-        /// <summary>The life that was judged last.</summary>
+        /// <summary>The peer's process nonce at the last check.</summary>
         public ulong Life;
 
-        /// <summary>The change that must be on the disk before it is told that it is known; 0: it was told.</summary>
+        /// <summary>The version that must be durable before the peer is acknowledged, or 0 after the acknowledgment.</summary>
         public long Owed;
 
-        /// <summary>When its progress was written down last.</summary>
+        /// <summary>The time at which the peer's position was last persisted.</summary>
         public long SavedAt;
     }
 
-    /// <summary>Registers have no <paramref name="sessions"/>.</summary>
+    /// <summary>Creates the detector. Register groups have no <paramref name="sessions"/>.</summary>
     public CopyWatch(SessionHost? sessions, MemberStore store, ISeed seed, PeerFacts facts, INotes notes, ulong life)
     {
         (_sessions, _store, _seed, _facts, _notes, _life) = (sessions, store, seed, facts, notes, life);
@@ -78,10 +76,13 @@ internal sealed class CopyWatch
         _born = _told = store.Written;
     }
 
-    /// <summary>The others know this member by its directory: it never comes back under another one by itself.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the directory id is part of the member's identity, so that it cannot rejoin with a new one
+    /// automatically.
+    /// </summary>
     public bool KnownByDirectory { get; init; }
 
-    /// <summary>The core may be started: whoever could know better was asked.</summary>
+    /// <summary>Gets a value indicating whether enough peers have checked the directory for the core to start.</summary>
     public bool MayBegin { get; private set; }
 
     public long NextWake =>
@@ -90,19 +91,21 @@ internal sealed class CopyWatch
         : !MayBegin ? (_began == Instant.Never ? 0 : _began + PatienceMicros)
         : _store.Written != _told ? _nextTell : Instant.Never;
 
-    /// <summary>Nothing that it says is believed.</summary>
+    /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
     public bool IsOlder(ReplicaId peer) => _votes && _peers[peer.Value].IsOlder;
 
-    /// <summary>A member that was formed in this very life has nothing to remember.</summary>
+    /// <summary>Skips the check, because a member that was bootstrapped in this run has no history.</summary>
     public void BeginAtOnce() => MayBegin = true;
 
-    /// <summary>Only voters judge: one that has no vote takes what the cluster decides, and would else have nobody to take it from.</summary>
+    /// <summary>
+    /// Records whether this member votes. Only voters reject stale peers, because a learner would otherwise have no source for its data.
+    /// </summary>
     public void Know(ClusterConfiguration configuration) => _votes = configuration.IsVoter(_self, _store.Identity.Directory);
 
-    /// <summary>What this member says of its directory.</summary>
+    /// <summary>Gets the facts that this member announces about its directory.</summary>
     public DirectoryFact Own => new(_store.Identity.Run, _born, _store.Written, MayBegin, _olderSince != Instant.Never);
 
-    /// <summary>What it says to a peer of the peer's: nothing before it is written down.</summary>
+    /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
     public DirectoryWord WordOf(ReplicaId peer)
     {
         ref var p = ref _peers[peer.Value];
@@ -111,18 +114,18 @@ internal sealed class CopyWatch
         return new DirectoryWord(theirs.Directory.Run, theirs.Life, IsOlder(peer));
     }
 
-    /// <summary>A peer has said something of itself, and perhaps of this member.</summary>
+    /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
     public void Heard(in Sender from, Instant now)
     {
-        if (_facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // of the first release
+        if (_facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
         Judge(from, fact.Directory, fact.Life, now);
-        if (fact.OfYou.Life != _life || fact.OfYou.Run != _store.Identity.Run) return; // of nobody, or of an earlier life
+        if (fact.OfYou.Life != _life || fact.OfYou.Run != _store.Identity.Run) return; // absent, or meant for an earlier process
         _peers[from.Id.Value].OfThis = fact.OfYou.IsOlder ? Word.Older : Word.Known;
     }
 
     /// <summary>
-    /// Tells the others what is new, and lets the core begin when this directory is known to be no older copy. When it is one, and
-    /// the others can go on without it, it is given up: returns why this member ends.
+    /// Announces changes, and starts the core once the directory is known to be current. If it is stale and the others form a quorum,
+    /// discards it and returns the error that stops the member.
     /// </summary>
     public DiskException? Pump(Instant now, ReplicaHost host, ClusterConfiguration configuration)
     {
@@ -154,8 +157,10 @@ internal sealed class CopyWatch
             if (_peers[m.Id.Value].Owed is var owed && owed != 0 && _store.Identity.Seen.Saved >= owed) _facts.Say(m.Id);
     }
 
-    /// <summary>The others go on without what this member forgot, and it comes back as one with an empty directory (storage.md §6.3).
-    /// Where its members know it by its directory, its operators replace it.</summary>
+    /// <summary>
+    /// Discards the directory, so that the member rejoins empty (storage.md §6.3). In a keyed group, operators must replace the member
+    /// instead.
+    /// </summary>
     private DiskException? GiveDirectoryUp()
     {
         if (!KnownByDirectory && !_store.TryGiveDirectoryUp(_seed)) return null; // something is being written: next turn
@@ -186,7 +191,7 @@ internal sealed class CopyWatch
         (p.IsOlder, p.Life) = (older, life);
         if (older)
         {
-            if (isNew) _facts.Say(from.Id); // once: two that were both set back would answer each other for ever
+            if (isNew) _facts.Say(from.Id); // only once, or two stale members would answer each other forever
             return;
         }
         bool save = !sameLife || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);
@@ -195,7 +200,9 @@ internal sealed class CopyWatch
         if (!sameLife) p.Owed = _store.Identity.Seen.Version;
     }
 
-    /// <summary>A start has the next number, and begins with all that was durable before it.</summary>
+    /// <summary>
+    /// Determines whether a start is stale. A valid start has a higher run number and everything that was durable before.
+    /// </summary>
     private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) => fact.Run <= known.Run || fact.Born < known.Written;
 
     private void NoteOlder(ReplicaId peer, bool older) => _notes.Note(NoteKind.OlderCopy, older ? 3 : 1, older
@@ -203,7 +210,7 @@ internal sealed class CopyWatch
             + "member with an empty directory, or restore all members together"
         : $"the data directory of member {peer.Value} is no longer an older copy");
 
-    /// <summary>False while this directory is an older copy.</summary>
+    /// <summary>Returns false while this member's directory is stale.</summary>
     private bool JudgeSelf(Instant now, ClusterConfiguration configuration)
     {
         var (count, witness) = Witnesses(configuration);
@@ -230,8 +237,10 @@ internal sealed class CopyWatch
         return false;
     }
 
-    /// <summary>Voters that know a younger directory of this member. The word of one that is itself behind what is known here counts
-    /// for nothing: all were set back together.</summary>
+    /// <summary>
+    /// Counts the voters that have seen a newer directory of this member. A voter that is itself stale does not count, because all members
+    /// may have been restored together.
+    /// </summary>
     private (int Count, ReplicaId First) Witnesses(ClusterConfiguration configuration)
     {
         var found = (Count: 0, First: ReplicaId.None);
@@ -243,8 +252,10 @@ internal sealed class CopyWatch
         return found;
     }
 
-    /// <summary>Nobody is left who could know better: this member has no vote yet, or needs nobody; no quorum with it is without
-    /// somebody who was asked; or who was not asked cannot be reached.</summary>
+    /// <summary>
+    /// Determines whether the start check is complete: this member is a learner or a quorum by itself, every quorum with it includes a peer
+    /// that has answered, or the timeout has expired.
+    /// </summary>
     private bool HasAsked(Instant now, ClusterConfiguration configuration)
     {
 #if MUTANTS
@@ -270,7 +281,7 @@ internal sealed class CopyWatch
             || watch._peers[voter.Id.Value].OfThis == Word.None ? 1 : 0;
     }
 
-    /// <summary>Who is there, takes part, and is no older copy itself.</summary>
+    /// <summary>Selects the peers that are linked, participating and not stale.</summary>
     private readonly struct OthersWithTheirData(CopyWatch watch) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) =>

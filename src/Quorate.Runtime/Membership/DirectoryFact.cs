@@ -1,14 +1,12 @@
 namespace Quorate.Runtime.Membership;
 
-/// <summary>What a member says of its data directory (<see cref="CopyWatch"/>). Run 0: it says nothing, being of the first
-/// release.</summary>
-/// <param name="Run">How often it was started.</param>
-/// <param name="Born">The newest batch of its journal when this life began.</param>
-/// <param name="Written">The newest durable one now.</param>
-/// <param name="Begun">It takes part.</param>
-/// <param name="IsOlder">Others say that it is an older copy.</param>
+/// <summary>The facts that a member announces about its data directory (<see cref="CopyWatch"/>).</summary>
+/// <param name="Run">The number of starts; 0 from release 0.1.0, which announces nothing.</param>
+/// <param name="Born">The newest journal batch when the process started.</param>
+/// <param name="Written">The newest durable journal batch.</param>
+/// <param name="Begun">Whether the member is participating.</param>
+/// <param name="IsOlder">Whether peers report the directory as stale.</param>
 internal readonly record struct DirectoryFact(ulong Run, ulong Born, ulong Written, bool Begun, bool IsOlder);
 
-/// <summary>What a member says to another one of that one's directory: it has written down this life of it, or knows a younger
-/// one.</summary>
+/// <summary>A member's reply to a peer's <see cref="DirectoryFact"/>: it has either persisted this start, or seen a newer one.</summary>
 internal readonly record struct DirectoryWord(ulong Run, ulong Life, bool IsOlder);

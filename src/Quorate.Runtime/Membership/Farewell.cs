@@ -4,8 +4,9 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Tells members that are not in the configuration any more so (storage.md §6.4). The core's last word to one that leaves is a single frame, and when it is lost the member asks for votes for ever without learning why.
-/// Every member that applied the removal keeps dialling it for a while and says at which index it went; one that dials us later, because its own configuration still lists us, is told as well.
+/// Notifies members that they have been removed (storage.md §6.4). The protocol's own notice is a single frame; if it is lost, the removed
+/// member campaigns forever. Each member therefore keeps dialing a removed member for a while and sends it the index of the removal. An
+/// unlisted member that connects later is notified too.
 /// </summary>
 internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
 {
@@ -18,10 +19,10 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
     private long _knownIndex = -1, _toldIndex, _next;
     private bool _look;
 
-    /// <summary>The newest index at which somebody who serves said that this member is not in the configuration; 0 for none.</summary>
+    /// <summary>Gets the highest index at which a serving peer reported this member as removed, or 0.</summary>
     public long GoneAt => _toldIndex;
 
-    /// <summary>Who left lately: still to be dialled, so that it can be told.</summary>
+    /// <summary>Gets the recently removed members, which are still dialed so that they can be notified.</summary>
     public IReadOnlyList<(ConfiguredMember Member, long Until)> Gone => _gone;
 
     public long NextWake => _look || _gone.Count > 0 ? _next : Instant.Never;
@@ -34,7 +35,7 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
 
     public void OnLinkDown(ReplicaId peer) => _up[peer.Value] = false;
 
-    /// <summary>True when somebody has to be dialled, or not any more.</summary>
+    /// <summary>Sends the notices that are due. Returns true if the set of members to dial may have changed.</summary>
     public bool Pump(Instant now)
     {
         bool changed = NoteWhoLeft(now);
@@ -66,7 +67,7 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
         return true;
     }
 
-    /// <summary>Only of what was applied while serving: a member that lags may not know yet that the other one was added.</summary>
+    /// <summary>Notifies a peer, but only while serving: a lagging member may not know yet that the peer was added.</summary>
     private void Tell(ReplicaId peer)
     {
         if (!sessions.Serving || sessions.ConfigurationIndex == 0 || sessions.Configuration.Find(peer) is not null) return;
@@ -77,9 +78,7 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
         mesh.End(peer);
     }
 
-    /// <summary>
-    /// Somebody who serves says that this member is not in the configuration at an index that this one has not passed: one clear line.
-    /// </summary>
+    /// <summary>Handles a removal notice, and logs the first one that is not older than the applied configuration.</summary>
     public bool OnFrame(in Sender from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);

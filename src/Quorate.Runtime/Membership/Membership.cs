@@ -5,11 +5,13 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Membership;
 
+/// <summary>A membership operation that an operator requests. Keep cancels the drain of a member.</summary>
 internal enum MembershipChange : byte { Add, Remove, Promote, Keep }
 
 /// <summary>
-/// Changes of the configuration, one voter at a time (Raft §4.1). A listed member with a directory that the configuration does not record becomes a learner and takes its vote back by itself,
-/// through two changes, each committed before the next (storage.md §6.3): the old directory loses its vote, then the new one gets one.
+/// Changes the configuration, one voter at a time (Raft §4.1). A listed member that returns with an unknown data directory regains its vote
+/// automatically in two committed changes (storage.md §6.3): the old directory loses its vote, and the new one gets a vote after catching
+/// up.
 /// </summary>
 internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom room, MemberStore store, string ownAddress)
 {
@@ -23,7 +25,8 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
     private ReplicaId _stepped;
 
     /// <summary>
-    /// May a member whose journal has damage of unknown content begin anew under a new directory? Only when for every partition the other voters are a quorum (storage.md §2.1); else it stops.
+    /// Determines whether a member whose journal has damage of unknown content may restart with a new directory. That requires the other
+    /// voters to be a quorum in every partition (storage.md §2.1).
     /// </summary>
     public static bool OthersAreAQuorum(LostJournal lost)
     {
@@ -33,7 +36,7 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         return known.Count > 0;
     }
 
-    /// <summary>Those who are there can elect and decide.</summary>
+    /// <summary>Determines whether the specified voters form both an election quorum and a write quorum.</summary>
     internal static bool CanGoOn<T>(ClusterConfiguration configuration, in T present) where T : struct, IVoterValues =>
         QuorumSystem.Reached(configuration, QuorumPhase.Election, present) >= 1 && QuorumSystem.Reached(configuration, QuorumPhase.Write, present) >= 1;
 
@@ -43,8 +46,8 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
     }
 
     /// <summary>
-    /// Is the root damaged, and this member its only voter? Then nobody else holds what is lost, and it stops (storage.md §2.4). A partition
-    /// of a group is closed instead, and the others serve (partitions.md §5).
+    /// Determines whether the root is damaged and this member is its only voter, in which case it must stop (storage.md §2.4). A damaged
+    /// group partition is closed instead (partitions.md §5).
     /// </summary>
     public static bool IsAlone(LostJournal lost)
     {
@@ -53,7 +56,9 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         return root is [{ VoterCount: 1 } only] && only.Find(lost.Identity.Self) is { Voter: true };
     }
 
-    /// <summary>What the journal knows; the formed list, which stands at index 0 and in no journal, when that is nothing.</summary>
+    /// <summary>
+    /// Lists the configurations in the journal. If the root has none, its bootstrap configuration is used, which is in no journal.
+    /// </summary>
     private static List<ClusterConfiguration> ConfigurationsOf(LostJournal lost)
     {
         var known = new List<ClusterConfiguration>();
@@ -63,18 +68,19 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         return known;
     }
 
-    /// <summary>Of the root: it speaks for the whole cluster.</summary>
+    /// <summary>Gets a value indicating whether this is the membership of the root, and so of the whole cluster.</summary>
     public bool IsRoots { get; init; } = true;
 
-    /// <summary>Another group decides who the members are: nobody here proposes changes.</summary>
+    /// <summary>Gets a value indicating whether the catalog decides the members, so that no changes are proposed here.</summary>
     public bool IsDecidedElsewhere { get; init; }
 
     /// <summary>
-    /// Some other partition of this member has not got its vote back: what earlier directories kept may be all that there is.
+    /// Gets or sets a value indicating whether another partition of this member has yet to regain its vote. Earlier directories may then
+    /// hold the only copy.
     /// </summary>
     public bool OthersReturn { get; set; }
 
-    /// <summary>The core that takes proposals; absent before formation.</summary>
+    /// <summary>Gets or sets the replica that takes proposals. It is <see langword="null"/> before bootstrap.</summary>
     public ReplicaHost? Host { get; set; }
 
     public void OnLinkUp(ReplicaId peer, ulong directory) => _linked[peer.Value] = directory;
@@ -91,15 +97,15 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         if (IsRoots) (_watch ??= new QuorumWatch(sessions, store, notes, _linked)).Pump(now, leaderless: !sessions.Serving
             && Host is { Standing.Leader.IsNone: true });
         ForgetOldDirectories();
-        if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine) return; // nobody takes a vote back by himself there: its operators replace who was lost (pbft.md §17 H6)
+        if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine) return; // operators replace lost members there (pbft.md §17 H6)
         if (IsDecidedElsewhere || !sessions.Leading || Host is null || now.Micros < _next) return;
         _next = now.Micros + RetryMicros;
         if (!_asked && sessions.ConfigurationIndex == Host.Standing.ConfigurationIndex) Step(now);
     }
 
-    private void Step(Instant now)   // apart from Pump: what a lambda captures is allocated where its method begins, and Pump runs each turn
+    private void Step(Instant now) // a separate method, so that its closures are not allocated in every turn
     {
-        // Formed alone, without --members, and started with them since: others can join only when they know where this one is.
+        // A member that was bootstrapped without --members must record its address before others can join.
         if (ownAddress.Length > 0 && sessions.Configuration.Find(sessions.Self) is { Address.Length: 0 } self)
         {
             Propose(sessions.Configuration.With(self with { Address = ownAddress }), (_, _) => { });
@@ -110,7 +116,7 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         Propose(step.Next, (_, _) => { });
     }
 
-    /// <summary>An operator's word. The answer's text is null when it is done.</summary>
+    /// <summary>Performs an operator's change. The answer is an error message, or <see langword="null"/> on success.</summary>
     public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
         var present = sessions.Configuration;
@@ -134,7 +140,10 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
     public string? WhyNot(MembershipChange change, ReplicaId id, string address) =>
         WhyNotNow() ?? Why(change, id, address, sessions.Configuration);
 
-    /// <summary>An operator's word on all votes at once: exactly these members vote, whoever else did stays as a learner. One record where the protocol bears that (zab.md §4.2); the others change one voter at a time, and refuse.</summary>
+    /// <summary>
+    /// Makes exactly these members voters, and the other voters learners. Only protocols that allow it in one record accept this (zab.md
+    /// §4.2).
+    /// </summary>
     public void SetVoters(IReadOnlyCollection<ReplicaId> voters, Action<string?> answer)
     {
         var next = sessions.Configuration;
@@ -173,7 +182,7 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         };
     }
 
-    /// <summary>Why nobody can join a member that was started for itself alone, and what to do.</summary>
+    /// <summary>Returns the error for adding a member when this one has no peer address.</summary>
     internal static string WithoutAddress(ReplicaId self) => $"member {self.Value} was started without --members: it has no address where another one could reach it; start it again with --members {self.Value}=HOST:PORT";
 
     private void Propose(ClusterConfiguration next, Action<AnswerKind, string?> answer)
@@ -189,7 +198,8 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
     }
 
     /// <summary>
-    /// The next of the two changes that some member needs; null when all is as it should be. Whoever stepped last is asked last: one whose step the core refuses again and again must not keep another from coming back.
+    /// Returns the next change that a returning member needs, or <see langword="null"/>. Members take turns, so that a change that is
+    /// refused repeatedly cannot block the others.
     /// </summary>
     internal static (ReplicaId Id, ClusterConfiguration Next)? NextStep(ClusterConfiguration present, ReplicaId self, ReplicaId stepped, ulong[] linked, Func<ReplicaId, bool> caughtUp)
     {
@@ -216,14 +226,14 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
         return m is { Voter: false, Returning: true } && caughtUp(m.Id) ? present.With(m with { Voter = true, Returning = false }) : null;
     }
 
-    /// <summary>Its report of the last beats says that it has applied nearly all of what is committed.</summary>
+    /// <summary>Determines whether a member has recently reported that it applied nearly all committed entries.</summary>
     private bool CaughtUp(ReplicaId id, Instant now)
     {
         var (applied, heardAt) = sessions.ReportOf(id);
         return now.Micros - heardAt < 500_000 && applied + 10_000 >= sessions.AppliedIndex && applied > 0;
     }
 
-    /// <summary>Its directory stands in the applied configuration as a voter: what earlier directories of this member kept is not needed any more (storage.md §2.1).</summary>
+    /// <summary>Deletes this member's earlier directories once its current one is a voter (storage.md §2.1).</summary>
     private void ForgetOldDirectories()
     {
         if (!IsRoots || OthersReturn || sessions.ConfigurationIndex == _votesSince) return;

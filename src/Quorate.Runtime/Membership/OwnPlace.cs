@@ -4,15 +4,16 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Where a member listens for the others, and where they dial it. A member that is started again needs no list: its directory knows the
-/// configuration, and that says where it is (storage.md §6.4).
+/// The address at which a member listens for peers, and the address that they dial. A restarted member needs no member list, because its
+/// recorded configuration has its address (storage.md §6.4).
 /// </summary>
 internal readonly record struct OwnPlace(string Address, string? Listens, bool Recorded)
 {
-    /// <param name="options">The data directory, for what is said.</param>
-    /// <param name="listed">Where the list of this member's settings has it; empty: it has no list.</param>
-    /// <param name="asked">Where the settings say that it listens; null: they do not.</param>
-    /// <param name="recorded">The newest configuration that the directory knows; null before formation.</param>
+    /// <summary>Determines the endpoint from the settings and the recorded configuration.</summary>
+    /// <param name="options">The storage options, for error messages.</param>
+    /// <param name="listed">The member's address in the configured list, or an empty string.</param>
+    /// <param name="asked">The configured listen address, or <see langword="null"/>.</param>
+    /// <param name="recorded">The newest configuration in the directory, or <see langword="null"/> before bootstrap.</param>
     public static OwnPlace Of(StorageOptions options, string listed, string? asked, ClusterConfiguration? recorded)
     {
         string known = recorded?.Find(options.Self)?.Address ?? "";
@@ -25,8 +26,10 @@ internal readonly record struct OwnPlace(string Address, string? Listens, bool R
         return new OwnPlace("", null, false);
     }
 
-    /// <summary>Listens; returns the bound address, empty when nobody dials this member. <paramref name="alone"/>: nobody does yet, so
-    /// that it can do without.</summary>
+    /// <summary>
+    /// Starts listening, and returns the bound address or an empty string. If the member is <paramref name="alone"/>, failing to bind a
+    /// recorded address is only a warning.
+    /// </summary>
     public string Open(Mesh mesh, bool alone, INotes notes)
     {
         if (Listens is not { Length: > 0 } place) return "";

@@ -6,13 +6,14 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Membership;
 
-/// <summary>What a member says of itself beyond its greeting.</summary>
-/// <param name="Life">Differs between any two lives of any process: two starts of one data directory can have the same run when an older copy of it was put back.</param>
-/// <param name="Client">Where ZooKeeper's clients connect, as it was bound; empty when nowhere.</param>
+/// <summary>The facts that a member announces in addition to its link handshake.</summary>
+/// <param name="Life">A nonce that is unique to the process. The run number is not unique if an older copy of the directory was
+/// restored.</param>
+/// <param name="Client">The bound address of the client port, or an empty string.</param>
 /// <param name="Features">One bit for each feature that all members must know before one may use it (<see cref="MemberFeatures"/>).</param>
-/// <param name="LowSpace">Its disk is full.</param>
-/// <param name="Directory">Of its data directory.</param>
-/// <param name="OfYou">Of the receiver's.</param>
+/// <param name="LowSpace">Whether its disk is full.</param>
+/// <param name="Directory">The state of its data directory.</param>
+/// <param name="OfYou">Its acknowledgment of the receiver's data directory.</param>
 internal readonly record struct PeerFact(ulong Life, string Client, ulong Features, bool LowSpace = false,
     DirectoryFact Directory = default, DirectoryWord OfYou = default)
 {
@@ -34,11 +35,11 @@ internal readonly record struct PeerFact(ulong Life, string Client, ulong Featur
     /// <summary>How much of its memory budget it uses.</summary>
     public MemoryLevel Memory { get; init; }
 
-    /// <summary>What its operator says of it; none where its release knows no labels.</summary>
+    /// <summary>Gets its labels. They are empty if its release has no labels.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 }
 
-/// <summary>What a member can do that one of the first release cannot, and that all must know before one uses it.</summary>
+/// <summary>The features added since release 0.1.0. All members must announce a feature before any member uses it.</summary>
 internal static class MemberFeatures
 {
     /// <summary>Typed primitives: a member without them stops at the first log entry of one.</summary>
@@ -79,9 +80,8 @@ internal static class MemberFeatures
 }
 
 /// <summary>
-/// Members tell each other about themselves whenever a link comes up, and when it changes. It is a frame of its own, since the first
-/// release refuses a greeting that has more fields, and passes over a frame whose kind it does not know.
-/// The frame is a list of (tag, length, value): a reader skips tags that it does not know.
+/// Exchanges <see cref="PeerFact"/> values when a link comes up and whenever they change. They use a separate frame, because release 0.1.0
+/// rejects a longer handshake but ignores unknown frames. The frame is a list of (tag, length, value), and readers skip unknown tags.
 /// </summary>
 internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 {
@@ -101,7 +101,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         OfYou = 6,
         Secure = 7,
 
-        /// <summary>Once for each: Int32 the partition, then why.</summary>
+        /// <summary>Repeated for each partition: its Int32 number, then the reason.</summary>
         Closed = 8,
 
         /// <summary>All of them as text.</summary>
@@ -118,27 +118,27 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         HttpLogin = 22,
     }
 
-    /// <summary>Of the life that begins now.</summary>
+    /// <summary>Derives the nonce of a process that starts now.</summary>
     public static ulong LifeOf(Instant now) => (ulong)now.WallMillis * 0x9E3779B97F4A7C15 ^ (ulong)now.Micros;
 
     /// <summary>Grows whenever a link came up or a member said where its clients connect.</summary>
     public long Changes { get; private set; }
 
-    /// <summary>What a member said last; null for one that is of the first release, or was never linked.</summary>
+    /// <summary>Gets a peer's latest facts, or <see langword="null"/> if it was never linked or runs release 0.1.0.</summary>
     public PeerFact? Of(ReplicaId peer) => _facts[peer.Value];
 
     /// <summary>Whether it announced this feature, and has not come back since as a release that announces nothing.</summary>
     public bool Has(ReplicaId peer, ulong feature) =>
         _facts[peer.Value] is { } fact && (fact.Features & feature) != 0 && (_said[peer.Value] || !mesh.IsUp(peer));
 
-    /// <summary>It is here, has said what it can do, and this is not among it.</summary>
+    /// <summary>Determines whether a linked peer has announced its features without this one.</summary>
     public bool Lacks(ReplicaId peer, ulong feature) =>
         _facts[peer.Value] is { } fact && (fact.Features & feature) == 0 && _said[peer.Value] && mesh.IsUp(peer);
 
-    /// <summary>It has said what it is since its link came up.</summary>
+    /// <summary>Determines whether a peer has announced its facts since its link came up.</summary>
     public bool HasSpoken(ReplicaId peer) => _said[peer.Value];
 
-    /// <summary>Has to say something of everybody's directories.</summary>
+    /// <summary>Gets or sets the source of the directory facts.</summary>
     public CopyWatch? Copies { get; set; }
 
     public bool IsLinked(ReplicaId peer) => mesh.IsUp(peer);
@@ -189,7 +189,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             if (_dropped[id]) Say(new ReplicaId(id));
     }
 
-    /// <summary>To everybody whose link stands.</summary>
+    /// <summary>Sends the facts to all linked peers.</summary>
     public void Say()
     {
         for (byte id = 1; id < 255; id++)
@@ -227,7 +227,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         mesh.End(peer);
     }
 
-    /// <summary>False when it cannot be read.</summary>
+    /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(in Sender from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
@@ -290,7 +290,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         w.Bytes(text.AsSpan(0, length));
     }
 
-    /// <summary>It is shown on terminals: nobody may move their cursor.</summary>
+    /// <summary>Removes control characters, because the text is shown on terminals.</summary>
     private static string Shown(ReadOnlySpan<byte> value) =>
         value.Length < sizeof(int) ? ""
             : string.Concat(Encoding.UTF8.GetString(value[sizeof(int)..]).Where(static c => !char.IsControl(c)));

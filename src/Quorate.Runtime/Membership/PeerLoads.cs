@@ -4,29 +4,28 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Membership;
 
-/// <summary>What the shell of a member measures outside its main loop, about once a second.</summary>
-/// <param name="FreeBytes">Room on the disk of its data directory; -1 when that cannot be told.</param>
-/// <param name="DiskBytes">The size of that disk; -1 when that cannot be told.</param>
-/// <param name="RequestsPerSecond">Requests of clients.</param>
-/// <param name="Http">Where operators ask it over HTTP; empty when nowhere.</param>
+/// <summary>The measurements that the host takes outside the event loop, about once per second.</summary>
+/// <param name="FreeBytes">The free space on the disk of the data directory, or -1 if unknown.</param>
+/// <param name="DiskBytes">The size of that disk, or -1 if unknown.</param>
+/// <param name="RequestsPerSecond">The rate of client requests.</param>
+/// <param name="Http">The member's HTTP address, or an empty string.</param>
 internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, long RequestsPerSecond, string Http)
 {
-    /// <summary>How busy the process keeps the machine's processors. Told by <see cref="PeerWatch"/>.</summary>
+    /// <summary>Gets the processor usage of the process, which <see cref="PeerWatch"/> announces.</summary>
     public int BusyPercent { get; init; }
 }
 
-/// <summary>What a member told last of its work and its disk.</summary>
-/// <param name="Measured">What its shell measured.</param>
-/// <param name="Connections">Connections of clients.</param>
+/// <summary>A member's latest report of its load and disk space.</summary>
+/// <param name="Measured">The measurements of its host.</param>
+/// <param name="Connections">The number of client connections.</param>
 /// <param name="Applied">The newest position that it had applied.</param>
-/// <param name="Behind">Entries that were known here as committed and not applied there.</param>
-/// <param name="Lags">It had not even applied what was known here as committed when it told us the time before.</param>
+/// <param name="Behind">The number of entries that were committed here but not applied there.</param>
+/// <param name="Lags">Whether it had not even applied what was committed here at its previous report.</param>
 internal readonly record struct PeerLoad(MeasuredLoad Measured, int Connections, long Applied, long Behind, bool Lags);
 
 /// <summary>
-/// Members tell each other how much they have to do and how much room they have, so that each can show all. Nothing is decided by it.
-/// The first release passes over these frames. A frame is a count, so many numbers, and a text. Numbers that a later release adds come
-/// behind ours and are passed over.
+/// Exchanges load and disk space between members, for status output only. A frame has a count, that many numbers, and a string. Numbers
+/// that a later release appends are skipped, and release 0.1.0 ignores the frame.
 /// </summary>
 internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
 {
@@ -37,7 +36,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     /// <summary>Null for a member that has told nothing yet.</summary>
     public PeerLoad? Of(ReplicaId peer) => _loads[peer.Value];
 
-    /// <summary>Wall milliseconds from which on there was no link to this member: since it broke, or since the start.</summary>
+    /// <summary>Gets the wall-clock time in milliseconds since which a peer has had no link.</summary>
     public long MissingSince(ReplicaId peer) => _missingSince[peer.Value] == 0 ? began.WallMillis : _missingSince[peer.Value];
 
     public void OnLinkDown(ReplicaId peer, Instant now)
@@ -69,7 +68,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         mesh.End(peer);
     }
 
-    /// <summary>False when it cannot be read.</summary>
+    /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(in Sender from, ReadOnlySpan<byte> body, long committed)
     {
         var r = new ByteReader(body);
@@ -82,7 +81,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         long before = _committed[from.Id.Value];
         _committed[from.Id.Value] = committed;
         string where = Encoding.UTF8.GetString(http);
-        // It is shown on terminals: nobody's address may move their cursor.
+        // Control characters are rejected, because the address is shown on terminals.
         var measured = new MeasuredLoad(free, disk, requests, where.Any(char.IsControl) ? "" : where);
         _loads[from.Id.Value] = new PeerLoad(measured, (int)Math.Clamp(connections, 0, int.MaxValue), applied,
             Math.Max(0, committed - applied), applied < before);

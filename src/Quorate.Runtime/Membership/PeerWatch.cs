@@ -6,17 +6,17 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Who is there, members and clients: hosts the failure detector (src/Quorate.Protocols/Gossip) at a member that serves clients. What it
-/// says is a hint for people and programs. No vote, lease, session or lock may ask it.
+/// Hosts the failure detector (src/Quorate.Protocols/Gossip), which tracks which members and clients are alive. Its results are hints: no
+/// vote, lease, session or lock may depend on them.
 /// </summary>
 /// <param name="mesh">The links to the other members.</param>
-/// <param name="self">This one.</param>
-/// <param name="checks">Every promise is checked after every step.</param>
+/// <param name="self">The id of this member.</param>
+/// <param name="checks">Whether invariants are checked after every step.</param>
 internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
 {
     /// <summary>
-    /// Links tell at once when a process dies, so probes are for machines that vanish, and one a second is enough: an idle member has to
-    /// rest. A time-out counts by itself, not by the next probe.
+    /// Links detect a dead process immediately, so probes only need to detect lost machines. One per second is enough, and lets an idle
+    /// member sleep. A timeout has its own timer and does not wait for the next probe.
     /// </summary>
     internal static readonly SwimOptions Options = new()
     {
@@ -32,10 +32,10 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
     private long _forgotten;
     private byte _load;
 
-    /// <summary>It takes part.</summary>
+    /// <summary>Gets a value indicating whether the detector has started.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <summary>Names this table: versions of another one mean nothing here.</summary>
+    /// <summary>Gets the id of this table. Versions of different tables cannot be compared.</summary>
     public ulong Table { get; private set; }
 
     /// <summary>Grows with each change.</summary>
@@ -43,19 +43,20 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
 
     public long SentBytes { get; private set; }
 
-    /// <summary>A turn that comes anyway will do: an idle member wakes for heartbeats, and not for this.</summary>
+    /// <summary>Gets the next deadline, with some slack so that a turn for heartbeats usually serves it.</summary>
     public long NextWake => HasBegun && _core.NextWake is not Instant.Never and var wake ? wake + PatienceMicros : Instant.Never;
 
-    /// <summary>Everybody who was there lately, and whether he still is.</summary>
+    /// <summary>Gets all recently seen members and clients, with their state.</summary>
     public IEnumerable<PeerLine> Lines => _lines.Values.Select(static l => l.Line);
 
-    /// <summary>What the detector holds, for whoever checks it.</summary>
+    /// <summary>Gets the detector's state, for tests.</summary>
     internal IReadOnlyList<SwimPeer> StateOfAll => _core.State.Peers;
 
-    /// <param name="now">When.</param>
-    /// <param name="life">Differs from that of any other start.</param>
-    /// <param name="run">How often this directory was started.</param>
-    /// <param name="own">What this member says of itself.</param>
+    /// <summary>Starts the detector.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="life">A value that is unique to this start.</param>
+    /// <param name="run">The number of starts of this directory.</param>
+    /// <param name="own">The properties that this member announces.</param>
     /// <param name="others">The members.</param>
     public void Begin(Instant now, ulong life, ulong run, PeerProperties own, IEnumerable<ReplicaId> others)
     {
@@ -73,7 +74,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         Settle();
     }
 
-    /// <summary>How much this member has to do. In steps of ten, since everybody hears of each change.</summary>
+    /// <summary>Sets this member's load, rounded to 10 percent because every change is gossiped.</summary>
     public void Carry(int percent)
     {
         if (!HasBegun) return;
@@ -84,7 +85,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         Settle();
     }
 
-    /// <summary>It goes in order, and the others need not find out.</summary>
+    /// <summary>Announces a graceful departure, so that peers need not detect it.</summary>
     public void Leave(Instant now)
     {
         if (!HasBegun) return;
@@ -107,7 +108,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         Settle();
     }
 
-    /// <summary>False when it cannot be read.</summary>
+    /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, in Sender from, ReadOnlySpan<byte> body)
     {
         if (SwimCodec.Decode(body) is not { } message || message.From != IdOf(from.Id)) return false;
@@ -117,7 +118,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         return true;
     }
 
-    /// <summary>A client is connected here, or says something new of itself.</summary>
+    /// <summary>Registers a local client, or updates its properties.</summary>
     public void Connect(ulong client, uint connection, PeerProperties properties)
     {
         if (!HasBegun || client <= byte.MaxValue) return; // no client may pass for a member
@@ -132,11 +133,11 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         Settle();
     }
 
-    /// <summary>The member that a client is said to be connected to; none: nobody knows it.</summary>
+    /// <summary>Gets the member that a client is reported to be connected to, or none.</summary>
     public ReplicaId PlaceOf(ulong client) =>
         _lines.TryGetValue(new PeerId(client), out var known) && known.Line.IsThere ? new ReplicaId((byte)known.Line.Speaker) : default;
 
-    /// <summary>Some member is said to be there, and this one has no link to it.</summary>
+    /// <summary>Gets a value indicating whether a member is reported alive but has no link to this one.</summary>
     public bool HasFar
     {
         get
@@ -170,7 +171,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         return true;
     }
 
-    /// <summary>As many labels as a rumour has room for.</summary>
+    /// <summary>Formats as many labels as fit into a gossip message.</summary>
     public static string Short(IReadOnlyList<Label> labels)
     {
         int count = labels.Count;
@@ -180,7 +181,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
 
     private static PeerId IdOf(ReplicaId member) => new(member.Value);
 
-    /// <summary>Sends what the core wants sent, and notes what it says.</summary>
+    /// <summary>Sends the core's messages and publishes its events.</summary>
     private void Settle()
     {
         for (int i = 0; i < _out.Messages.Count; i++) // one that cannot be sent may lead to more
@@ -217,7 +218,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
             peer.Speaker.Value, Shown(said.Name), Shown(said.Address), Shown(said.Version), Shown(said.Labels)));
     }
 
-    /// <summary>The core has forgotten them: whoever looked last before that looks at everybody anew.</summary>
+    /// <summary>Removes the peers that the core has dropped. A watcher with an older version then receives the whole table.</summary>
     private void Forget()
     {
         PeerId[] gone = [.. _lines.Keys.Where(id => _core.State.Find(id) is null)];
@@ -228,7 +229,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         }
     }
 
-    /// <summary>It is shown on terminals: nobody may move their cursor.</summary>
+    /// <summary>Removes control characters, because the text is shown on terminals.</summary>
     private static string Shown(string text) =>
         text.AsSpan().IndexOfAnyInRange('\0', '\x1f') < 0 && !text.Any(char.IsControl) ? text
             : string.Concat(text.Where(static c => !char.IsControl(c)));

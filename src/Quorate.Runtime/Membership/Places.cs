@@ -1,11 +1,11 @@
 namespace Quorate.Runtime.Membership;
 
-/// <summary>Where the other members may be.</summary>
+/// <summary>Lists the addresses at which to dial the other members.</summary>
 internal static class Places
 {
     /// <summary>
-    /// As the configuration has it, then as the list of this member's settings does: a group whose machines all moved finds itself by the new lists, and one that was replaced is not looked for at its old place first.
-    /// An empty address is that of one who began alone, without any.
+    /// Returns the recorded addresses, followed by the configured ones. A replaced member is thus found at its new address first, and a
+    /// cluster whose machines all moved is found through the new lists. Empty addresses, of members that started alone, are skipped.
     /// </summary>
     public static List<(ReplicaId Id, string Address)> Of(ReplicaId self, IReadOnlyList<ConfiguredMember> recorded, IReadOnlyList<(ConfiguredMember Member, long Until)> gone, IReadOnlyList<(ReplicaId Id, string Address)> listed)
     {

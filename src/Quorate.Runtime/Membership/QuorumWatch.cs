@@ -6,16 +6,18 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Says what to do when nobody can lead any more: because voters came back without their data (storage.md §5), or because they do not
-/// come back. Whoever reads it may be about to delete the last copy.
+/// Logs what to do when no leader can be elected, because voters returned without their data (storage.md §5) or remain unreachable. The
+/// advice matters, because the operator may be about to delete the last copy.
 /// </summary>
 internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INotes notes, ulong[] linked)
 {
-    /// <summary>So long no leader is heard before a group is called lost: what is applied so far may be an old configuration, and a
-    /// leader that is heard brings the newer one.</summary>
+    /// <summary>
+    /// How long there must be no leader before the group is reported lost. The applied configuration may be outdated, and a leader would
+    /// bring the newer one.
+    /// </summary>
     private const long LostMicros = 5_000_000;
 
-    /// <summary>So long voters are away before it is said what can be done without them.</summary>
+    /// <summary>How long voters must be unreachable before advice is logged.</summary>
     private const long AwayMicros = 60_000_000;
 
     private long _lostSince = Instant.Never, _awaySince = Instant.Never;
@@ -53,7 +55,7 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INote
         return false;
     }
 
-    /// <summary>It came back with another directory than the recorded one.</summary>
+    /// <summary>Determines whether a member returned with a different directory than the recorded one.</summary>
     private bool HasLost(ConfiguredMember m)
     {
         ulong now = m.Id == sessions.Self ? store.Identity.Directory : linked[m.Id.Value];

@@ -4,22 +4,22 @@ using Quorate.Runtime.Sessions;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Full disks (storage.md §3). Everybody hears whose disk is full, and names that member and no other. A leader without room hands over
-/// to a voter that has some: its own disk would else stop the whole cluster.
+/// Tracks which members have full disks, and logs each by name (storage.md §3). A leader with a full disk transfers leadership to a voter
+/// with free space, because it would otherwise stop the whole cluster.
 /// </summary>
 internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, INotes notes)
 {
-    /// <summary>Between two hand-overs: whose room comes and goes is not led by in turns.</summary>
+    /// <summary>The minimum time between two transfers, so that leadership does not oscillate.</summary>
     private const long PauseMicros = 5_000_000;
 
-    /// <summary>Between two looks for somebody who has room.</summary>
+    /// <summary>The interval between searches for a voter with free space.</summary>
     private const long LookMicros = 250_000;
 
     private readonly bool[] _full = new bool[256];
     private bool _own, _stuck, _leads;
     private long _next;
 
-    /// <summary>The disk of this member, as far as it is known here.</summary>
+    /// <summary>Determines whether a member's disk is known to be full.</summary>
     public bool IsFull(ReplicaId member) => member == sessions.Self ? sessions.LowSpace : facts.Of(member) is { LowSpace: true };
 
     public long NextWake => _own && _leads ? _next : Instant.Never;

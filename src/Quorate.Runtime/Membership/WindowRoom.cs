@@ -1,15 +1,16 @@
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// What the members' windows ask of a journal segment (sessions.md §4.3): a window holds at least one entry of the largest size, and all of them together fit into half a segment, because what has a number is never refused any more
-/// and is written out of the first spare segment when room is short (storage.md §3.1).
+/// Checks that the members' write windows fit into the journal (sessions.md §4.3). Each window must hold an entry of the maximum size, and
+/// all windows together must fit into half a segment. A numbered write can no longer be refused, so it goes into the first spare segment
+/// when the disk is full (storage.md §3.1).
 /// </summary>
 internal readonly record struct WindowRoom(int WindowBytes, int MaxEntryBytes, int SegmentBytes)
 {
-    /// <summary>Bytes that a segment must have for so many members.</summary>
+    /// <summary>Returns the minimum segment size for a number of members.</summary>
     public long LeastSegmentBytes(int members) => 2L * WindowBytes * members;
 
-    /// <summary>What is wrong with so many members, in one line; null when nothing is.</summary>
+    /// <summary>Returns an error message if the settings do not allow this many members, or <see langword="null"/>.</summary>
     public string? Why(int members) =>
         WindowBytes < MaxEntryBytes ? $"the window of numbered writes is {WindowBytes} bytes; it must hold at least one entry of {MaxEntryBytes}"
         : LeastSegmentBytes(members) > SegmentBytes ? $"segmentBytes is {SegmentBytes}; with {members} members it must be at least {LeastSegmentBytes(members)}: their windows of {WindowBytes} bytes each must fit into half a segment"

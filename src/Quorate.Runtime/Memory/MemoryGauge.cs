@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Memory;
 
-/// <summary>Turns the memory of a member's data into its usage and its level (sessions.md §4.5).</summary>
+/// <summary>Computes a member's memory usage and level from measurements of its data (sessions.md §4.5).</summary>
 internal sealed class MemoryGauge(MemoryLimits limits)
 {
     /// <summary>Bytes that count against the budget.</summary>

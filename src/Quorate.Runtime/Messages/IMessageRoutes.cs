@@ -3,28 +3,28 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Messages;
 
-/// <summary>The other members, as messages use them.</summary>
+/// <summary>The links to other members, as the message router uses them.</summary>
 internal interface IMessageRoutes
 {
-    /// <summary>It reads what it is sent, so that more may be passed on to it.</summary>
+    /// <summary>Determines whether a peer is keeping up, so that more messages may be sent to it.</summary>
     bool HasRoom(ReplicaId to);
 
-    /// <summary>Begins a frame; null: it is gone, or has far too much to read.</summary>
+    /// <summary>Begins a frame, or returns <see langword="null"/> if the peer is unreachable or far behind.</summary>
     ByteWriter? Begin(ReplicaId to);
 
     void End(ReplicaId to);
 
-    /// <summary>Where this client is said to be; none: nobody knows.</summary>
+    /// <summary>Gets the member that a client is reported to be connected to, or none.</summary>
     ReplicaId PlaceOf(ulong client);
 
-    /// <summary>Somebody is said to be there to whom this member has no link: who listens there is not known.</summary>
+    /// <summary>Gets a value indicating whether a live member has no link to this one, so that its listeners are unknown.</summary>
     bool HasFar { get; }
 }
 
-/// <summary>The links between members carry consensus, too: messages get a part of each.</summary>
+/// <summary>Routes client messages over the mesh. They get only a share of each link, because the links also carry consensus.</summary>
 internal sealed class MeshRoutes(Mesh mesh, PeerWatch peers) : IMessageRoutes
 {
-    /// <summary>Bytes that may wait for a member before publishers do, and before nothing more is written at all.</summary>
+    /// <summary>The unsent bytes per peer at which publishers start to wait, and at which nothing more is written.</summary>
     private const int FewBytes = 512 * 1024, MostBytes = 4 * 1024 * 1024;
 
     public bool HasRoom(ReplicaId to) => !mesh.IsBusy(to) && mesh.Unsent(to) < FewBytes;

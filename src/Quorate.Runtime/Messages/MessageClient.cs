@@ -2,13 +2,13 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Messages;
 
-/// <summary>A connection of a client, as messages use it.</summary>
+/// <summary>A client connection, as the message router uses it.</summary>
 internal interface IMessageLine
 {
-    /// <summary>What others know it by; 0: it has not said.</summary>
+    /// <summary>Gets the client's peer id, or 0 if it has not registered one.</summary>
     ulong Peer { get; }
 
-    /// <summary>It reads what it is given. Else <see cref="Messenger.GoOn"/> is called when it has.</summary>
+    /// <summary>Determines whether the client can take more output. If not, <see cref="Messenger.GoOn"/> is called when it can.</summary>
     bool TryGetRoom();
 
     /// <summary>Begins the answer to one of its questions; append the rest to what is returned, and call <see cref="End"/>.</summary>
@@ -17,7 +17,7 @@ internal interface IMessageLine
     void End();
 }
 
-/// <summary>What a member keeps of a client that publishes, listens or answers.</summary>
+/// <summary>A member's state for one client that publishes, subscribes or replies.</summary>
 internal sealed class MessageClient(IMessageLine line)
 {
     /// <summary>Subscriptions of one client.</summary>
@@ -37,7 +37,7 @@ internal sealed class MessageClient(IMessageLine line)
     /// <summary>Its connection is over.</summary>
     public bool IsGone { get; set; }
 
-    /// <summary>An answer without a rest.</summary>
+    /// <summary>Sends a success response without a payload.</summary>
     public void Answer(long question)
     {
         if (IsGone) return;
@@ -52,18 +52,18 @@ internal sealed class MessageClient(IMessageLine line)
     }
 }
 
-/// <summary>A message on its way to a listener.</summary>
-/// <param name="Value">Shared by all who get it.</param>
+/// <summary>A message that is queued for a listener.</summary>
+/// <param name="Value">The payload, shared by all receivers.</param>
 /// <param name="Time">Wall milliseconds.</param>
-/// <param name="Ticket">Of a question; 0: nobody waits for a reply.</param>
+/// <param name="Ticket">The id for the reply, or 0 if none is expected.</param>
 /// <param name="Missed">Messages to this topic that were lost between members before it.</param>
-/// <param name="Name">For clients that come from another member.</param>
+/// <param name="Name">The id by which a client that moves to another member skips duplicates.</param>
 internal readonly record struct QueuedMessage(
     ReadOnlyMemory<byte> Value, long Time, ulong Ticket = 0, long Missed = 0, MessageName Name = default);
 
 /// <summary>
-/// A subscription, and what waits for it. When it is too much the oldest messages are dropped and counted: who reads slowly holds nobody
-/// up.
+/// A subscription and its bounded queue. On overflow, the oldest messages are dropped and counted, so that a slow reader delays no other
+/// client.
 /// </summary>
 internal sealed class Listener(MessageClient client, ulong number, Topic topic)
 {
@@ -80,7 +80,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     public ulong Number => number;
     public Topic Topic => topic;
 
-    /// <summary>Its client's question for messages; 0: it is at work with the last ones.</summary>
+    /// <summary>Gets the id of the client's pending query for messages, or 0 while it is processing the last batch.</summary>
     public long Asked { get; private set; }
 
     private int Most { get; set; }
@@ -88,7 +88,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     /// <summary>It waits for a message.</summary>
     public bool IsIdle => Asked != 0 && _queue.Count == 0;
 
-    /// <summary>It is among those who are told at the end of the turn.</summary>
+    /// <summary>Gets or sets a value indicating whether it is flushed at the end of the turn.</summary>
     public bool HasNews { get; set; }
 
     public bool HasQueue => _queue.Count > 0;
@@ -96,7 +96,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     /// <summary>Bytes that wait for it.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Questions that its client has in hand.</summary>
+    /// <summary>Gets the requests that were delivered to the client and await its reply.</summary>
     public List<ulong> Tickets { get; } = [];
 
     public bool IsGone { get; set; }
@@ -112,7 +112,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     /// <summary>Room for one more of so many bytes; false: drop the oldest first.</summary>
     public bool HasRoomFor(int bytes) => _queue.Count == 0 || (_queue.Count < MostMessages && Bytes + bytes <= MostBytes);
 
-    /// <summary>The oldest is lost.</summary>
+    /// <summary>Drops the oldest message and counts the loss.</summary>
     public QueuedMessage Drop()
     {
         var message = Take();
@@ -156,7 +156,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
         client.Line.End();
     }
 
-    /// <summary>The answer to a question that begins: from now on every message comes.</summary>
+    /// <summary>Confirms the subscription. From now on, the client receives every message.</summary>
     public void Begun(long question)
     {
         client.Line.Begin(question, AnswerCode.Done).Int32(0);

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Messages;
 
-/// <summary>What members say to each other in a frame of kind Messages: its first byte.</summary>
+/// <summary>The first byte of a frame of kind Messages between members.</summary>
 internal enum MessageFrame : byte
 {
     /// <summary>
@@ -30,8 +30,8 @@ internal enum MessageFrame : byte
 }
 
 /// <summary>
-/// A message to all listeners of a topic, as it goes from member to member: Text topic; Int64 wall milliseconds; Int64 its number among
-/// those that its member has sent to others for this topic; then the rest.
+/// A message to all listeners of a topic, as encoded between members: Text topic; Int64 wall-clock milliseconds; Int64 sequence number of
+/// its member for this topic; then the payload.
 /// </summary>
 internal readonly ref struct SpreadMessage
 {
@@ -42,7 +42,7 @@ internal readonly ref struct SpreadMessage
     /// <summary>Where the client's part begins.</summary>
     public int Start { get; private init; }
 
-    /// <summary>Leaves its number out: whoever sends it to others sets it.</summary>
+    /// <summary>Encodes a message. The sequence number is set later, by <see cref="SetNumber"/>.</summary>
     public static byte[] Write(string topic, long time, ReadOnlySpan<byte> value)
     {
         var w = new ByteWriter(sizeof(int) + Encoding.UTF8.GetByteCount(topic) + 2 * sizeof(long) + value.Length); // and no byte more

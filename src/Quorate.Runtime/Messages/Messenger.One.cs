@@ -3,15 +3,15 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Messages;
 
 /// <summary>
-/// Messages to one listener, and questions with their replies. They go straight to the member where he is. Whoever asks hears at once when
-/// the one who had his question is gone, and where nobody had seen it yet another one gets it.
+/// Sends messages to a single listener, and requests with their replies, directly to the listener's member. A requester learns immediately
+/// when that listener is gone. A request that the listener had not seen is sent to another one.
 /// </summary>
 internal sealed partial class Messenger
 {
-    /// <summary>So long the way to a listener's queue may take.</summary>
+    /// <summary>The time allowed for reaching a listener's queue.</summary>
     private const int SendMillis = 10_000;
 
-    /// <summary>Places that are tried: who listens there may have gone a moment ago.</summary>
+    /// <summary>The number of members to try, because a listener may just have left.</summary>
     private const int MostTries = 8;
 
     private readonly SortedDictionary<ulong, Errand> _errands = [];
@@ -25,12 +25,12 @@ internal sealed partial class Messenger
 
     private long NextLate => _ends.Count > 0 ? _ends.Min.Until : Instant.Never;
 
-    /// <summary>To one. The client hears what became of it.</summary>
-    /// <param name="client">Who sends.</param>
-    /// <param name="question">Is answered.</param>
-    /// <param name="key">The topic; whoever answers has to reply.</param>
-    /// <param name="to">0 anybody, below 256 somebody at that member, else that client.</param>
-    /// <param name="millis">So long a reply may take.</param>
+    /// <summary>Sends a message to one listener, and reports the outcome to the client.</summary>
+    /// <param name="client">The sender.</param>
+    /// <param name="question">The id of the client's query.</param>
+    /// <param name="key">The topic. A listener in the role of answerer must reply.</param>
+    /// <param name="to">0 for any listener, a member id below 256, or otherwise a client id.</param>
+    /// <param name="millis">The timeout for the reply.</param>
     /// <param name="value">The message.</param>
     public void Send(MessageClient client, long question, in TopicKey key, ulong to, int millis, ReadOnlySpan<byte> value)
     {
@@ -44,10 +44,10 @@ internal sealed partial class Messenger
         }
     }
 
-    /// <summary>Whoever asked still waits for a reply; a message wants none.</summary>
+    /// <summary>Determines whether a message should still be delivered. A request is dropped once its sender has stopped waiting.</summary>
     public bool IsWanted(in QueuedMessage message) => message.Ticket == 0 || _asked.ContainsKey(message.Ticket);
 
-    /// <summary>A client replies to what it was asked. Another one's questions are not its own.</summary>
+    /// <summary>Accepts a client's reply. It is ignored unless the request was delivered to that client.</summary>
     public void Reply(MessageClient client, long question, ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
     {
         if (value.Length > MessageLimits.MostBytes)
@@ -61,7 +61,7 @@ internal sealed partial class Messenger
         client.Answer(question);
     }
 
-    /// <summary>False when it cannot be read.</summary>
+    /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
@@ -134,7 +134,7 @@ internal sealed partial class Messenger
         return true;
     }
 
-    /// <summary>It is for somebody here.</summary>
+    /// <summary>Delivers a message to a local listener.</summary>
     private void TakeOne(ReplicaId from, ulong number, ulong to, in TopicKey key, long until, long time, byte[] value)
     {
         if (_topics.Find(key)?.NextHere(to) is not { } listener)
@@ -168,12 +168,14 @@ internal sealed partial class Messenger
         else _reports.Enqueue(new Report(to, number, end, value.ToArray()));
     }
 
-    /// <summary>Behind what the turn tells of topics: whoever hears that nobody was there knows by then who else is.</summary>
+    /// <summary>
+    /// Sends results after the turn's topic updates, so that a sender whose listener has left already knows the remaining ones.
+    /// </summary>
     private void SendReports()
     {
         while (_reports.TryDequeue(out var report))
         {
-            if (_routes.Begin(report.To) is not { } w) continue; // it hears by its own clock
+            if (_routes.Begin(report.To) is not { } w) continue; // the sender times out
             w.Byte((byte)MessageFrame.End);
             w.UInt64(report.Number);
             w.Byte((byte)report.End);
@@ -218,11 +220,11 @@ internal sealed partial class Messenger
         {
             _ends.Remove((until, number));
             if (_errands.TryGetValue(number, out var errand)) End(errand, MessageEnd.Late, default);
-            else if (_asked.Remove(number, out var asked)) asked.By.Tickets.Remove(number); // who asked has a clock of his own
+            else if (_asked.Remove(number, out var asked)) asked.By.Tickets.Remove(number); // the sender has its own timeout
         }
     }
 
-    /// <summary>This member is gone, or cut off.</summary>
+    /// <summary>Fails the requests to and from a peer whose link is down.</summary>
     private void EndWith(ReplicaId peer)
     {
         foreach (var errand in _errands.Values.Where(e => e.At == peer).ToArray()) End(errand, MessageEnd.Gone, default);

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Messages;
 
-/// <summary>Messages to all members, by broadcast trees (src/Quorate.Protocols/Broadcast).</summary>
+/// <summary>Sends messages to all members over broadcast trees (src/Quorate.Protocols/Broadcast).</summary>
 internal sealed partial class Messenger
 {
     private readonly TreeCore _tree = new(new TreeOptions());
@@ -12,7 +12,7 @@ internal sealed partial class Messenger
 
     private MessageName Spread(Topic? topic, byte[] message, int start)
     {
-        // Where nobody is known to listen the count is of no use: who listens there unknown to us begins with what he hears first.
+        // Without known listeners there is no sequence number. An unknown listener starts counting at the first message that it receives.
         SpreadMessage.SetNumber(message, start, topic is null ? 0 : ++topic.Spread);
         _tree.Publish(_now, message, _spread);
         return new MessageName(_self.Value, _tree.Life, _tree.State.Own.Next - 1);

@@ -3,18 +3,18 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Messages;
 
 /// <summary>
-/// Who listens where. Members tell each other all when a link comes up, and then what changes: so nobody is sent what nobody there wants,
-/// and a message to one finds somebody. Whoever begins to listen is answered when the others know it.
+/// Tracks the listeners at each member. Members exchange all their topics when a link comes up, and changes afterwards, so that messages go
+/// only where they are wanted. A new subscription is confirmed once the other members know of it.
 /// </summary>
 internal sealed partial class Messenger
 {
     /// <summary>Bytes of a frame that tells of topics, but for its last one.</summary>
     private const int TopicsBytes = 64 * 1024;
 
-    /// <summary>So long whoever begins to listen waits for a member that does not confirm.</summary>
+    /// <summary>How long a new subscription waits for a member that does not confirm it.</summary>
     private const long BeginMicros = 1_000_000;
 
-    /// <summary>So long until a member that had too much to read is told again.</summary>
+    /// <summary>The delay before topics are resent to a congested member.</summary>
     private const long RetryMicros = 10_000;
 
     private readonly TopicTable _topics = new();
@@ -68,9 +68,7 @@ internal sealed partial class Messenger
         client.Answer(question);
     }
 
-    /// <summary>
-    /// What another member says of itself: with each link anew, and it may come before the own half of that link stands.
-    /// </summary>
+    /// <summary>Records whether a peer supports messages. Its facts may arrive before the local half of the link is up.</summary>
     public void OnFacts(ReplicaId peer, bool knowsMessages)
     {
         _isAble[peer.Value] = knowsMessages;
@@ -92,7 +90,7 @@ internal sealed partial class Messenger
         _tree.Down(_now, peer, _spread);
     }
 
-    /// <summary>Nothing is ever sent to a release that does not know what this is.</summary>
+    /// <summary>Adds a peer once it is linked and known to support messages.</summary>
     private void Meet(ReplicaId peer)
     {
         bool isAble = _isAble[peer.Value];
@@ -103,7 +101,7 @@ internal sealed partial class Messenger
         _tree.Up(_now, peer, _spread);
     }
 
-    /// <summary>Somebody elsewhere listens, or may.</summary>
+    /// <summary>Determines whether another member has, or may have, a listener.</summary>
     private bool IsWantedElsewhere(Topic? topic)
     {
         bool isWanted = topic is { HasOthers: true } || _others.Exists(static o => !o.HasTold) || _routes.HasFar;
@@ -165,7 +163,7 @@ internal sealed partial class Messenger
         }
     }
 
-    /// <summary>Whoever begins to listen there waits for it.</summary>
+    /// <summary>Confirms a peer's topic changes, for which its new subscriptions are waiting.</summary>
     private void Confirm(OtherMember other)
     {
         if (_routes.Begin(other.Id) is not { } w) return;
@@ -181,7 +179,7 @@ internal sealed partial class Messenger
         return _others.TrueForAll(o => o.Knows >= change);
     }
 
-    /// <summary>False: not all of it found room.</summary>
+    /// <summary>Sends topics to a peer. Returns false if the link could not take all of them.</summary>
     private bool TryTell(ReplicaId to, IReadOnlyList<Topic> topics, bool isAll)
     {
         int next = 0;
@@ -237,12 +235,12 @@ internal sealed partial class Messenger
         return r.Ok && r.AtEnd;
     }
 
-    /// <summary>Somebody who begins to listen, and is answered when the others know it.</summary>
+    /// <summary>A new subscription that is confirmed once the other members know of it.</summary>
     private readonly record struct Beginning(Listener Listener, long Question, long Change, long Until);
 }
 
-/// <summary>How a client listens.</summary>
-/// <param name="Number">Its name for this subscription.</param>
-/// <param name="Begins">It wants to hear when every message comes.</param>
-/// <param name="Most">Messages at a time.</param>
+/// <summary>The parameters of a client's query for messages.</summary>
+/// <param name="Number">The client's id for the subscription.</param>
+/// <param name="Begins">Whether the query only awaits the confirmation of the subscription.</param>
+/// <param name="Most">The maximum number of messages in one response.</param>
 internal readonly record struct Taking(ulong Number, bool Begins, int Most);

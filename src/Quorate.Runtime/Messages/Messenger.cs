@@ -4,10 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Messages;
 
 /// <summary>
-/// Messages between clients (docs/messages.md): to all who listen to a topic, to one of them, and questions with their replies. Nothing of
-/// it is in a log or on a disk, and each message is delivered at most once.
-/// All leaves in <see cref="Pump"/>, behind what protocols have to say in the turn. This part: what clients publish, and its way to the
-/// listeners here. Others: .Topics (who listens where), .Spread (to all members), .One (to one listener, and replies).
+/// Routes messages between clients (docs/messages.md): to all listeners of a topic, to one of them, or as requests with replies. Messages
+/// are never stored, and are delivered at most once. They are sent in <see cref="Pump"/>, after the turn's consensus traffic.
 /// </summary>
 internal sealed partial class Messenger
 {
@@ -23,7 +21,7 @@ internal sealed partial class Messenger
     /// <summary>Bytes for listeners that one turn writes, so that heartbeats leave in time.</summary>
     private const long TurnBytes = 8L * 1024 * 1024;
 
-    /// <summary>So long publishers wait for a member that reads too slowly. Then it misses what does not fit.</summary>
+    /// <summary>How long publishers wait for a slow member. After that, it misses the messages that do not fit.</summary>
     private const long PatienceMicros = 200_000;
 
     private readonly IMessageRoutes _routes;
@@ -37,11 +35,12 @@ internal sealed partial class Messenger
     /// <summary>The memory of the messages and questions that clients have sent and that are not passed on or answered yet.</summary>
     private long _sending;
 
-    /// <param name="now">When.</param>
+    /// <summary>Creates the router.</summary>
+    /// <param name="now">The current time.</param>
     /// <param name="routes">The other members.</param>
-    /// <param name="self">This one.</param>
-    /// <param name="life">Above that of any earlier start.</param>
-    /// <param name="checks">Every promise of the broadcast trees is checked after every turn.</param>
+    /// <param name="self">The id of this member.</param>
+    /// <param name="life">A number that is higher than that of any earlier start.</param>
+    /// <param name="checks">Whether the invariants of the broadcast trees are checked after every turn.</param>
     public Messenger(Instant now, IMessageRoutes routes, ReplicaId self, ulong life, bool checks = false)
     {
         (_now, _routes, _self, _checks) = (now, routes, self, checks);
@@ -70,7 +69,7 @@ internal sealed partial class Messenger
         }
     }
 
-    /// <summary>To all subscribers. The client hears when it was passed on.</summary>
+    /// <summary>Publishes a message to all subscribers. The client gets its response when the message has been forwarded.</summary>
     public void Publish(MessageClient client, long question, string topic, ReadOnlySpan<byte> value)
     {
         if (!Admits(client, question, value.Length)) return;
@@ -102,13 +101,13 @@ internal sealed partial class Messenger
         _news.Clear();
     }
 
-    /// <summary>Its client has room again, or asks for more.</summary>
+    /// <summary>Resumes delivery to a client that can take output again.</summary>
     public void GoOn(MessageClient client)
     {
         foreach (var listener in client.Listeners.Values) Tell(listener);
     }
 
-    /// <summary>Its connection is over.</summary>
+    /// <summary>Removes a client that has disconnected.</summary>
     public void Forget(MessageClient client)
     {
         client.IsGone = true;
@@ -139,7 +138,7 @@ internal sealed partial class Messenger
         _sending -= bytes + SendingBytes;
     }
 
-    /// <summary>Every member reads what it is sent, or had its time.</summary>
+    /// <summary>Determines whether every peer either has capacity or has exceeded its timeout.</summary>
     private bool MayLeave()
     {
         bool may = true;
@@ -200,13 +199,13 @@ internal sealed partial class Messenger
         _queued -= before - listener.Bytes;
     }
 
-    /// <summary>What a client wants passed on.</summary>
-    /// <param name="Client">Who.</param>
-    /// <param name="Question">Is answered then.</param>
-    /// <param name="Topic">To whom.</param>
-    /// <param name="Message">As members tell each other.</param>
-    /// <param name="Start">Where the client's part of it begins.</param>
-    /// <param name="One">It goes to one.</param>
+    /// <summary>A client's message that waits to be forwarded.</summary>
+    /// <param name="Client">The sender.</param>
+    /// <param name="Question">The id of the query to answer.</param>
+    /// <param name="Topic">The topic.</param>
+    /// <param name="Message">The encoded message.</param>
+    /// <param name="Start">The offset of the payload.</param>
+    /// <param name="One">The request if it goes to a single listener, or <see langword="null"/>.</param>
     private readonly record struct Leaving(MessageClient Client, long Question, string Topic, byte[] Message, int Start, Errand? One)
     {
         public ReadOnlyMemory<byte> Value => Message.AsMemory(Start);

@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Messages;
 
-/// <summary>A member that is linked and knows messages.</summary>
+/// <summary>The state of the topic exchange with a linked peer that supports messages.</summary>
 internal sealed class OtherMember(ReplicaId id)
 {
     public ReplicaId Id => id;

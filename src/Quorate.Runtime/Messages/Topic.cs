@@ -2,9 +2,10 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Messages;
 
+/// <summary>Identifies a topic by its name and the role of its listeners.</summary>
 internal readonly record struct TopicKey(TopicRole Role, string Name);
 
-/// <summary>Who listens to a topic, here and at other members.</summary>
+/// <summary>The listeners of one topic, at this member and at its peers.</summary>
 internal sealed class Topic(TopicKey key)
 {
     private readonly List<(ReplicaId Member, int Count)> _others = []; // by their ids
@@ -14,7 +15,7 @@ internal sealed class Topic(TopicKey key)
     public TopicKey Key => key;
     public List<Listener> Here { get; } = [];
 
-    /// <summary>Among all topics.</summary>
+    /// <summary>Gets or sets its index in the topic table.</summary>
     public int Place { get; set; }
 
     /// <summary>How many the other members know of.</summary>
@@ -54,7 +55,7 @@ internal sealed class Topic(TopicKey key)
         if (count > 0) _others.Insert(at, (member, count));
     }
 
-    /// <summary>The member of the next listener: all listeners get their turn. Null: there is none.</summary>
+    /// <summary>Chooses the member of the next listener in round-robin order, or returns <see langword="null"/> if there is none.</summary>
     public ReplicaId? Next(ReplicaId self)
     {
         long all = Here.Count;
@@ -67,7 +68,9 @@ internal sealed class Topic(TopicKey key)
         return null;
     }
 
-    /// <summary>The next listener here, and rather one that waits than one that is at work. Null: there is none of this client.</summary>
+    /// <summary>
+    /// Chooses the next local listener, preferring an idle one. Returns <see langword="null"/> if the requested client has none.
+    /// </summary>
     public Listener? NextHere(ulong client)
     {
         Listener? next = null;
@@ -83,7 +86,7 @@ internal sealed class Topic(TopicKey key)
     }
 }
 
-/// <summary>All topics that anybody listens to. Walked in the order of its list, never in that of the hash table.</summary>
+/// <summary>All topics that have listeners. Iteration uses a list, because the order of a hash table is not deterministic.</summary>
 internal sealed class TopicTable
 {
     private readonly Dictionary<TopicKey, Topic> _byKey = [];

@@ -3,7 +3,10 @@ using System.Numerics;
 
 namespace Quorate.Runtime.Recorder;
 
-/// <summary>The running print of everything that a member sends, in the order in which it leaves. Three sums of CRC-32C side by side, word by word in turn: one alone waits for itself and costs three times as much.</summary>
+/// <summary>
+/// A running checksum of everything that a member sends, in order. It interleaves three CRC-32C sums, because a single one is limited by
+/// instruction latency and takes three times as long.
+/// </summary>
 internal struct OutputPrint
 {
     public const int Bytes = 12;

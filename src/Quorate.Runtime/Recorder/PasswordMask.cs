@@ -3,8 +3,9 @@ using System.Buffers.Binary;
 namespace Quorate.Runtime.Recorder;
 
 /// <summary>
-/// Follows one client's stream of frames and blots out, in the record's copy of the bytes, what its auth and SASL packets prove themselves with: the lengths stay, the bytes do not (docs/decisions/0011).
-/// A frame may come in any number of pieces. The first frame is the handshake, or a four-letter word, and holds neither.
+/// Masks the credentials of auth and SASL packets in the recorded copy of one client's stream, and keeps their lengths
+/// (docs/decisions/0011). A frame may arrive in any number of pieces. The first frame is a handshake or a four-letter word, and has no
+/// credentials.
 /// </summary>
 internal struct PasswordMask
 {

@@ -1,6 +1,9 @@
 namespace Quorate.Runtime.Recorder;
 
-/// <summary>What a record holds: everything that came in through the five doors, in the order in which the strand saw it. A byte of kind, then the fields.</summary>
+/// <summary>
+/// The events of a flight record: all input from the I/O interfaces, in the order in which the event loop saw it. Each is encoded as this
+/// byte, followed by its fields.
+/// </summary>
 internal enum RecordEvent : byte
 {
     None,
@@ -8,10 +11,10 @@ internal enum RecordEvent : byte
     /// <summary>A turn begins at a monotone and a wall time.</summary>
     Turn,
 
-    /// <summary>The doors have given their bytes; the member is pumped.</summary>
+    /// <summary>The input has been read, and the member is polled.</summary>
     Pump,
 
-    /// <summary>The turn's last byte was handed on; the running print of all output since the opening.</summary>
+    /// <summary>The turn has ended. It carries the checksum of all output since the image.</summary>
     TurnEnd,
 
     // Peers and clients.
@@ -25,22 +28,22 @@ internal enum RecordEvent : byte
     Left,
     Took,
 
-    /// <summary>Bytes of chance.</summary>
+    /// <summary>Random bytes.</summary>
     Seed,
 
-    /// <summary>What a call of the disk on the strand gave.</summary>
+    /// <summary>The result of a disk call on the event loop.</summary>
     Disk,
 
     /// <summary>A work of the disk was handed back, with what its calls gave.</summary>
     Completed,
 
-    /// <summary>Somebody asked: an operator, HTTP, the process itself.</summary>
+    /// <summary>A request from an operator, from HTTP or from the process itself.</summary>
     Ask,
 
-    /// <summary>What somebody's password came to (docs/decisions/0011): the password itself is in no record.</summary>
+    /// <summary>The digest of a password (docs/decisions/0011). The password itself is never recorded.</summary>
     Digest,
 
-    /// <summary>A figure of the process that a client asked for.</summary>
+    /// <summary>A process metric that a client requested.</summary>
     Figure,
 
     /// <summary>The record goes on in the next segment.</summary>
@@ -50,7 +53,7 @@ internal enum RecordEvent : byte
     End,
 }
 
-/// <summary>Who asked what.</summary>
+/// <summary>The kinds of recorded requests from outside the member.</summary>
 internal enum RecordAsk : byte
 {
     Add,
@@ -67,7 +70,7 @@ internal enum RecordAsk : byte
     Keep,
 }
 
-/// <summary>Calls of the disk, as records name them.</summary>
+/// <summary>The kinds of recorded disk calls.</summary>
 internal enum DiskCall : byte
 {
     List,
@@ -86,7 +89,7 @@ internal enum DiskCall : byte
     Truncate,
 }
 
-/// <summary>A record that cannot be read or that is no record of ours: one line that names file and offset.</summary>
+/// <summary>The exception that is thrown when a record is unreadable or invalid. The message names the file and the offset.</summary>
 #pragma warning disable CA1032 // it is always said with its line
 internal sealed class RecordException(string message, Exception? inner = null) : Exception(message, inner);
 #pragma warning restore CA1032

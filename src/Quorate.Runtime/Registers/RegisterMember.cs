@@ -9,15 +9,15 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Registers;
 
 /// <summary>
-/// A member of a leaderless group of registers. Its root has neither sessions nor a face; nobody sends bodies, since a register's records
-/// are each replica's own; and the group changes its members by epochs (decision 0013).
+/// Hosts a member of a leaderless register group (CASPaxos). It has no sessions or frontend, and sends no snapshots, because each replica
+/// keeps its own records. Membership changes use epochs (decision 0013).
 /// </summary>
 public sealed class RegisterMember : IMemberKind
 {
-    /// <summary>The protocol's name in settings and in the formed list.</summary>
+    /// <summary>The name of the protocol in settings and in the data directory.</summary>
     public const string Protocol = "caspaxos";
 
-    /// <summary>So long is who left the group still dialled.</summary>
+    /// <summary>How long a removed member is still dialed.</summary>
     private const long FarewellMicros = 60_000_000;
 
     private readonly List<(ConfiguredMember Member, long Until)> _gone = [];
@@ -31,9 +31,7 @@ public sealed class RegisterMember : IMemberKind
     /// <summary>The members that count; what the command line lists before formation.</summary>
     internal ClusterConfiguration Configuration => _host is { Begun: true } host ? host.Core.Configuration : _member!.Listed;
 
-    /// <summary>
-    /// What the group knows of itself, and what this member does about it; to be read, never written. Null before its records are back.
-    /// </summary>
+    /// <summary>Gets the core's state for reading, or <see langword="null"/> until its records are loaded.</summary>
     internal CasPaxosState? Group => _host is { Begun: true, Core: CasPaxosCore core } ? core.State : null;
 
     /// <summary>Registers of which it has a record; the group's own is none of them.</summary>
@@ -41,7 +39,7 @@ public sealed class RegisterMember : IMemberKind
 
     private ReplicaId Self => _member!.Options.Self;
 
-    /// <summary>0: it is not there.</summary>
+    /// <summary>Gets a member's directory id, or 0 if it is unreachable.</summary>
     private ulong DirectoryOf(ReplicaId id) => id == Self ? _member!.Store.Identity.Directory
         : _member!.Mesh.IsUp(id) ? _member.Linked.DirectoryOf(id) : 0;
 
@@ -50,7 +48,7 @@ public sealed class RegisterMember : IMemberKind
     ClusterConfiguration IMemberKind.Configuration => Configuration;
     ClusterConfiguration IMemberKind.Newest => Group is null ? _host!.Recorded!.Configuration : Configuration;
 
-    /// <summary>Changes are taken: the records are back, it is in the group, and a majority is linked.</summary>
+    /// <summary>Gets a value indicating whether the records are loaded, this member is in the group, and a majority is linked.</summary>
     bool IMemberKind.Serving
     {
         get
@@ -98,12 +96,12 @@ public sealed class RegisterMember : IMemberKind
     bool IMemberKind.OnFrame(Instant now, in Sender from, FrameKind kind, ReadOnlySpan<byte> body) =>
         kind != FrameKind.Protocol || _host is null || _host.OnFrame(now, from, body);
 
-    /// <summary>Whoever waits hears that it may or may not have happened.</summary>
+    /// <summary>Completes pending changes with an unknown outcome.</summary>
     void IMemberKind.Stop() => Registers.Stop();
 
     /// <summary>
-    /// A change of the group; the answer's text is null when it is done. Who is added takes its vote by itself, once it runs and has caught
-    /// up.
+    /// Changes the membership. The answer is an error message, or <see langword="null"/> on success. An added member gets its vote
+    /// automatically after catching up.
     /// </summary>
     internal void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
@@ -135,7 +133,7 @@ public sealed class RegisterMember : IMemberKind
         };
     }
 
-    /// <summary>What goes on about the group, for a person; empty when nothing.</summary>
+    /// <summary>Gets a description of the membership change in progress, or an empty string.</summary>
     internal string Doing
     {
         get
@@ -158,8 +156,7 @@ public sealed class RegisterMember : IMemberKind
     }
 
     /// <summary>
-    /// The group's present epoch says whom to dial, and where; the command line adds who is not in it. Who left lately is dialled for a
-    /// while, to be told.
+    /// Dials the members of the current epoch, those in the settings, and for a while those that were removed, so that they learn of it.
     /// </summary>
     private void Dial(Instant now)
     {

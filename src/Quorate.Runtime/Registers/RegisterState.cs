@@ -4,8 +4,8 @@ using Quorate.Runtime.Replica;
 namespace Quorate.Runtime.Registers;
 
 /// <summary>
-/// The state beside a leaderless core that keeps registers: its own durable records (applied in the order of its own log, so that snapshots
-/// and recovery are those of every other protocol), and whoever waits for an answer to a change.
+/// The state of a register replica: its own durable records and the callers that await a change. Records are applied in the order of the
+/// local log, so snapshots and recovery work as for every other protocol.
 /// </summary>
 internal sealed class RegisterState : IReplicaState
 {
@@ -121,7 +121,7 @@ internal sealed class RegisterState : IReplicaState
         AppliedTerm = snapshot.Term;
     }
 
-    /// <summary>The member stops: whoever waits learns that it may or may not have happened.</summary>
+    /// <summary>Completes pending changes with an unknown outcome, because the member is stopping.</summary>
     public void Stop()
     {
         var waiting = _waiting.Values.ToArray();

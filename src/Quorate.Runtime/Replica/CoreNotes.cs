@@ -3,13 +3,13 @@ using System.Globalization;
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// What a core notes, as a line for operators. A core notes a fact and up to three numbers; traces show them so. From level 1 on people
-/// read it who do not know the protocol, so those facts have a sentence here.
+/// Turns the log events of protocol cores into sentences for operators. A core logs a fixed string and up to three numbers, which traces
+/// show unchanged. From level 1 up, the readers do not know the protocol, so those events have a template here.
 /// </summary>
 internal static class CoreNotes
 {
     /// <summary>
-    /// How the fact begins, its kind, and the sentence: {0} to {2} are the numbers, {3} is what the fact says behind its beginning.
+    /// The prefix of each core event, its kind and its template. {0} to {2} are the numbers, and {3} is the text after the prefix.
     /// </summary>
     private static readonly (string Fact, NoteKind Kind, string Sentence)[] s_sentences =
     [
@@ -46,7 +46,7 @@ internal static class CoreNotes
         ("steps down: ", NoteKind.Protocol, "this member is no longer the primary: {3} (term {0})"),
     ];
 
-    /// <summary>The kind and the line for a fact of this level.</summary>
+    /// <summary>Returns the kind and the text for a core's event.</summary>
     public static (NoteKind Kind, string Text) Of(int level, string fact, long a, long b, long c)
     {
         if (level > 0)
@@ -56,7 +56,7 @@ internal static class CoreNotes
         return (NoteKind.Protocol, c != 0 ? $"{fact} {a} {b} {c}" : b != 0 ? $"{fact} {a} {b}" : a != 0 ? $"{fact} {a}" : fact);
     }
 
-    /// <summary>Without the names of the numbers that a fact ends with: `two batches for one slot: who, view, slot`.</summary>
+    /// <summary>Removes the argument names that end an event, as in <c>two batches for one slot: who, view, slot</c>.</summary>
     private static string Told(string rest)
     {
         int names = rest.EndsWith(": who, view, slot", StringComparison.Ordinal) ? rest.LastIndexOf(':') : rest.Length;

@@ -3,10 +3,9 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// Messages with log entries that cannot leave yet, because the entries must be read from the disk, or because the peer has not read what
-/// it was sent before.
-/// Heartbeats, votes and other members' entries go past them (DESIGN §4). Reads run a few at a time beside the work.
-/// Messages leave in the order in which they were asked for, peer by peer. The core's own limits of what is in flight bound how many wait.
+/// Queues messages with log entries that must first be read from disk, or whose peer has not read its earlier messages. Heartbeats, votes
+/// and entries for other peers overtake them (DESIGN §4). A few reads run in the background at a time. Messages to one peer keep their
+/// order, and the core's in-flight limits bound the queue.
 /// </summary>
 internal sealed class DelayedSends
 {
@@ -56,10 +55,10 @@ internal sealed class DelayedSends
             if (_owners[i] is null) _fetches[i].Trim(most);
     }
 
-    /// <summary>Nothing waits, and nothing is to be said about what did.</summary>
+    /// <summary>Gets a value indicating whether no message and no notification is pending.</summary>
     public bool IsIdle => _waiting.Count + _news.Count + _told.Count == 0;
 
-    /// <summary>Something waits for this peer: every range behind it waits, too.</summary>
+    /// <summary>Determines whether a message is queued for a peer. Later entries for that peer must then queue too.</summary>
     public bool Has(ReplicaId to)
     {
         foreach (var w in _waiting)
@@ -74,8 +73,9 @@ internal sealed class DelayedSends
         return last >= first && (Has(to) || IsBusy(to));
     }
 
-    /// <param name="to">Whose it is.</param>
-    /// <param name="message">With a range of entries.</param>
+    /// <summary>Queues a message.</summary>
+    /// <param name="to">The receiver.</param>
+    /// <param name="message">A message with a range of entries.</param>
     /// <param name="reads">The entries must be read from the disk.</param>
     public void Add(ReplicaId to, ProtocolMessage message, bool reads = true)
     {
@@ -83,7 +83,7 @@ internal sealed class DelayedSends
         if (!_news.Contains(to)) _news.Add(to);
     }
 
-    /// <summary>What waits for a peer is meant for nobody any more: its link changed, or the core begins anew with it.</summary>
+    /// <summary>Drops the messages for a peer, because its link changed or the core restarts replication to it.</summary>
     public void Drop(ReplicaId to)
     {
         for (int i = _waiting.Count - 1; i >= 0; i--)
@@ -91,8 +91,8 @@ internal sealed class DelayedSends
     }
 
     /// <summary>
-    /// Begins what reads it may, and takes the first message whose entries are here and whose peer has room. <paramref name="entries"/>
-    /// is good until the next call.
+    /// Starts the allowed reads, and takes the first message whose entries are in memory and whose peer has capacity.
+    /// <paramref name="entries"/> is valid until the next call.
     /// </summary>
     public bool TryTake(out ReplicaId to, out ProtocolMessage message, out IEntrySource entries)
     {
@@ -116,7 +116,9 @@ internal sealed class DelayedSends
         return false;
     }
 
-    /// <summary>What the core is to hear of a peer; each time that something is added, and once when nothing waits any more.</summary>
+    /// <summary>
+    /// Returns the next notification for the core: one after messages were queued for a peer, and one when its queue is empty again.
+    /// </summary>
     public Delayed? News()
     {
         while (_news.Count > 0)

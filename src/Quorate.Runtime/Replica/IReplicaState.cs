@@ -1,9 +1,8 @@
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// What stands to the right of a core at one replica: it has what is to be proposed, takes what is decided, and holds the state that
-/// snapshots are made of. Sessions with a state machine behind them, or a table of registers. The replica host alone calls it, on the
-/// strand.
+/// The state that a core replicates: sessions with a state machine, or a table of registers. It supplies proposals, applies decided
+/// entries, and writes and restores snapshots. Only the replica host calls it, on the event loop.
 /// </summary>
 internal interface IReplicaState
 {
@@ -12,32 +11,32 @@ internal interface IReplicaState
     ulong AppliedTerm { get; }
 
     /// <summary>
-    /// What the core is to be asked this turn; the host takes and clears it. <see cref="ProposalIds"/> says whose the answer is.
+    /// Gets the proposals of this turn, which the host takes and clears. <see cref="ProposalIds"/> determines who receives each answer.
     /// </summary>
     List<Proposal> Proposals { get; }
 
     /// <summary>Every touch up to here was reported (<see cref="Answered"/>).</summary>
     long AnsweredUpTo { get; }
 
-    /// <summary>The journal is short of room.</summary>
+    /// <summary>Gets or sets a value indicating whether the journal is low on disk space.</summary>
     bool LowSpace { get; set; }
 
-    /// <summary>False while what is prepared might find no room.</summary>
+    /// <summary>Gets or sets a value indicating whether there is disk space for newly prepared commands.</summary>
     bool MayPrepare { get; set; }
 
     /// <summary>Monotone micros of the next thing to do.</summary>
     long NextWake { get; }
 
-    /// <summary>Somebody has a session there, at whatever member.</summary>
+    /// <summary>Gets a value indicating whether any member has a session in this partition.</summary>
     bool HasClients => false;
 
-    /// <summary>The formed list, before anything is applied.</summary>
+    /// <summary>Sets the initial configuration, before any entry is applied.</summary>
     void Begin(ClusterConfiguration formed);
 
-    /// <summary>The core's standing changed within a turn, or may have.</summary>
+    /// <summary>Reports the core's status, which may have changed within the turn.</summary>
     void NoteStanding(in Standing standing);
 
-    /// <summary>The core's time has come in this turn: its heartbeats leave behind what is sent now.</summary>
+    /// <summary>Reports that the core's timer fired. Its heartbeats follow whatever is sent in this call.</summary>
     void CoreWoke()
     {
     }
@@ -49,11 +48,12 @@ internal interface IReplicaState
     void Apply(in EntryView entry);
 
     /// <summary>
-    /// Something that was begun takes several turns: until it is done nothing is applied, proposed or frozen for a snapshot.
+    /// Gets a value indicating whether an operation spans several turns. Until it completes, nothing is applied, proposed or frozen for a
+    /// snapshot.
     /// </summary>
     bool IsBusy => false;
 
-    /// <summary>The next slice of that, once a turn. True: it was the last one.</summary>
+    /// <summary>Runs the next slice of that operation. Returns true if it is complete.</summary>
     bool GoOn() => true;
 
     /// <summary>Ends a batch of applied entries.</summary>
@@ -74,19 +74,19 @@ internal interface IReplicaState
     bool HasApplied(ReplicaId member, long index);
 
     /// <summary>
-    /// What the records of a core that keeps values are, oldest first (<see cref="Recovered.Records"/>); null for one that leaves them in
-    /// the journal.
+    /// Gets the records of a core that keeps values, oldest first (<see cref="Recovered.Records"/>), or <see langword="null"/> if the core
+    /// leaves them in the journal.
     /// </summary>
     IReadOnlyList<Payload>? Records { get; }
 
-    /// <summary>Of the whole state.</summary>
+    /// <summary>Gets the digest of the whole state.</summary>
     ulong Digest { get; }
 
     /// <summary>What a snapshot would hold, about, and its rows.</summary>
     long EncodedBytes { get; }
     long RowCount { get; }
 
-    /// <summary>Freezes the view and writes what is no row: two slices (storage.md §4.1).</summary>
+    /// <summary>Freezes the state for a snapshot, and writes the two slices that precede the rows (storage.md §4.1).</summary>
     void BeginSnapshot(ByteWriter first, ByteWriter second);
 
     /// <summary>The next rows as of the frozen view; true when they were the last.</summary>
@@ -95,18 +95,17 @@ internal interface IReplicaState
     /// <summary>Gives the frozen view up.</summary>
     void AbandonSnapshot();
 
-    /// <summary>Before a snapshot takes the state's place: nobody may look at it from here on.</summary>
+    /// <summary>Stops all access to the state, because a snapshot is about to replace it.</summary>
     void BeginInstall();
 
     /// <summary>Empties the state; slices follow.</summary>
     void BeginRestore();
 
-    /// <summary>Takes one slice; the configuration comes out of one of them. False when it is none.</summary>
+    /// <summary>Restores one slice, which may contain the configuration. Returns false if it is malformed.</summary>
     bool RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration);
 
     /// <summary>
-    /// The same, for a slice whose restoring may take several turns. <paramref name="taken"/>: how much of it was; all, when it is done
-    /// with.
+    /// Restores part of a slice that may need several turns, and advances <paramref name="taken"/> by the bytes consumed.
     /// </summary>
     bool RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration)
     {
@@ -114,7 +113,7 @@ internal interface IReplicaState
         return RestoreSlice(slice, ref configuration);
     }
 
-    /// <summary>False when what was restored is not whole.</summary>
+    /// <summary>Finishes restoring. Returns false if the state is incomplete.</summary>
     bool EndRestore();
 
     /// <summary>The state is the snapshot's now.</summary>

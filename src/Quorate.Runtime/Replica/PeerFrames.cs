@@ -3,8 +3,8 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// The members' links as one partition uses them. The root's frames and snapshots are those of the first release; the others have the
-/// partition's number in front, and the incarnation of a replica that its member took back (partitions.md §4.3).
+/// Sends the frames of one partition over the mesh. The root uses the format of release 0.1.0. Other partitions prefix their number, and
+/// the incarnation of a replica that its member took back (partitions.md §4.3).
 /// </summary>
 internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation = 0)
 {
@@ -61,7 +61,7 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation 
         return header;
     }
 
-    /// <summary>Whose body this is; what is left of the header is the message.</summary>
+    /// <summary>Reads the partition number from a snapshot header, and leaves the message in <paramref name="header"/>.</summary>
     public static int PartitionOf(ref ReadOnlySpan<byte> header)
     {
         if (header.Length < BulkHeadBytes || header[0] != BulkMark) return 0;

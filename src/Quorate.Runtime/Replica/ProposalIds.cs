@@ -1,15 +1,15 @@
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// A proposal's number says who waits for the core's answer: nobody for a command, which is answered when it is applied; the replica's
-/// state for numbers below zero; an operator for those above.
+/// Encodes in a proposal's id who receives the core's answer. Zero is for commands, which are answered when they are applied. Negative ids
+/// belong to the replica's state, and positive ids to operators.
 /// </summary>
 internal static class ProposalIds
 {
     /// <summary>Of every command.</summary>
     public const long Command = 0;
 
-    /// <summary>Of the state's own count: the first is 1. Later ones are lower.</summary>
+    /// <summary>Returns the id of the state's nth proposal, counting from 1.</summary>
     public static long OfState(long count) => -count;
 
     public static bool IsOfState(long id) => id < Command;

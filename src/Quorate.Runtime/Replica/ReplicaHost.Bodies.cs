@@ -4,14 +4,13 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// Snapshots on their way to followers, beneath everything urgent. Those of all partitions go to one member one after the other, so one may
-/// wait long. It keeps neither its file nor the log behind it meanwhile: what goes is the newest when the turn comes (partitions.md §5).
+/// Sends snapshots to followers at low priority. The snapshots of all partitions share one queue per peer, so one may wait for long. While
+/// it waits, it pins neither its file nor the log: the newest snapshot is sent when its turn comes (partitions.md §5).
 /// </summary>
 internal partial class ReplicaHost
 {
     /// <summary>
-    /// Micros after which a member that has a snapshot whole and does not report its position is taken to have lost it: it is synced, read
-    /// back and restored by then.
+    /// The time within which a follower must report a snapshot that it has received. That is enough to sync, verify and restore it.
     /// </summary>
     private const long TakenMicros = 60_000_000;
 
@@ -37,7 +36,9 @@ internal partial class ReplicaHost
         return true;
     }
 
-    /// <summary>A newer one is stored. The core begins anew with whoever waits, and names it: it takes the place in line.</summary>
+    /// <summary>
+    /// Makes the core resend to each waiting peer, because a newer snapshot was stored. The new one keeps the old position in the queue.
+    /// </summary>
     private void WithdrawWaiting()
     {
 #if MUTANTS
@@ -48,7 +49,9 @@ internal partial class ReplicaHost
         TellUndelivered();
     }
 
-    /// <summary>A body that its receiver had whole and of which no word came back: the core would wait for it for ever.</summary>
+    /// <summary>
+    /// Reports received snapshots that were never confirmed as undelivered, because the core would otherwise wait forever.
+    /// </summary>
     private void JudgeDelivered()
     {
         for (int i = _delivered.Count - 1; i >= 0; i--)
@@ -61,7 +64,7 @@ internal partial class ReplicaHost
         }
     }
 
-    /// <summary>A place in the line to a member, and then a stored snapshot as the mesh pulls it.</summary>
+    /// <summary>A queued snapshot for one peer, which the mesh reads when its turn comes.</summary>
     private sealed class SnapshotBody(ReplicaHost host, ReplicaId to) : IBulkSource
     {
         private BodyHandle _named;

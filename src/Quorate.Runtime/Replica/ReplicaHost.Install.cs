@@ -3,9 +3,8 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// A snapshot takes the state's place, at a start or when a leader sent it. The latter takes several turns, so that this member goes on
-/// to answer
-/// heartbeats; meanwhile nothing is applied, and no client is served.
+/// Replaces the state with a snapshot, at startup or when a leader sends one. The latter takes several turns, so that heartbeats are still
+/// answered. Meanwhile, nothing is applied and no client is served.
 /// </summary>
 internal partial class ReplicaHost
 {
@@ -27,11 +26,11 @@ internal partial class ReplicaHost
     /// <summary>False where a snapshot is taken in one step.</summary>
     private protected virtual bool InstallsInSlices => true;
 
-    /// <summary>Something takes several turns: a snapshot that is installed, or what the state itself is doing.</summary>
+    /// <summary>Gets a value indicating whether an install, or an operation of the state, is spanning several turns.</summary>
     private bool IsBusy => _installing is not null || _state.IsBusy;
 
     /// <summary>
-    /// In line with deliveries: what is delivered from here on is applied behind it. Clients are hung up first (sessions.md §6.3).
+    /// Starts to install a snapshot. Clients are disconnected first, and later entries are applied after it (sessions.md §6.3).
     /// </summary>
     private void Install(in BodyHandle body)
     {
@@ -84,7 +83,9 @@ internal partial class ReplicaHost
         return new Restoration(_store.Snapshots.OpenForRestore(body), body);
     }
 
-    /// <summary>True: it was the rest, and the state is what the snapshot was made of.</summary>
+    /// <summary>
+    /// Restores up to the specified number of bytes. Returns true once the state is complete and matches the snapshot's digest.
+    /// </summary>
     private bool RestoreSome(Restoration r, long most)
     {
         bool whole = true;

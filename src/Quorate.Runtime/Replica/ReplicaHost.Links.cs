@@ -2,10 +2,10 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Replica;
 
-/// <summary>What comes of links to other members, and what leaves over them.</summary>
+/// <summary>Handles link events and sends the core's messages.</summary>
 internal partial class ReplicaHost
 {
-    /// <summary>Its core is told of a link.</summary>
+    /// <summary>Notifies the core that a link is up.</summary>
     public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run)
     {
         DropHeld(peer);
@@ -18,9 +18,7 @@ internal partial class ReplicaHost
         Tell(now, new LinkDown(peer));
     }
 
-    /// <summary>
-    /// The link to a peer changed: what was held for it was meant for the old one (and claims what only that one carried).
-    /// </summary>
+    /// <summary>Drops the messages held for a peer's old link, because they may claim reports that only that link carried.</summary>
     public virtual void DropHeld(ReplicaId peer)
     {
         int kept = 0;
@@ -30,7 +28,7 @@ internal partial class ReplicaHost
         _delayed.Drop(peer);
     }
 
-    /// <summary>It leaves when its ticket is durable: what takes time with it may be done meanwhile.</summary>
+    /// <summary>Prepares a message while it waits for its ticket to become durable.</summary>
     private protected virtual void MakeReady(ProtocolMessage message)
     {
     }
@@ -75,7 +73,7 @@ internal partial class ReplicaHost
         if (!_undelivered.Contains(to)) _undelivered.Add(to);
     }
 
-    /// <summary>Told once an act, and only while a link stands: without one LinkDown said it already.</summary>
+    /// <summary>Notifies the core of undelivered messages, but only for links that are up. Otherwise LinkDown has covered them.</summary>
     private void TellUndelivered()
     {
         if (_undelivered.Count == 0) return;

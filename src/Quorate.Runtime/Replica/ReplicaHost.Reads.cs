@@ -2,9 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Replica;
 
-/// <summary>
-/// What stands on the disk only: it is asked for, the turn goes on, and what it was for is done when it is here (DESIGN §4).
-/// </summary>
+/// <summary>Reads entries that are no longer in memory, asynchronously, so that the turn never waits for the disk (DESIGN §4).</summary>
 internal partial class ReplicaHost
 {
     /// <summary>Payload bytes and entries that are fetched at once to be applied.</summary>
@@ -14,7 +12,7 @@ internal partial class ReplicaHost
     private readonly DelayedSends _delayed;
     private readonly EntryFetch _applying;
 
-    /// <summary>The next entry to apply is on its way from the disk; the bell rings when it is here.</summary>
+    /// <summary>Gets a value indicating whether the next entry is being read. The completion wakes the event loop.</summary>
     private bool ApplyWaits => _applying.IsReading && _applying.Covers(_state.AppliedIndex + 1);
 
     /// <summary>Entries wait for the disk, or for a member that has not read what it was sent.</summary>
@@ -26,7 +24,7 @@ internal partial class ReplicaHost
     /// <summary>Clients wait until its followers have caught up. For the root all do.</summary>
     public bool IsPressing => Partition == 0 || _state.HasClients;
 
-    /// <summary>As far as the links have room. False: nothing left.</summary>
+    /// <summary>Sends queued messages while the links have capacity. Returns true if any was sent.</summary>
     public bool SendDelayed()
     {
         bool sent = false;

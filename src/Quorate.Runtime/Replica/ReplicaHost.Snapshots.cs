@@ -2,9 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Replica;
 
-/// <summary>
-/// Snapshots: made in slices while the state changes, and received (storage.md §3.2, §4).
-/// </summary>
+/// <summary>Writes snapshots in slices while the state keeps changing, and receives snapshots from peers (storage.md §3.2, §4).</summary>
 internal partial class ReplicaHost
 {
     /// <summary>Encoded bytes a turn: well under a millisecond.</summary>
@@ -21,8 +19,10 @@ internal partial class ReplicaHost
     private bool _snapshotAsked, _finished;
     private long _retrySnapshotAt;
 
-    /// <summary>Micros after which one that failed is tried again; each time twice as long, up to the last, for it writes the whole
-    /// state. At once when room comes or goes.</summary>
+    /// <summary>
+    /// The first and the longest delay before a failed snapshot is retried. The delay doubles, because each attempt writes the whole state.
+    /// A change in disk space retries immediately.
+    /// </summary>
     private const long RetrySnapshotMicros = 1_000_000, RetrySnapshotMostMicros = 32_000_000;
     private long _snapshotPause = RetrySnapshotMicros;
     private string _snapshotFailure = "";
@@ -180,11 +180,14 @@ internal partial class ReplicaHost
         }
     }
 
-    /// <summary>Without room nothing is kept behind a snapshot for those that lag.</summary>
+    /// <summary>Returns the first log index to keep. On a full disk, no log is kept for lagging followers.</summary>
     private protected long KeepFrom(in SnapshotIdentity snapshot) =>
         _lowSpace ? snapshot.Index + 1 : Math.Max(_keepFrom, _log.FirstWithin(Limits.TrailingJournalBytes));
 
-    /// <summary>Whoever sent it hears of it, a little later: what kept it from being stored (a full disk) seldom passes at once, and its bytes would come again as fast as they failed.</summary>
+    /// <summary>
+    /// Schedules a failure notice for the sender. It is delayed, because a cause such as a full disk rarely clears at once, and the sender
+    /// would resend at full speed.
+    /// </summary>
     private void NoteUnstored(in SnapshotIdentity identity)
     {
         for (int i = _ended.Count - 1; i >= 0; i--)
@@ -206,7 +209,7 @@ internal partial class ReplicaHost
         }
     }
 
-    /// <summary>Another body comes from there: nobody waits for a word about the one before.</summary>
+    /// <summary>Cancels the failure notices for a peer that is sending a new snapshot.</summary>
     private void ForgetUnstored(ReplicaId from)
     {
         for (int i = _unstored.Count - 1; i >= 0; i--)
@@ -228,7 +231,8 @@ internal partial class ReplicaHost
         var identity = message.Body.Snapshot;
         if (identity.Index <= _state.AppliedIndex)
         {
-            // Its bytes are not needed, but whoever sends them waits for a word: without one, and with a log that began above this member's by then, it waited for ever (served seeds 11079 and 11095).
+            // The content is not needed, but the sender awaits a reply. Without one, a sender whose log starts above this member's waits
+            // forever (served seeds 11079 and 11095).
             _now = now;
             _core.Receive(now, from, message, _outbox);
             Stepped();
@@ -276,7 +280,7 @@ internal partial class ReplicaHost
         present = body;
     }
 
-    /// <summary>Whole, synced and read back: now the core hears of it.</summary>
+    /// <summary>Passes a snapshot to the core after it was received, synced and verified.</summary>
     private void TakeReceived(in BodyHandle body)
     {
         for (int i = 0; i < _ended.Count; i++)

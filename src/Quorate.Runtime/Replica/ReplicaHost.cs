@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Replica;
 
-/// <summary>Sees what a replica applies, in order. It must change nothing.</summary>
+/// <summary>Observes the entries that a replica applies, in order. It must not change anything.</summary>
 internal interface IApplyObserver
 {
     /// <summary>After the entry was applied; the payload's span may be gone by then, checksum and position stand.</summary>
@@ -12,9 +12,9 @@ internal interface IApplyObserver
 }
 
 /// <summary>
-/// Owns one replica: the only code that touches its core (DESIGN §1). Feeds it many inputs, then acts once: gathers what it persists,
-/// sends (before the own disk), hands the batch to the journal, applies what was decided. Pumped; on the strand only. What stands open to a
-/// derived host is what changes where members may lie (Certified/).
+/// Runs one replica, and is the only code that calls its core (DESIGN §1). In each turn it feeds the core many inputs and then acts once:
+/// it gathers the writes, sends messages before its own disk write, submits the batch to the journal, and applies decided entries. It runs
+/// only on the event loop. The virtual members are those that Byzantine groups override (Certified/).
 /// </summary>
 internal partial class ReplicaHost
 {
@@ -62,10 +62,10 @@ internal partial class ReplicaHost
 
     public IProtocolCore Core => _core;
 
-    /// <summary>Whose replica it is; 0: the root's.</summary>
+    /// <summary>Gets the partition number; 0 for the root.</summary>
     private protected int Partition => _mesh.Partition;
 
-    /// <summary>Takes what the core asks the group that decides for it; the answer is a <see cref="Told"/>.</summary>
+    /// <summary>Gets the handler for the core's requests to the catalog. The answer arrives as a <see cref="Told"/>.</summary>
     public Action<Payload>? Asks { get; init; }
 
     /// <summary>Checks local invariants after every step: on in simulation and in debug builds.</summary>
@@ -77,7 +77,7 @@ internal partial class ReplicaHost
     public long AppliedBytes { get; private set; }
 
     /// <summary>
-    /// The newest configuration that stood in the own log at the start: applied later, but who is in it must be dialled at once (storage.md
+    /// Gets the newest configuration in the log at startup. It is applied later, but its members must be dialed immediately (storage.md
     /// §6.4).
     /// </summary>
     public ConfigurationAt? Recorded { get; private set; }
@@ -106,8 +106,10 @@ internal partial class ReplicaHost
         BeginWhenRecalled(now);
     }
 
-    /// <summary>The core is not started yet, though it could be: its directory may be an older copy (<see
-    /// cref="Membership.CopyWatch"/>).</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether the core's start is delayed because the directory may be stale
+    /// (<see cref="Membership.CopyWatch"/>).
+    /// </summary>
     public bool Held { get; set; }
 
     /// <summary>The core was started: until then nobody is answered.</summary>
@@ -121,7 +123,7 @@ internal partial class ReplicaHost
         Tell(now, new Answered(0)); // nothing was reported to anybody yet
     }
 
-    /// <summary>It is not held any more.</summary>
+    /// <summary>Starts the core after <see cref="Held"/> was cleared.</summary>
     public void BeginNow(Instant now)
     {
         _now = now;
@@ -132,7 +134,7 @@ internal partial class ReplicaHost
     private protected virtual Recovered Known(Recovered recovered) => recovered;
 
     /// <summary>
-    /// It was told or asked something since this was set to false, or what it asked to be kept is kept now: it wants a turn at once.
+    /// Gets or sets a value indicating whether the replica needs a turn now, because it had input or a write became durable.
     /// </summary>
     public bool IsCalled
     {
@@ -140,16 +142,14 @@ internal partial class ReplicaHost
         set => _isCalled = value;
     }
 
-    /// <summary>It has asked for something that is not kept yet.</summary>
+    /// <summary>Gets a value indicating whether a write is not durable yet.</summary>
     public bool IsWriting => _outbox.LastTicket > _durable;
 
-    /// <summary>
-    /// Something goes on that may need each turn which the member has, though it asks for none. It begins in a turn, or calls.
-    /// </summary>
+    /// <summary>Gets a value indicating whether work is in progress that may advance in any turn without requesting one.</summary>
     public virtual bool Waits => !Begun || ApplyWaits || _delayed.Any || IsBusy || SnapshotUnderWay || _awaitsWriter
         || Unapplied > 0 || !_outbox.IsEmpty || _undelivered.Count > 0;
 
-    /// <summary>Somebody who sees every entry as it was applied: the simulator.</summary>
+    /// <summary>Sets the observer of applied entries, for the simulator.</summary>
     public void Observe(IApplyObserver observer) => _observer = observer;
 
     /// <summary>A protocol frame of a peer. False when it is none of this protocol's.</summary>
@@ -173,8 +173,8 @@ internal partial class ReplicaHost
     private protected Ticket Durable => _durable;
 
     /// <summary>
-    /// Several hosts share a turn. Whoever pumps them flushes the links and then writes the journal, once for all: else the first one's
-    /// entries would be synced alone, and all others would wait for that (partitions.md §2).
+    /// Gets a value indicating whether the caller flushes the links and writes the journal once for several hosts. Otherwise the first
+    /// host's entries would be synced alone while the others wait (partitions.md §2).
     /// </summary>
     public bool SharesTurn { get; init; }
 
@@ -197,7 +197,7 @@ internal partial class ReplicaHost
         Stepped();
     }
 
-    /// <summary>The host's own word to the core.</summary>
+    /// <summary>Passes a host message to the core.</summary>
     public void Tell(Instant now, HostMessage message)
     {
         _now = now;
@@ -224,7 +224,7 @@ internal partial class ReplicaHost
         Tell(now, new AcceptLoss(id, indexes));
     }
 
-    /// <summary>What an operator is shown, in the protocol's own words.</summary>
+    /// <summary>Collects the protocol's own status details for operators.</summary>
     public virtual void Tell(CoreWords words) => (_core as ITellingCore)?.Tell(words);
 
     /// <summary>A turn begins, and nothing is read yet. True: something is to be sent at once.</summary>
@@ -344,7 +344,7 @@ internal partial class ReplicaHost
         Stepped();
     }
 
-    /// <summary>After every step: the standing that the host acts on, and in simulation the promises.</summary>
+    /// <summary>Refreshes the status after a step of the core, and checks its invariants if that is enabled.</summary>
     private void Stepped()
     {
         int marked = Standing.Marked;
@@ -399,7 +399,10 @@ internal partial class ReplicaHost
         return sent && hurries;
     }
 
-    /// <summary>A later input, always: never inside Persist (DESIGN §3, Tickets). Releases what was held.</summary>
+    /// <summary>
+    /// Reports durable writes to the core and sends the messages that waited for them. This is always a separate input, never part of
+    /// Persist (DESIGN §3, Tickets).
+    /// </summary>
     private bool TakeDurable()
     {
         var durable = _log.Durable;
@@ -471,8 +474,7 @@ internal partial class ReplicaHost
     }
 
     /// <summary>
-    /// A report has gone to the leader. The core hears of it before it acknowledges the next frame, so that this claims no older one
-    /// (decision 0005).
+    /// Tells the core that a report was sent to the leader, before it acknowledges the next frame with an older claim (decision 0005).
     /// </summary>
     public void TellAnswered(Instant now)
     {

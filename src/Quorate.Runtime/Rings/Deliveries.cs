@@ -3,8 +3,8 @@ using Quorate.Runtime.Replica;
 namespace Quorate.Runtime.Rings;
 
 /// <summary>
-/// What stands behind the core of a ring alone: no state, only who listens. Each message carries its sender and that one's number, so that
-/// a sender knows its own when it comes back.
+/// Passes the deliveries of a standalone ring to its listeners, and stores nothing. Each message carries its sender and sequence number, so
+/// that the sender recognizes its own.
 /// </summary>
 internal sealed class Deliveries(ReplicaId self) : IReplicaState
 {
@@ -14,7 +14,7 @@ internal sealed class Deliveries(ReplicaId self) : IReplicaState
     private long _lastMessage;
     private RingDelivery? _goingOn;
 
-    /// <summary>The ring that turns, as its configuration was delivered; null before the first.</summary>
+    /// <summary>Gets the configuration of the current ring, or <see langword="null"/> before the first one.</summary>
     public RingDelivery? Ring { get; private set; }
 
     /// <summary>Messages delivered, and configurations.</summary>
@@ -31,7 +31,7 @@ internal sealed class Deliveries(ReplicaId self) : IReplicaState
     public long NextWake => Instant.Never;
 
     /// <summary>
-    /// Has a message ordered; the answer is true when it is delivered here, and false when too many wait: nothing happened then.
+    /// Submits a message. The answer is true once it is delivered here, or false if it was refused because too many are pending.
     /// </summary>
     public void Send(ReadOnlySpan<byte> message, Action<bool> answer)
     {
@@ -43,7 +43,7 @@ internal sealed class Deliveries(ReplicaId self) : IReplicaState
         Proposals.Add(new Proposal(-_lastMessage, ProposalKind.Command, Payload.Of(w.Written.ToArray())));
     }
 
-    /// <summary>From now on this one hears everything, the configuration that holds first.</summary>
+    /// <summary>Adds a listener, and immediately sends it the current configuration.</summary>
     public void Listen(Action<RingDelivery> listener)
     {
         _listeners.Add(listener);

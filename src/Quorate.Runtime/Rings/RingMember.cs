@@ -6,14 +6,12 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Rings;
 
 /// <summary>
-/// A member of a Totem ring alone (totem.md §17 H8): ordered messages and configurations in every component of a partition, in memory.
-/// No formation, no voters, no sessions, no state: who is listed may speak.
+/// Hosts a member of a standalone Totem ring (totem.md §17 H8), which orders messages and configurations in every component of a
+/// partitioned network. It has no bootstrap, voters, sessions or stored state, and any listed member may send.
 /// </summary>
 public sealed class RingMember : IMemberKind
 {
-    /// <summary>
-    /// Its links are no other group's: a member that keeps a tree is refused by name in the handshake, once it was formed.
-    /// </summary>
+    /// <summary>The fixed cluster id of rings. It makes the link handshake refuse members of formed clusters.</summary>
     private const ulong Cluster = 0x4D45_544F_5452_4E47;
 
     private Member? _member;
@@ -29,7 +27,7 @@ public sealed class RingMember : IMemberKind
     ClusterConfiguration IMemberKind.Configuration => ClusterConfiguration.None;
     ClusterConfiguration IMemberKind.Newest => ClusterConfiguration.None;
 
-    /// <summary>It is on a ring, be it its own.</summary>
+    /// <summary>Gets a value indicating whether the member is on an operational ring, even alone.</summary>
     bool IMemberKind.Serving => _host is { Core: AgreedCore { Ring.State.Phase: RingPhase.Operational } };
 
     void IMemberKind.Open(Instant now, Member member, FormedList? stored, string ownAddress) =>
@@ -61,6 +59,6 @@ public sealed class RingMember : IMemberKind
 
     void IMemberKind.Stop()
     {
-        // Whoever waits sees that the process ends: what was sent may be delivered to others.
+        // Callers see the process stop. Their messages may still be delivered at other members.
     }
 }

@@ -2,7 +2,7 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Runtime.Signatures;
 
-/// <summary>What signs and verifies: the member's own private key and everybody's public ones. Used off the strand, one thread each.</summary>
+/// <summary>Signs with this member's private key and verifies with the known public keys. Each instance is used by one thread.</summary>
 internal interface IKeys
 {
     /// <summary>This member, as its statements name it.</summary>
@@ -18,24 +18,28 @@ internal interface IKeys
     bool Holds(in Claim claim, in PublicKey key);
 }
 
-/// <summary>Work with signatures: submitted on the strand, run off it, handed back to it. Run may touch only the work's own fields and the keys.</summary>
+/// <summary>
+/// A signing or verification task. It is submitted on the event loop, runs on a worker, and returns to the event loop. Run may access only
+/// the task's own fields and the keys.
+/// </summary>
 internal abstract class SignatureWork
 {
     public abstract void Run(IKeys keys);
 
-    /// <summary>A signature or two: whoever asks may do it by himself when he has nothing else to do.</summary>
+    /// <summary>Gets a value indicating whether the task is cheap enough to run on an idle event loop.</summary>
     public virtual bool IsSmall => false;
 }
 
 /// <summary>
-/// The door of signatures (pbft.md §17 H11; docs/decisions/0054): 15 to 60 microseconds each are no work for a strand that serves everybody. Its real side runs work on threads of its own and rings the member's bell;
-/// in a simulated world the work runs when the world says so, with signatures that no puppet can mint for others.
+/// The I/O interface for signatures (pbft.md §17 H11; docs/decisions/0054), which at 15 to 60 microseconds each are too slow for the event
+/// loop. In production, worker threads run the tasks. In simulation, the scheduler does, with signatures that a Byzantine member cannot
+/// forge.
 /// </summary>
 internal interface ISignatures
 {
     /// <summary>
-    /// From the next submitted work on this signer's claims are verified with this key: a member by (id, directory), a direct client by its key's number and no id.
-    /// A number keeps the first key that it was given; to say the same again changes nothing.
+    /// Registers a signer's key for later tasks: a member by id and directory, a direct client by its key's number. A number keeps its
+    /// first key.
     /// </summary>
     void Know(Signer signer, PublicKey key);
 

@@ -4,14 +4,15 @@ using Quorate.Runtime.Bootstrap;
 namespace Quorate.Runtime.Signatures;
 
 /// <summary>
-/// A group whose members sign what they say. Everybody computes its first configuration and its incarnation from the common keys file alone: nobody is asked, so nobody can tell each member another one (pbft.md §17 H6).
+/// Describes a group whose members sign their messages. Each member derives the first configuration and the group's identity from the
+/// shared keys file alone, so a Byzantine member cannot give different ones to different peers (pbft.md §17 H6).
 /// </summary>
 public sealed class KeyedGroup
 {
-    /// <summary>Fewer bear no liar (C99 §2).</summary>
+    /// <summary>The minimum number of members, which tolerates one Byzantine member (C99 §2).</summary>
     public const int LeastMembers = 4;
 
-    /// <summary>In place of a partition: what members sign to open links.</summary>
+    /// <summary>The value that replaces the partition number in signatures that authenticate links.</summary>
     public const int Links = -1;
 
     private readonly Digest _incarnation;
@@ -29,7 +30,9 @@ public sealed class KeyedGroup
         _incarnation = Digest.Of(Formed.Encode());
     }
 
-    /// <summary>Why so many members are no such group; null when they are.</summary>
+    /// <summary>Checks whether a group can have the specified number of members.</summary>
+    /// <param name="members">The number of members.</param>
+    /// <returns>An error message, or <see langword="null"/> if the number is valid.</returns>
     public static string? RefusalOf(int members) => members is >= LeastMembers and <= Limits.MaxVoters ? null
         : string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{members} members are listed; it takes {LeastMembers} to bear one that lies, and {Limits.MaxVoters} may vote");
 
@@ -38,13 +41,15 @@ public sealed class KeyedGroup
 
     internal GroupRules Rules { get; }
 
-    /// <summary>Configurations that came into force since, by number. They make no other group of it.</summary>
+    /// <summary>Gets the configurations that took effect after bootstrap, in order. They do not change the group's identity.</summary>
     internal IReadOnlyList<Electorate> Later { get; }
 
     /// <summary>The newest one that is known from the file.</summary>
     internal ClusterConfiguration Latest => Later.Count > 0 ? Later[^1].Configuration : Formed.Configuration;
 
-    /// <summary>Stands in everything that is signed (pbft.md §10): no statement of another group, of this one's earlier life or of another partition counts.</summary>
+    /// <summary>
+    /// Returns the domain that every signature covers (pbft.md §10), so that it is invalid in any other group, incarnation or partition.
+    /// </summary>
     internal Digest Domain(int partition)
     {
         var w = new ByteWriter(64);

@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>How a reference stands in an image.</summary>
+/// <summary>The encodings of a reference in a state image.</summary>
 internal enum ImageRef : byte
 {
     Null = 0,
@@ -13,7 +13,7 @@ internal enum ImageRef : byte
     Object = 5,
     Call = 6,
 
-    /// <summary>A call into what is not pumped: somebody's wait for an answer. Nobody hears it in a replay.</summary>
+    /// <summary>A delegate into nondeterministic code, such as a caller that awaits an answer. It does nothing in a replay.</summary>
     Silent = 7,
     Connection = 8,
 
@@ -25,6 +25,7 @@ internal enum ImageRef : byte
     TypeOf = 11,
 }
 
+/// <summary>The encodings of a field in a state image.</summary>
 internal enum ImageField : byte
 {
     Reference = 0,
@@ -36,11 +37,15 @@ internal enum ImageField : byte
     Struct = 2,
 }
 
-/// <summary>The state of a member cannot be kept or put back: something in it is neither plain data nor known by name.</summary>
+/// <summary>
+/// The exception that is thrown when a member's state cannot be captured or restored, because it contains an object that is neither plain
+/// data nor known by name.
+/// </summary>
 internal sealed class ImageException(string message) : Exception(message);
 
 /// <summary>
-/// What an image does not copy but names: the doors, and what stands once in every process (the static read-only objects of the pumped rooms). Both sides make the same table.
+/// The objects that a state image names instead of copying: the I/O interfaces, and the static read-only objects of the deterministic
+/// assemblies. Recording and replay build the same table.
 /// </summary>
 internal sealed class ImageExternals
 {
@@ -62,7 +67,7 @@ internal sealed class ImageExternals
     private readonly Dictionary<string, object> _objects = [];
     private readonly HashSet<Type> _pumped = [];
 
-    /// <summary>The classes of the pumped rooms.</summary>
+    /// <summary>Gets the classes of the deterministic assemblies.</summary>
     public List<Type> Classes { get; } = [];
 
     public ImageExternals()
@@ -81,7 +86,7 @@ internal sealed class ImageExternals
         }
     }
 
-    /// <summary>Pumped objects although their room is not: the factory of faces.</summary>
+    /// <summary>Marks a type outside those assemblies as deterministic, such as the frontend factory.</summary>
     public void AddPumped(Type type) => _pumped.Add(type);
 
     public void Add(string name, object value)
@@ -94,7 +99,7 @@ internal sealed class ImageExternals
 
     public object Find(string name) => _objects.TryGetValue(name, out var value) ? value : throw new ImageException($"the record names {name}, which this build does not have");
 
-    /// <summary>What no image holds: the outside of the doors.</summary>
+    /// <summary>Determines whether a type belongs to the I/O side, which an image never contains.</summary>
     public bool IsForeign(Type type)
     {
         for (var t = type; t is not null; t = t.DeclaringType)
@@ -109,7 +114,9 @@ internal sealed class ImageExternals
         type.Namespace is { } space && (s_outside.Contains(space) || space.StartsWith("Quorate.Cli.", StringComparison.Ordinal));
 }
 
-/// <summary>Type names that a reader finds again, in another build of the same sources too: no version in them.</summary>
+/// <summary>
+/// Formats and resolves type names without assembly versions, so that another build of the same sources can read an image.
+/// </summary>
 internal static class ImageNames
 {
     public const BindingFlags Fields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;

@@ -6,8 +6,8 @@ using System.Runtime.InteropServices;
 namespace Quorate.Runtime.Recorder.Capture;
 
 /// <summary>
-/// Puts a member together again from an image. Fields go by name: one that this build has and the record has not begins as it is made (a collection empty, anything else null or zero), so that a build with planted bugs reads what one
-/// without them wrote; one that the record has and this build has not ends it.
+/// Rebuilds a member from a state image. Fields are matched by name. A field that the image lacks gets an empty collection or its default
+/// value, so that a build with planted bugs can read a regular record. A field that this build lacks is an error.
 /// </summary>
 internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternals externals, Func<long, string, bool, Connection> connection, Func<string?, object> handle)
 {

@@ -6,9 +6,9 @@ using System.Runtime.InteropServices;
 namespace Quorate.Runtime.Recorder.Capture;
 
 /// <summary>
-/// Writes down everything that is reachable from a root, object by object, as it lies: what a member is at one instant between two turns. Doors are named, not copied. Fields go by name and arrays of plain structs by their bytes,
-/// so an image costs little more than the copy of its memory; what knows how to write a type is made when the type is first met.
-/// Kept from one image to the next; on the strand only.
+/// Captures a member's state between two turns by writing every reachable object. I/O interfaces are named, not copied. Writers are
+/// compiled once per type, and arrays of plain structs are copied as bytes, so an image costs little more than a memory copy. The instance
+/// is reused, and only on the event loop.
 /// </summary>
 internal sealed class ImageWriter(ImageExternals externals, Func<Connection, bool> isOpen)
 {
@@ -61,7 +61,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         return _out;
     }
 
-    /// <summary>Makes what writes the types of the pumped rooms, so that no opening has to: that costs a millisecond each.</summary>
+    /// <summary>Compiles the writers of all deterministic types in advance, because each takes a millisecond.</summary>
     public void Prepare()
     {
         foreach (var type in externals.Classes) ShapeOf(type);
@@ -152,7 +152,9 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         }
     }
 
-    /// <summary>A call of what is pumped is its method and its target; one of anything else waits for an answer that a replay has nobody to give to.</summary>
+    /// <summary>
+    /// Writes a delegate as its method and target. A delegate into nondeterministic code is written as one that does nothing.
+    /// </summary>
     private void Call(Delegate call)
     {
         var calls = call.GetInvocationList();
@@ -279,7 +281,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     }
 }
 
-/// <summary>A door's object that a member holds: an open file by its path, or a handle without one.</summary>
+/// <summary>An I/O object that a member holds: an open file, which is identified by its path, or a handle without a path.</summary>
 internal interface IRecordedHandle
 {
     string? Path { get; }

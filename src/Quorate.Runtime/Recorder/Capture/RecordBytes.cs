@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>Numbers of few bytes: seven bits a byte, the lowest first.</summary>
+/// <summary>Reads and writes variable-length integers, with seven bits per byte and the lowest bits first.</summary>
 internal static class RecordBytes
 {
     public static void Var(this ByteWriter w, long value)

@@ -4,16 +4,18 @@ using System.Text;
 
 namespace Quorate.Runtime.Recorder.Capture;
 
+/// <summary>The kinds of chunks in a record segment.</summary>
 internal enum RecordPiece : byte
 {
-    /// <summary>A part of the opening: the member as it stood.</summary>
+    /// <summary>A part of the state image that starts the segment.</summary>
     Opening = 1,
     Events = 2,
 }
 
 /// <summary>
-/// A segment on the disk: a head, then pieces, each sealed with AES-128-GCM under a key of the segment's own, which comes from the record's key and the head's salt. So a piece that is not what was written is known,
-/// and nothing of what the member heard can be read without the key, which stands in the data directory, beside the journal that holds the same secrets (docs/decisions/0011).
+/// The file format of a record segment: a header, followed by chunks that are encrypted with AES-128-GCM. The segment's key is derived from
+/// the record key and the header's salt, so damage is detected and nothing is readable without the record key. That key is in the data
+/// directory, next to the journal that holds the same secrets (docs/decisions/0011).
 /// </summary>
 internal static class RecordFormat
 {

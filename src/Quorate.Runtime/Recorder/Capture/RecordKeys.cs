@@ -3,7 +3,9 @@ using Quorate.Storage.FileSystem;
 
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>The key of a record: a file of its own, made at the first recording, 0600. A record says where it was, not what it is.</summary>
+/// <summary>
+/// Manages the record key, which is created with mode 0600 at the first recording. A record stores only the key's location.
+/// </summary>
 internal static class RecordKeys
 {
     private const string PlaceName = "key-place";

@@ -4,12 +4,12 @@ using System.Text;
 
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>A segment's file as it stands in a directory.</summary>
-internal sealed record RecordSegment(string Path, long Number, bool Continues, string Version);
+/// <summary>A segment file in a record directory.</summary>
+internal sealed record RecordSegment(string Path, long Number, string Version);
 
 /// <summary>
-/// Reads a record from the oldest segment from which an unbroken chain leads to the newest: its opening, then the events of all that follow. What is not as it was written ends it with a line that names file and offset;
-/// only the very end of the newest segment may be torn.
+/// Reads the longest unbroken chain of segments that ends at the newest one: the first state image, and then all events. Damage is reported
+/// with its file and offset. Only the end of the newest segment may be torn.
 /// </summary>
 internal sealed class RecordReader : IDisposable
 {
@@ -64,7 +64,9 @@ internal sealed class RecordReader : IDisposable
         return kind;
     }
 
-    /// <summary>The next piece's events as they lie, opened and not read: for who looks for what must not be in them. Empty at the end of the segment.</summary>
+    /// <summary>
+    /// Returns the next chunk of events decrypted but unparsed, for tests that search for secrets. It is empty at the end of the segment.
+    /// </summary>
     public ReadOnlyMemory<byte> Piece()
     {
         while (TryPiece(out var piece, out byte[] bytes))
@@ -87,7 +89,9 @@ internal sealed class RecordReader : IDisposable
     }
 
     /// <summary>The next part of the opening.</summary>
-    public ReadOnlyMemory<byte> Opening() => TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening ? bytes : throw new RecordException($"{File} "
+    public ReadOnlyMemory<byte> Opening() =>
+        TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening ? bytes
+            : throw new RecordException($"{File} "
         + $"has an incomplete state image; it ends at offset {_pieceAt}");
 
     public byte Byte() => Span(1)[0];
@@ -153,10 +157,11 @@ internal sealed class RecordReader : IDisposable
             {
                 int read = file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
                 if (read < head.Length && chain.Count > 0) continue; // begun when the process ended
-                if (!RecordFormat.TryHead(head.AsSpan(0, read), out long number, out bool continues, out string version)) throw new RecordException($"{path}, "
+                if (!RecordFormat.TryHead(head.AsSpan(0, read), out long number, out bool continues, out string version))
+                    throw new RecordException($"{path}, "
                     + "offset 0: the segment header is incomplete or damaged");
                 if (chain.Count > 0 && (!continues || number != chain[^1].Number + 1)) chain.Clear();
-                chain.Add(new RecordSegment(path, number, continues, version));
+                chain.Add(new RecordSegment(path, number, version));
             }
         }
         return chain.Count > 0 ? chain : throw new RecordException($"{directory} holds no record");
@@ -175,7 +180,8 @@ internal sealed class RecordReader : IDisposable
         bool last = _next == _segments.Count;
         if (last && IsRestOfBlock(head[..read])) return false;
         if (read < head.Length && last) return IsTorn(read);
-        if (read < head.Length || !RecordFormat.TryPieceHead(head, _index, out int length, out piece)) throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, "
+        if (read < head.Length || !RecordFormat.TryPieceHead(head, _index, out int length, out piece))
+            throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, "
             + $"offset {_pieceAt}: a chunk header is damaged"));
         var sealedBytes = new byte[length + RecordFormat.TagBytes];
         read = _file.ReadAtLeast(sealedBytes, sealedBytes.Length, throwOnEndOfStream: false);
@@ -189,9 +195,11 @@ internal sealed class RecordReader : IDisposable
         }
         catch (CryptographicException bad)
         {
-            throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: "
-                + $"{(_index == 0 ? "the first chunk cannot be decrypted: the key is wrong, or the chunk is damaged" : "a chunk is damaged")} "
-                + $"({length} bytes)"), bad);
+            string reason = _index == 0
+                ? "the first chunk cannot be decrypted: the key is wrong, or the chunk is damaged"
+                : "a chunk is damaged";
+            throw new RecordException(
+                string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: {reason} ({length} bytes)"), bad);
         }
         _index++;
         return true;

@@ -5,15 +5,19 @@ using Quorate.Storage.FileSystem;
 namespace Quorate.Runtime.Recorder.Capture;
 
 /// <summary>
-/// The ring of segments and the one thread that writes them. What the strand gives waits in memory until it is sealed and written; the strand never waits for it, and looks at <see cref="Waiting"/> before it goes on.
-/// Nothing is synced: what the system had not written when the machine went down is a torn tail.
+/// Encrypts and writes a ring of segment files on a background thread. The event loop never blocks on it, and checks <see cref="Waiting"/>
+/// instead. Nothing is synced, so a machine crash leaves a torn tail.
 /// </summary>
 internal sealed class RecordRing : IDisposable
 {
-    /// <summary>Bytes of buffers that are kept for the next opening: memory that is new costs the strand three times the copy.</summary>
+    /// <summary>
+    /// The bytes of buffers that are pooled for the next image. Fresh memory costs the event loop three times as much as the copy.
+    /// </summary>
     private const long PooledBytes = 64L * 1024 * 1024;
 
-    /// <summary>Bytes that are written at once, and millis after which fewer are: each write costs the disk that the journal waits for.</summary>
+    /// <summary>
+    /// The size of one write, and the delay after which less is written. Each write competes with the journal for the disk.
+    /// </summary>
     private const int AtOnceBytes = 1024 * 1024, RestMillis = 10;
 
     private readonly Queue<Given> _given = new();

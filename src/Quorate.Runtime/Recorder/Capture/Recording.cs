@@ -2,7 +2,7 @@ using Quorate.Transport.Sockets;
 
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>What a recording needs of who runs the member.</summary>
+/// <summary>The settings of the flight recorder.</summary>
 internal sealed class RecordingOptions
 {
     public required string Directory { get; init; }
@@ -18,8 +18,9 @@ internal sealed class RecordingOptions
 }
 
 /// <summary>
-/// The flight recorder (docs/decisions/0011): keeps what came in through the five doors, in a ring of segments each of which opens with the member as it stood between two turns. The strand copies into a buffer and goes on;
-/// one thread seals and writes. When that thread cannot keep up, the segment ends where it is, what follows is not kept, and a new segment opens when the thread has caught up: the strand never waits.
+/// The flight recorder (docs/decisions/0011). It records all input from the I/O interfaces in a ring of segments, each of which starts with
+/// an image of the member. The event loop only copies into a buffer, and a background thread encrypts and writes it. If that thread falls
+/// behind, the segment ends and recording pauses until it has caught up.
 /// </summary>
 internal sealed class Recording : NetworkTap, IDisposable
 {
@@ -73,26 +74,26 @@ internal sealed class Recording : NetworkTap, IDisposable
     /// <summary>Segments that ended early because the thread did not keep up.</summary>
     public long Gaps { get; private set; }
 
-    /// <summary>Micros that the last opening kept the strand.</summary>
+    /// <summary>Gets the microseconds for which the last state image blocked the event loop.</summary>
     public long OpeningMicros { get; private set; }
 
-    /// <summary>The disk's door, recorded.</summary>
+    /// <summary>Wraps the disk so that its results are recorded.</summary>
     public IDisk Record(IDisk disk) => Name("disk", _disk = new RecordingDisk(disk, this));
 
-    /// <summary>The door of chance, recorded.</summary>
+    /// <summary>Wraps the source of randomness so that its results are recorded.</summary>
     public ISeed Record(ISeed seed) => Name("seed", new RecordingSeed(seed, this));
 
-    /// <summary>The network's doors, heard.</summary>
+    /// <summary>Starts recording the network.</summary>
     public void Record(SocketNetwork network) => Name("network", network).Tap = this;
 
-    /// <summary>Something of the doors that the member holds: an opening names it.</summary>
+    /// <summary>Registers an I/O object that the member holds, so that images refer to it by name.</summary>
     public T Name<T>(string name, T outside) where T : class
     {
         _externals.Add(name, outside);
         return outside;
     }
 
-    /// <summary>What openings hold, with the types that are the member's though they stand outside.</summary>
+    /// <summary>Sets the member to capture, and the additional types that count as its state.</summary>
     public void Of(Member root, Func<IConnectionOwner, bool> isClient, params Type[] pumped)
     {
         _root = root;
@@ -100,7 +101,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         foreach (var type in pumped) _externals.AddPumped(type);
     }
 
-    /// <summary>Before the strand begins: what writes an opening is made ready, so that the first one costs no more than those that follow.</summary>
+    /// <summary>Prepares the image writer before the event loop starts, so that the first image costs no more than later ones.</summary>
     public void Prepare()
     {
         try
@@ -141,7 +142,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         foreach (long number in numbers) e.Int64(number);
     }
 
-    /// <summary>What a password came to. The record's copy of the packet is blotted out, so the replay is handed this.</summary>
+    /// <summary>Records the digest of a password. The replay needs it, because the password itself is masked.</summary>
     public string Digest(string digest)
     {
         Begin(RecordEvent.Digest)?.Text(digest);
@@ -154,7 +155,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         return figure;
     }
 
-    /// <summary>The member ended; what the strand has told is written.</summary>
+    /// <summary>Records why the member stopped, and writes all pending events.</summary>
     public void End(string reason)
     {
         if (_ended) return;
@@ -227,7 +228,7 @@ internal sealed class Recording : NetworkTap, IDisposable
 
     public override void Took(Connection connection, int length, int unsent) => Sent(RecordEvent.Took, connection, length, unsent);
 
-    /// <summary>Between two turns: the print, the buffer to the thread, and now and then another opening.</summary>
+    /// <summary>Records the output checksum at the end of a turn, flushes the buffer, and starts a new segment when one is due.</summary>
     public override void Flushed()
     {
         if (_on)
@@ -317,7 +318,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         _options.Note(2, why);
     }
 
-    /// <summary>Ends the segment and opens the next: the doors' own state, then everything that the member is.</summary>
+    /// <summary>Ends the segment, and starts the next one with an image of the member and its I/O state.</summary>
     private void Open()
     {
         long began = BootClock.Micros();

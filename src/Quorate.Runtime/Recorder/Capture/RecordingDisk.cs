@@ -1,8 +1,9 @@
 namespace Quorate.Runtime.Recorder.Capture;
 
 /// <summary>
-/// The disk's door with a record beside it. What the strand asks goes into the turn's events; what a work asks, on the disk's own threads, goes into the work's own log and into the events when the work is handed back.
-/// What was written is kept as its checksum. What is read is kept as it was read, but for large blocks that this very file was given since the opening: of those the checksum is enough, the replay has them.
+/// Records the results of disk calls. Calls on the event loop become events immediately; calls on disk threads are logged per work item and
+/// recorded when it completes. Writes are recorded as checksums. Reads are recorded in full, except for large blocks written since the last
+/// image, which the replay already has.
 /// </summary>
 internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
 {
@@ -16,7 +17,10 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
 
     public string BootId => disk.BootId;
 
-    /// <summary>How often the strand looked for a finished work in vain since the last one, or since the turn began: a record says when the next one was found.</summary>
+    /// <summary>
+    /// Gets or sets the number of empty polls since the last completion or the start of the turn. It positions the next completion in a
+    /// replay.
+    /// </summary>
     public int Misses { get; set; }
 
     /// <summary>Works that it was ever given.</summary>
@@ -190,7 +194,7 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
     }
 }
 
-/// <summary>An open file of the recorded disk.</summary>
+/// <summary>An open file whose calls are recorded.</summary>
 internal sealed class RecordingFile(RecordingDisk disk, string path, IDiskFile file) : IDiskFile, IRecordedHandle
 {
     /// <summary>Blocks of at least so many bytes are remembered by their checksum.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>The door of chance with a record beside it.</summary>
+/// <summary>Records the random bytes that a member draws.</summary>
 internal sealed class RecordingSeed(ISeed seed, Recording recording) : ISeed
 {
     public void Fill(Span<byte> bytes)

@@ -5,52 +5,61 @@ using Quorate.Runtime.Recorder.Capture;
 
 namespace Quorate.Runtime.Recorder.Doors;
 
-/// <summary>What a replay needs of who runs it.</summary>
+/// <summary>The settings of a replay.</summary>
 internal sealed class ReplayOptions
 {
-    /// <summary>The doors' objects that openings name, beside disk, network and seed: by the name under which the recording named them.</summary>
+    /// <summary>Gets the I/O objects other than disk, network and seed, under the names that the recording used.</summary>
     public required IReadOnlyList<(string Name, object Outside)> Named { get; init; }
 
-    /// <summary>Types that are the member's though they stand outside.</summary>
+    /// <summary>Gets the additional types that count as the member's state.</summary>
     public required IReadOnlyList<Type> Pumped { get; init; }
 
     /// <summary>Told the time of each turn.</summary>
     public required Action<Instant> Clock { get; init; }
 
-    /// <summary>A line an event; null for none.</summary>
+    /// <summary>Gets the receiver of one trace line per event, or <see langword="null"/>.</summary>
     public Action<string>? Trace { get; init; }
 }
 
-/// <summary>What a replay came to.</summary>
+/// <summary>Describes the result of replaying a flight record.</summary>
 public sealed class ReplayOutcome
 {
+    /// <summary>Gets or sets the number of turns that were replayed.</summary>
     public long Turns { get; set; }
+    /// <summary>Gets or sets the number of segments in the replayed chain.</summary>
     public int Segments { get; set; }
+    /// <summary>Gets or sets the number of bytes that the member sent during the replay.</summary>
     public long Bytes { get; set; }
+    /// <summary>Gets or sets the time of the first turn, in milliseconds since the Unix epoch.</summary>
     public long FirstMillis { get; set; }
+    /// <summary>Gets or sets the time of the last turn, in milliseconds since the Unix epoch.</summary>
     public long LastMillis { get; set; }
 
-    /// <summary>The promise that was broken, with its place; null when none was.</summary>
+    /// <summary>
+    /// Gets or sets the violated invariant or unhandled exception and its position, or <see langword="null"/> if there was none.
+    /// </summary>
     public string? Breach { get; set; }
 
-    /// <summary>The first thing that went otherwise than recorded; null when nothing did.</summary>
+    /// <summary>Gets or sets the first deviation from the recorded behavior, or <see langword="null"/> if there was none.</summary>
     public string? Difference { get; set; }
 
-    /// <summary>What in the record is not what was written; null when all is.</summary>
+    /// <summary>Gets or sets a description of damage to the record, or <see langword="null"/> if it is intact.</summary>
     public string? Damage { get; set; }
 
-    /// <summary>Bytes of a last piece that was not written whole.</summary>
+    /// <summary>Gets or sets the size in bytes of an incompletely written chunk at the end of the record.</summary>
     public long Torn { get; set; }
 
-    /// <summary>Why the member ended, when the record says so.</summary>
+    /// <summary>Gets or sets why the member stopped, or <see langword="null"/> if the record ends while it is running.</summary>
     public string? Ended { get; set; }
 
+    /// <summary>Gets a value indicating whether the replay found no violation, deviation or damage.</summary>
     public bool IsClean => Breach is null && Difference is null && Damage is null;
 }
 
 /// <summary>
-/// Runs a recorded member again, offline: the member is put together from the oldest opening, hears in each turn what it heard then, and what it sends and writes is compared with what it sent and wrote. Every local promise is checked
-/// after every step. It stops at the first breach or the first difference.
+/// Replays a flight record offline. It rebuilds the member from the oldest image, feeds it the recorded input turn by turn, and compares
+/// what it sends and writes with the record. Invariants are checked after every step, and the replay stops at the first violation or
+/// deviation.
 /// </summary>
 internal sealed class Replay
 {
@@ -82,8 +91,6 @@ internal sealed class Replay
         CheckEveryStep();
     }
 
-    public Member Member => _member;
-
     public ReplayOutcome Run()
     {
         try
@@ -104,7 +111,7 @@ internal sealed class Replay
         }
         catch (Exception broken) when (broken is not OutOfMemoryException)
         {
-            // Whatever else a member throws ends its strand as a broken promise does (DESIGN §9.6).
+            // Any other exception stops the event loop, like a violated invariant (DESIGN §9.6).
             _outcome.Breach = Place() + ": " + broken;
         }
         _outcome.Segments = _record.Segments;
@@ -151,7 +158,7 @@ internal sealed class Replay
         return all;
     }
 
-    /// <summary>A serving member pays for no check; its replay makes them all.</summary>
+    /// <summary>Enables the invariant checks, which are off in production.</summary>
     private void CheckEveryStep()
     {
         Set(_member.Options, nameof(MemberOptions.CheckInvariants));

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>The replay does something else than the record says: the first difference.</summary>
-#pragma warning disable CA1710 // the house calls it a difference: it is what a replay comes to
+/// <summary>The exception that is thrown when a replay first deviates from the record.</summary>
+#pragma warning disable CA1710 // a deviation is a regular result of a replay
 internal sealed class ReplayDifference(string message) : Exception(message);
 #pragma warning restore CA1710
 
-/// <summary>The door of chance: what it gave then.</summary>
+/// <summary>Returns the recorded random bytes.</summary>
 internal sealed class ReplaySeed(RecordReader record) : ISeed
 {
     public void Fill(Span<byte> bytes)
@@ -20,6 +20,7 @@ internal sealed class ReplaySeed(RecordReader record) : ISeed
     }
 }
 
+/// <summary>Checks that the member's next I/O call matches the next recorded event.</summary>
 internal static class ReplayDoors
 {
     public static void Expect(RecordReader record, RecordEvent kind, string what)
@@ -29,7 +30,8 @@ internal static class ReplayDoors
 }
 
 /// <summary>
-/// The disk as it answered. A work runs when the record hands it back, and its calls get what they got; a write is compared by its checksum. Large blocks that were written are kept, because a read of one is recorded by its checksum alone.
+/// Returns the recorded results of disk calls. A work item runs when the record completes it, and writes are compared by checksum. Large
+/// written blocks are kept, because reads of them are recorded only as a checksum.
 /// </summary>
 internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDisk
 {
@@ -165,7 +167,7 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
     }
 }
 
-/// <summary>A file of the disk as it answered.</summary>
+/// <summary>A file that returns the recorded results.</summary>
 internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
 {
     private readonly List<(long Offset, byte[] Bytes)> _given = [];
@@ -221,7 +223,7 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
     public void Dispose() => _given.Clear();
 }
 
-/// <summary>A handle without anything behind it.</summary>
+/// <summary>A handle that holds no resource.</summary>
 internal sealed class ReplayHandle : IDisposable
 {
     public void Dispose()

@@ -1,6 +1,9 @@
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>The doors of peers and clients as they were: who came, what was sent, how much of the own output was taken. It turns as <c>SocketNetwork</c> does, so that everything leaves in the same order.</summary>
+/// <summary>
+/// Replays the recorded network: the connections, their input, and how much output each socket accepted. It flushes in the same order as
+/// <c>SocketNetwork</c>, so that the output is identical.
+/// </summary>
 internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : INetwork
 {
     private readonly Dictionary<long, ReplayConnection> _connections = [];
@@ -17,7 +20,9 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
 
     public ref OutputPrint Print => ref _print;
 
-    public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection) ? connection : throw new ReplayDifference("the "
+    public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection)
+        ? connection
+        : throw new ReplayDifference("the "
         + $"record refers to connection {number}, which the member does not have");
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new ReplayDifference($"the member listens on {address} in the middle of a record");
@@ -88,7 +93,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
     }
 }
 
-/// <summary>A connection as it was: what <c>SocketConnection</c> shows its owner, without a socket.</summary>
+/// <summary>Behaves toward its owner like a <c>SocketConnection</c>, but is driven by the record.</summary>
 internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 {
     private byte[] _held = [];

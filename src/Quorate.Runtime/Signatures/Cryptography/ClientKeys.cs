@@ -3,7 +3,7 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Signatures.Cryptography;
 
-/// <summary>What a direct client signs with, for one run, and by what it knows the members: their keys, as the group's common file says them.</summary>
+/// <summary>The ephemeral signing key of a direct client, and the members' public keys from the group's keys file.</summary>
 internal sealed class ClientKeys : IDisposable
 {
     private readonly KnownKeys _known = new();
@@ -23,12 +23,12 @@ internal sealed class ClientKeys : IDisposable
 
     public PublicKey Public { get; }
 
-    /// <summary>What it shows of itself on every link.</summary>
+    /// <summary>Gets the signed link key that the client presents on every link.</summary>
     public ReadOnlySpan<byte> Card => _card.Shown.Span;
 
     public Envelope Sign(Envelope envelope) => Claims.Sign(envelope, _domain, digest => _keys.Sign(digest));
 
-    /// <summary>Null: that card is no member's.</summary>
+    /// <summary>Derives the secret shared with a member, or returns <see langword="null"/> if no member signed the link key.</summary>
     public byte[]? SecretWith(CardQuestion answerer) => _card.SecretWith(answerer);
 
     public void Dispose() => _card.Dispose();

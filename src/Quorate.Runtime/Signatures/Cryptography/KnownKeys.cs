@@ -3,12 +3,12 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Runtime.Signatures.Cryptography;
 
-/// <summary>Whose key is which: the strand learns, the threads look up.</summary>
+/// <summary>Maps signers to their public keys. The event loop adds keys, and worker threads look them up.</summary>
 internal sealed class KnownKeys
 {
     private readonly ConcurrentDictionary<ulong, (ReplicaId Id, PublicKey Key)> _byNumber = new();
 
-    /// <summary>A number keeps its first key: else whoever makes a key with a member's number would speak for it.</summary>
+    /// <summary>Adds a key. A number keeps its first key, so that a new key with a member's number cannot impersonate it.</summary>
     public void Add(Signer signer, in PublicKey key) => _byNumber.TryAdd(signer.Directory, (signer.Id, key));
 
     public void Remove(Signer signer)

@@ -5,7 +5,8 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Signatures.Cryptography;
 
 /// <summary>
-/// A Diffie-Hellman key of this run, signed with the owner's own: what whoever opens a link shows. It is never written down: who takes an owner's key later cannot read what was said before.
+/// An ephemeral Diffie-Hellman key, signed with its owner's long-term key and presented when a link opens. It is never stored, which
+/// provides forward secrecy.
 /// </summary>
 internal sealed class LinkCard : IDisposable
 {
@@ -21,10 +22,12 @@ internal sealed class LinkCard : IDisposable
         Shown = (byte[])[.. point, .. keys.Sign(Signed(domain, keys.Own, point)).Span];
     }
 
-    /// <summary>As others get it.</summary>
+    /// <summary>Gets the public key and its signature, as sent to peers.</summary>
     public ReadOnlyMemory<byte> Shown { get; }
 
-    /// <summary>Shared with the owner of a card; null when the key of whom it names did not sign it.</summary>
+    /// <summary>
+    /// Derives the secret shared with a peer, or returns <see langword="null"/> if the named owner did not sign its link key.
+    /// </summary>
     public byte[]? SecretWith(CardQuestion question)
     {
         var card = question.Card;

@@ -3,16 +3,20 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Signatures.Cryptography;
 
-/// <summary>The real door of a group's link keys (<see cref="LinkCard"/>). Links and statements have a thread each, so that a flood of strangers delays no vote.</summary>
+/// <summary>
+/// Verifies link keys (<see cref="LinkCard"/>) on a dedicated thread, so that a flood of connections cannot delay the verification of
+/// votes.
+/// </summary>
 internal sealed class LinkThread : ILinkKeys, IDisposable
 {
     private readonly OrderedWorks<CardQuestion, LinkCard> _works;
 
-    /// <param name="signatures">The member's door of signatures: whom it knows is known here.</param>
+    /// <summary>Starts the thread.</summary>
+    /// <param name="signatures">The member's signature service, whose known keys are shared.</param>
     /// <param name="own">The member's key pair.</param>
-    /// <param name="self">As the group names it.</param>
-    /// <param name="group">Cards of another group count for nothing.</param>
-    /// <param name="bell">Called from the thread when an answer waits; it wakes the strand.</param>
+    /// <param name="self">This member's identity in the group.</param>
+    /// <param name="group">The group. Link keys of other groups are rejected.</param>
+    /// <param name="bell">Wakes the event loop when a result is ready.</param>
     public LinkThread(SignatureThreads signatures, MemberKey own, Signer self, KeyedGroup group, Action bell)
     {
         var card = new LinkCard(new ThreadKeys(own, self, signatures.Known, new VerifiedClaims()), group.Domain(KeyedGroup.Links)); // the thread's from here on

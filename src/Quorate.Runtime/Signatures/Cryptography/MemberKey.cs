@@ -5,7 +5,8 @@ using Quorate.Storage.FileSystem;
 namespace Quorate.Runtime.Signatures.Cryptography;
 
 /// <summary>
-/// A member's own key pair (ECDSA on P-256): a file beside its identity, made once by `quorate keys new`, readable by its user alone. It is never replaced: a member that lost key or directory comes back as somebody else, with both new (pbft.md §17 H6).
+/// A member's ECDSA P-256 key pair. <c>quorate keys new</c> creates it once, in a file in the data directory that only its owner can read.
+/// It is never replaced: a member that loses its key or its directory rejoins with a new key and a new directory (pbft.md §17 H6).
 /// </summary>
 internal sealed class MemberKey
 {
@@ -22,7 +23,7 @@ internal sealed class MemberKey
 
     public PublicKey Public { get; }
 
-    /// <summary>One that is written down nowhere: a direct client's, for one run.</summary>
+    /// <summary>Creates a key pair that is never stored, for a direct client.</summary>
     public static MemberKey Fresh()
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -38,7 +39,7 @@ internal sealed class MemberKey
             + "because a member that loses its key loses its vote");
     }
 
-    /// <summary>Makes the file, whole from the moment that it can be seen. Throws <see cref="StorageRefusal"/> when there is one.</summary>
+    /// <summary>Creates the key file atomically. Throws <see cref="StorageRefusal"/> if it exists.</summary>
     public static MemberKey Create(string dataDirectory)
     {
         RefuseAnother(dataDirectory);
@@ -86,7 +87,7 @@ internal sealed class MemberKey
         }
     }
 
-    /// <summary>One for each thread: they are not made for two.</summary>
+    /// <summary>Opens a new handle. Each thread needs its own, because handles are not thread-safe.</summary>
     internal ECDsa Open()
     {
         var pair = ECDsa.Create();

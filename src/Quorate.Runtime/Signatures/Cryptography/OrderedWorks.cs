@@ -3,8 +3,8 @@ using System.Runtime.ExceptionServices;
 namespace Quorate.Runtime.Signatures.Cryptography;
 
 /// <summary>
-/// Threads that share one queue; what they finish is handed back in the order in which it was asked for. They block while nothing is asked, and never spin.
-/// Asked and taken on one thread, the strand. A work that throws is a broken invariant: it is thrown again there.
+/// A pool of threads that returns results in submission order. Idle threads block and never spin. Only the event loop submits work and
+/// takes results, and an exception from a work item is rethrown there.
 /// </summary>
 internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDisposable
 {
@@ -30,11 +30,12 @@ internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDi
     private int _idle;
     private bool _stopped;
 
-    /// <param name="name">Of the threads.</param>
-    /// <param name="threads">How many.</param>
-    /// <param name="open">Called on each thread at its beginning: what it works with.</param>
-    /// <param name="run">Does one work.</param>
-    /// <param name="bell">Called from the threads when something is finished; it wakes the strand.</param>
+    /// <summary>Starts the threads.</summary>
+    /// <param name="name">The name of the threads.</param>
+    /// <param name="threads">The number of threads.</param>
+    /// <param name="open">Creates the state of each thread.</param>
+    /// <param name="run">Runs one work item.</param>
+    /// <param name="bell">Wakes the event loop when a result is ready.</param>
     public OrderedWorks(string name, int threads, Func<TTool> open, Action<TWork, TTool> run, Action bell)
     {
         _open = open;
@@ -48,7 +49,9 @@ internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDi
         }
     }
 
-    /// <summary>Does it on the caller's thread, if nothing is being done by the others: a hop to a sleeping thread and back takes longer than a signature.</summary>
+    /// <summary>
+    /// Runs the work on the calling thread if no earlier work is pending, because waking a thread takes longer than a signature.
+    /// </summary>
     public bool TryHere(TWork work)
     {
         if (_order.TryPeek(out var first) && !first.IsDone) return false;

@@ -3,15 +3,16 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Runtime.Signatures.Cryptography;
 
-/// <summary>The real door of signatures: threads of its own, each with its own handles of the keys, and one memory of what was verified.</summary>
+/// <summary>Signs and verifies on worker threads. Each has its own key handles, and all share a cache of verified signatures.</summary>
 internal sealed class SignatureThreads : ISignatures, IDisposable
 {
     private readonly OrderedWorks<SignatureWork, ThreadKeys> _works;
 
+    /// <summary>Starts the threads.</summary>
     /// <param name="own">The member's key pair.</param>
-    /// <param name="self">As the group names it.</param>
-    /// <param name="bell">Called from the threads when finished work waits; it wakes the strand.</param>
-    /// <param name="threads">How many; 0: one for each processor, four at most, since the strand needs one too.</param>
+    /// <param name="self">This member's identity in the group.</param>
+    /// <param name="bell">Wakes the event loop when a result is ready.</param>
+    /// <param name="threads">The number of threads, or 0 for one per processor, up to four.</param>
     public SignatureThreads(MemberKey own, Signer self, Action bell, int threads = 0)
     {
         var verified = new VerifiedClaims();
@@ -25,7 +26,10 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
 
     public void Forget(Signer signer) => Known.Remove(signer);
 
-    /// <summary>How many small works the strand may do by itself before this is set again: once a turn that brought little (like <see cref="Quorate.Storage.FileSystem.FileDisk.MaySyncHere"/>).</summary>
+    /// <summary>
+    /// Gets or sets how many small work items may still run on the event loop. It is set in turns with little input, like
+    /// <see cref="Quorate.Storage.FileSystem.FileDisk.MaySyncHere"/>.
+    /// </summary>
     public int MayDoHere { get; set; }
 
     public void Submit(SignatureWork work)
@@ -39,7 +43,7 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
     public void Dispose() => _works.Dispose();
 }
 
-/// <summary>The keys as one thread has them.</summary>
+/// <summary>The key handles of one thread.</summary>
 internal sealed class ThreadKeys(MemberKey own, Signer self, KnownKeys known, VerifiedClaims verified) : IKeys, IDisposable
 {
     /// <summary>r and s, 32 bytes each: the one form that is taken (pbft.md §10).</summary>

@@ -3,8 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Runtime.Signatures.Cryptography;
 
 /// <summary>
-/// Signatures that were verified, so that each costs once: an envelope comes from its member and again in a batch, a vote again in certificates. A fixed number of places; a newer one takes the place of an older.
-/// Any thread reads and writes: an entry never changes, and a place is taken whole. Only what holds is remembered, so that garbage drives nothing out.
+/// A fixed-size cache of verified signatures, because envelopes recur in batches and votes recur in certificates. It is thread-safe, since
+/// entries are immutable and replaced atomically. Only valid signatures are cached, so invalid ones cannot evict anything.
 /// </summary>
 internal sealed class VerifiedClaims
 {
