@@ -11,20 +11,20 @@ internal readonly record struct CacheLife
 {
     private const byte Never = 0, Expiring = 1;
 
-    /// <summary>A hundred years: some say "for ever" by the latest time that there is.</summary>
+    /// <summary>A hundred years. It caps expirations that use the maximum date to mean "never".</summary>
     private const long Longest = 100L * 365 * 24 * 60 * 60 * 1000;
 
-    /// <summary>0: reads change nothing.</summary>
+    /// <summary>Gets the sliding expiration, or 0 if reads do not extend the entry.</summary>
     public long SlidingMillis { get; private init; }
 
     /// <summary>
-    /// An entry lives so much longer than its sliding time, and for so long a read need not start it anew: not every read is a write.
+    /// Gets the time that is added to the sliding expiration. Reads within it need not renew the entry, which saves writes.
     /// </summary>
     public long GraceMillis => SlidingMillis / 16;
 
     private long EndUnixMillis { get; init; }
 
-    /// <param name="left">As of <see cref="IsOver"/>.</param>
+    /// <param name="left">See <see cref="IsOver"/>.</param>
     public static CacheLife Of(DistributedCacheEntryOptions options, DateTimeOffset now, out long left)
     {
         var end = options.AbsoluteExpiration;
@@ -40,7 +40,7 @@ internal readonly record struct CacheLife
         return life;
     }
 
-    /// <param name="left">The time to live from now on in milliseconds; 0: for ever.</param>
+    /// <param name="left">The time to live from now in milliseconds, or 0 for none.</param>
     public bool IsOver(DateTimeOffset now, out long left)
     {
         left = Math.Min(SlidingMillis + GraceMillis, Longest);

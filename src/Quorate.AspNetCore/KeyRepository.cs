@@ -8,8 +8,8 @@ using Quorate.Wire;
 namespace Quorate.AspNetCore;
 
 /// <summary>
-/// Data Protection's keys: an entry of a map for each, as XML. Its members are synchronous, and called by a server's first requests, when
-/// all threads may wait for the keys.
+/// Stores Data Protection keys as XML, one map entry per key. Its methods are synchronous, and are called by a server's first requests,
+/// when every pool thread may be waiting for the keys.
 /// </summary>
 internal sealed class KeyRepository(SeatMap map)
 #if NET9_0_OR_GREATER

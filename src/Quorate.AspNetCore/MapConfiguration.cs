@@ -4,6 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.AspNetCore;
 
+/// <summary>The configuration source for the settings in a map.</summary>
 internal sealed record MapConfigurationSource(QuorateClientOptions Client, string Map, bool IsOptional) : IConfigurationSource
 {
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new MapConfigurationProvider(this);
@@ -62,17 +63,17 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
             var entries = Blocking.Run(() => map.ReadAllAsync(default));
             return entries.Count > 0 || _source.IsOptional ? entries.Select(static e => KeyValuePair.Create(e.Key, e.Value))
                 : throw new QuorateConfigurationException(
-                    $"the map \"{_source.Map}\" has no entries to be settings: write some, or call AddQuorate with optional: true");
+                    $"The settings map \"{_source.Map}\" is empty. Add entries to it, or call AddQuorate with optional: true.");
         }
         catch (QuorateUnavailableException) when (_source.IsOptional)
         {
-            return []; // they are loaded as soon as a member serves
+            return []; // they are loaded as soon as the cluster is available
         }
         catch (QuorateUnavailableException missing)
         {
             throw new QuorateUnavailableException(
-                $"the settings in the map \"{_source.Map}\" cannot be read, and AddQuorate was not told that they are optional: " +
-                $"{missing.Message}. If this application embeds the member, start that member first and pass it to Services.AddQuorate",
+                $"Cannot load the required settings from the map \"{_source.Map}\". {missing.Message} "
+                    + "If this application embeds the member, start that member first and pass it to Services.AddQuorate.",
                 missing);
         }
     }

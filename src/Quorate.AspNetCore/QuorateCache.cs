@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.AspNetCore;
 
-/// <summary>A map with times to live behind the interfaces of .NET's distributed caches.</summary>
+/// <summary>Implements .NET's distributed cache interfaces over a map whose entries have a time to live.</summary>
 internal sealed class QuorateCache(SeatMap map)
 #if NET9_0_OR_GREATER
     : IBufferDistributedCache
@@ -59,7 +59,10 @@ internal sealed class QuorateCache(SeatMap map)
         return new ReadOnlySequence<byte>(value);
     }
 
-    /// <summary>Reads an entry and starts its sliding time anew. Null: it is gone. Whoever wants no array gets an empty one.</summary>
+    /// <summary>
+    /// Reads an entry and renews its sliding expiration. Returns null if it is missing, and an empty array unless
+    /// <paramref name="isArray"/> is set.
+    /// </summary>
     private async Task<byte[]?> ReadAsync(
         string key, IBufferWriter<byte>? into, bool isArray, CancellationToken cancellationToken)
     {

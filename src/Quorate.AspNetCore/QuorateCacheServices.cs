@@ -5,21 +5,28 @@ using Quorate.Client;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
+/// <summary>Provides extension methods that register a distributed cache backed by Quorate.</summary>
 public static class QuorateCacheServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds an IDistributedCache, which sessions and HybridCache use, over the client of AddQuorateClient. A call fails after one second,
-    /// and at once during an outage. An entry without an expiration stays until it is removed.
+    /// Registers an <see cref="IDistributedCache"/>, which sessions and HybridCache use. It requires <c>AddQuorateClient</c>.
     /// </summary>
-    /// <param name="services">The services.</param>
-    /// <param name="name">The map in the default group.</param>
+    /// <remarks>
+    /// A call fails after one second, and immediately during a known outage. An entry without an expiration stays until it is removed.
+    /// </remarks>
+    /// <param name="services">The service collection.</param>
+    /// <param name="name">The name of the map, in the default group, that stores the entries.</param>
     public static IServiceCollection AddQuorateCache(this IServiceCollection services, string name = "cache")
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         return services.AddQuorateCache(options => options.Map = name);
     }
 
-    /// <summary>Adds the same cache with another map, group or timeout.</summary>
+    /// <summary>
+    /// Registers an <see cref="IDistributedCache"/> with the specified map, group or timeout. It requires <c>AddQuorateClient</c>.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A callback that configures the cache.</param>
     public static IServiceCollection AddQuorateCache(this IServiceCollection services, Action<QuorateCacheOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -35,5 +42,5 @@ public static class QuorateCacheServiceCollectionExtensions
     }
 
     internal static QuorateClient FindQuorate(this IServiceProvider provider) => provider.GetService<QuorateClient>()
-        ?? throw new InvalidOperationException("There is no QuorateClient among the services: call services.AddQuorateClient() too.");
+        ?? throw new InvalidOperationException("No QuorateClient is registered. Call services.AddQuorateClient().");
 }

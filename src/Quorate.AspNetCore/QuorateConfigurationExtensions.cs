@@ -3,17 +3,21 @@ using Quorate.AspNetCore;
 
 namespace Microsoft.Extensions.Configuration;
 
+/// <summary>Provides extension methods that add a Quorate map as a configuration source.</summary>
 public static class QuorateConfigurationExtensions
 {
     /// <summary>
-    /// Adds the entries of a map as settings, which are reloaded when they change: "Billing:Rate" with a string, or "Billing" with an
-    /// object. It connects to "ConnectionStrings:quorate" of the sources before this one.
+    /// Adds the entries of a map as settings, and reloads them when they change. The source connects to <c>ConnectionStrings:quorate</c>,
+    /// which an earlier source must provide.
     /// </summary>
+    /// <remarks>
+    /// An entry is either one setting, such as <c>Billing:Rate</c> with a string, or a section, such as <c>Billing</c> with a JSON object.
+    /// </remarks>
     /// <param name="configuration">The configuration.</param>
-    /// <param name="map">The map in the default group.</param>
+    /// <param name="map">The name of the map in the default group.</param>
     /// <param name="optional">
-    /// Whether the application starts without the settings. If so, it waits 1.5 seconds at most, and they are loaded when a member serves.
-    /// Otherwise it throws if the map is empty, or if no member answers for the session timeout.
+    /// Whether the application can start without the settings. If <see langword="true"/>, loading waits at most 1.5 seconds, and the
+    /// settings arrive when the cluster is available. Otherwise loading throws if the map is empty or no member answers in time.
     /// </param>
     public static IConfigurationManager AddQuorate(this IConfigurationManager configuration, string map = "settings", bool optional = false)
     {
@@ -21,11 +25,15 @@ public static class QuorateConfigurationExtensions
         return configuration;
     }
 
-    /// <summary>Adds the same source to any builder, such as that of ConfigureAppConfiguration.</summary>
-    /// <param name="builder">The builder.</param>
-    /// <param name="map">The map in the default group.</param>
-    /// <param name="optional">Whether the application starts without the settings.</param>
-    /// <param name="configure">Configures the source's own client, for example with a logger or TLS options.</param>
+    /// <summary>Adds the entries of a map as settings to any configuration builder, and reloads them when they change.</summary>
+    /// <param name="builder">The configuration builder.</param>
+    /// <param name="map">The name of the map in the default group.</param>
+    /// <param name="optional">
+    /// Whether the application can start without the settings. If <see langword="true"/>, loading waits at most 1.5 seconds, and the
+    /// settings arrive when the cluster is available. Otherwise loading throws if the map is empty or no member answers in time.
+    /// </param>
+    /// <param name="configure">A callback that configures the source's own client, for example with a logger or TLS options.</param>
+    /// <exception cref="QuorateConfigurationException">The settings are required, but there is no connection string.</exception>
     public static IConfigurationBuilder AddQuorate(
         this IConfigurationBuilder builder, string map = "settings", bool optional = false, Action<QuorateClientOptions>? configure = null)
     {
@@ -35,8 +43,8 @@ public static class QuorateConfigurationExtensions
         configure?.Invoke(options);
         if (!string.IsNullOrWhiteSpace(options.ConnectionString)) return builder.Add(new MapConfigurationSource(options, map, optional));
         return optional ? builder : throw new QuorateConfigurationException(
-            $"the settings in the map \"{map}\" cannot be read: no source before AddQuorate has \"ConnectionStrings:quorate\". " +
-            "Give it the addresses of some members, \"10.0.0.1:2181,10.0.0.2:2181\", in appsettings.json or the environment");
+            $"Cannot load the settings from the map \"{map}\": no source before AddQuorate has \"ConnectionStrings:quorate\". "
+                + "Set it to member addresses, such as \"10.0.0.1:2181,10.0.0.2:2181\", in appsettings.json or the environment.");
     }
 
     /// <summary>A plain builder has no values yet, so its sources are built on trial. A stream can be read only once.</summary>

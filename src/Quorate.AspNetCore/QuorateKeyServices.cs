@@ -7,13 +7,16 @@ using Quorate.Wire;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
+/// <summary>Provides an extension method that stores Data Protection keys in Quorate.</summary>
 public static class QuorateDataProtectionBuilderExtensions
 {
     /// <summary>
-    /// One key ring for all instances, in the map of this name, by the client of AddQuorateClient: what one protects, such as a cookie, the
-    /// others can read. They need the same SetApplicationName. Whoever can read the cluster can read the keys, unless you add one of the
-    /// ProtectKeysWith methods.
+    /// Stores the key ring in a map, so that all instances can read each other's cookies and other protected data. It requires
+    /// <c>AddQuorateClient</c>, and the same <c>SetApplicationName</c> in all instances.
     /// </summary>
+    /// <remarks>The keys are stored unencrypted unless you also call one of the <c>ProtectKeysWith</c> methods.</remarks>
+    /// <param name="builder">The Data Protection builder.</param>
+    /// <param name="map">The name of the map in the default group.</param>
     public static IDataProtectionBuilder PersistKeysToQuorate(this IDataProtectionBuilder builder, string map = "data-protection")
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -4,18 +4,31 @@ using Quorate.Client;
 
 namespace Quorate;
 
+/// <summary>Provides extension methods that create rate limiters shared by all instances of an application.</summary>
 public static class QuorateRateLimiterExtensions
 {
     private const string Map = "rate-limiters";
 
     /// <summary>
-    /// Gets a token bucket that all instances share, for the rate limiting middleware and for Polly. While no member serves, AcquireAsync
-    /// throws <see cref="QuorateUnavailableException"/>. The machines' clocks should agree to a fraction of the period.
+    /// Creates a limiter over a token bucket that all instances share, for the rate limiting middleware or Polly. During an outage,
+    /// <c>AcquireAsync</c> throws <see cref="QuorateUnavailableException"/>.
     /// </summary>
+    /// <remarks>The machines' clocks should agree to within a fraction of the replenishment period.</remarks>
+    /// <param name="group">The client or group that stores the bucket.</param>
+    /// <param name="name">The name of the bucket.</param>
+    /// <param name="options">
+    /// The bucket's size and rate, and the limit of this instance's queue. <c>AutoReplenishment</c> must be enabled.
+    /// </param>
     public static RateLimiter GetRateLimiter(this QuorateGroup group, string name, TokenBucketRateLimiterOptions options) =>
         group.GetRateLimiter(name, options, RateLimiterOutage.Throw);
 
-    /// <summary>Gets a shared token bucket that allows or rejects all requests while no member serves.</summary>
+    /// <summary>Creates a limiter over a shared token bucket, with the specified behavior during an outage.</summary>
+    /// <param name="group">The client or group that stores the bucket.</param>
+    /// <param name="name">The name of the bucket.</param>
+    /// <param name="options">
+    /// The bucket's size and rate, and the limit of this instance's queue. <c>AutoReplenishment</c> must be enabled.
+    /// </param>
+    /// <param name="outage">What the limiter does while the cluster is unavailable.</param>
     public static RateLimiter GetRateLimiter(
         this QuorateGroup group, string name, TokenBucketRateLimiterOptions options, RateLimiterOutage outage)
     {
@@ -28,7 +41,7 @@ public static class QuorateRateLimiterExtensions
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.ReplenishmentPeriod, TimeSpan.Zero);
         if (!Enum.IsDefined(outage)) throw new ArgumentOutOfRangeException(nameof(outage), outage, "Use Throw, Allow or Reject.");
         if (!options.AutoReplenishment)
-            throw new ArgumentException("a shared bucket fills by time alone: leave AutoReplenishment on", nameof(options));
+            throw new ArgumentException("A shared bucket cannot be refilled manually. Set AutoReplenishment to true.", nameof(options));
         var copy = new TokenBucketRateLimiterOptions
         {
             TokenLimit = options.TokenLimit, TokensPerPeriod = options.TokensPerPeriod, ReplenishmentPeriod = options.ReplenishmentPeriod,

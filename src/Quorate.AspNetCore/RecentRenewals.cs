@@ -2,7 +2,7 @@ using Quorate.Client;
 
 namespace Quorate.AspNetCore;
 
-/// <summary>When this instance has started entries' sliding times anew. What it has forgotten is only renewed once more.</summary>
+/// <summary>Records when this instance last renewed each entry's sliding expiration. Forgetting an entry costs one extra renewal.</summary>
 internal sealed class RecentRenewals
 {
     private const int Most = 10_000;
@@ -14,7 +14,7 @@ internal sealed class RecentRenewals
         lock (_gate) return !_at.TryGetValue(key, out long at) || ClientClock.Micros() - at >= graceMillis * 1000;
     }
 
-    /// <param name="askedAt">Of the client's clock, before the members were asked: what they count begins no earlier.</param>
+    /// <param name="askedAt">The client's time before the request. The members' timer starts no earlier.</param>
     public void Add(string key, long askedAt)
     {
         lock (_gate)

@@ -8,8 +8,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// A connection and a session for each partition that is used, made by the first call and closed with the client. No partition needs
-/// another one to serve (partitions.md §3).
+/// Keeps a connection and a session for each partition in use. The first call opens them, and they close with the client. No partition
+/// depends on another one being available (partitions.md §3).
 /// </summary>
 internal sealed partial class ConnectedClient
 {
@@ -19,12 +19,12 @@ internal sealed partial class ConnectedClient
     /// <summary>The connections to gossip groups, by their names. Guarded by itself.</summary>
     private readonly Dictionary<string, GossipLine> _lines = [];
 
-    /// <summary>By their numbers. Guarded by itself.</summary>
+    /// <summary>The sessions by partition number. Guarded by itself.</summary>
     private readonly Dictionary<int, ClientThread> _partitions = [];
 
     private volatile bool _isClosed;
 
-    /// <summary>It was disposed, or stopped by a fault.</summary>
+    /// <summary>Gets whether the client was disposed or stopped by an internal error.</summary>
     public bool IsOver => _isClosed || Thread.IsOver;
 
     public long TimeoutMicros => (long)_options.SessionTimeout.TotalMicroseconds;
@@ -43,11 +43,11 @@ internal sealed partial class ConnectedClient
     public override QuorateGroup GetGroup(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        name = name.Trim(); // no group has blanks in its name, and people paste them
+        name = name.Trim(); // group names contain no spaces, but pasted names often do
         if (name.Equals(Name, StringComparison.OrdinalIgnoreCase)) return this;
         int bytes = Encoding.UTF8.GetByteCount(name);
         if (bytes > GroupRow.MostNameBytes)
-            throw new ArgumentException($"a group's name has at most {GroupRow.MostNameBytes} bytes as UTF-8, and not {bytes}",
+            throw new ArgumentException($"The group name has {bytes} bytes in UTF-8. The limit is {GroupRow.MostNameBytes}.",
                 nameof(name));
         return _groups.GetOrAdd(name, static (said, client) => new ConnectedGroup(client, said), this);
     }
@@ -80,13 +80,13 @@ internal sealed partial class ConnectedClient
         await Task.WhenAll(all.Select(thread => SessionExpiry.RunAsync(thread, cancellationToken))).ConfigureAwait(false);
     }
 
-    /// <summary>Null: it was never used.</summary>
+    /// <summary>Gets a partition's session, or null if the partition was never used.</summary>
     public ClientThread? Find(int partition)
     {
         lock (_partitions) return _partitions.GetValueOrDefault(partition);
     }
 
-    /// <summary>For the root's thread only, which knows the members. Null: the client is closed.</summary>
+    /// <summary>Gets or opens a partition's session. Returns null if the client is closed. Called only on the root's thread.</summary>
     public ClientThread? Open(int partition)
     {
         lock (_partitions)

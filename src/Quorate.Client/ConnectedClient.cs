@@ -3,7 +3,7 @@ using Quorate.Client.Core;
 
 namespace Quorate.Client;
 
-/// <summary>The client over real sockets.</summary>
+/// <summary>Implements <see cref="QuorateClient"/> over sockets.</summary>
 internal sealed partial class ConnectedClient : QuorateClient
 {
     private readonly QuorateClientOptions _options;
@@ -19,7 +19,7 @@ internal sealed partial class ConnectedClient : QuorateClient
         Transactions = new SpreadTransactions(this);
     }
 
-    /// <summary>The root's.</summary>
+    /// <summary>Gets the session with the root partition.</summary>
     public ClientThread Thread { get; }
 
     public SpreadTransactions Transactions { get; }
@@ -56,12 +56,12 @@ internal sealed partial class ConnectedClient : QuorateClient
     }
 
     public static Exception Broken(Exception failure) =>
-        new QuorateException("this client stopped by a fault of its own: please report it, and make a new one", failure);
+        new QuorateException("The client stopped because of an internal error. Please report it, and create a new client.", failure);
 
     public Exception Closed() => Thread.Failure is { } failure ? Broken(failure)
-        : new ObjectDisposedException(nameof(QuorateClient), "this client was disposed: an application keeps one until its end");
+        : new ObjectDisposedException(nameof(QuorateClient), "The client was disposed. Keep one client until the application stops.");
 
-    /// <summary>Why a call ends without an answer.</summary>
+    /// <summary>Creates the exception for a call that ended without an answer.</summary>
     public Exception Unavailable(string reason)
     {
         if (Thread.Core.IsClosed) return Closed();
@@ -71,7 +71,7 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     /// <summary>Creates the error for a refused login.</summary>
     public QuorateNotAllowedException NotAllowed(string reason) => new(_options.Password is not ['"', .., '"'] ? reason
-        : reason + ". The quotes around the password count as part of it: remove them from the connection string");
+        : reason + ". The quotes around the password count as part of it: remove them from the connection string.");
 
     /// <summary>Creates the error for a call that had no effect because no member answered in time.</summary>
     /// <param name="subject">What the call was about, or an empty string.</param>
@@ -82,8 +82,8 @@ internal sealed partial class ConnectedClient : QuorateClient
         string seconds = waited.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
         string tried = _options.ConnectionString.Replace(",", ", ", StringComparison.Ordinal);
         string advice = Identity.Mismatch is { Length: > 0 } mismatch ? mismatch
-            : "Check the addresses, and that a majority of the members runs";
-        return new($"no member answered for {seconds} s{(subject.Length > 0 ? " about " : "")}{subject}; tried {tried}. "
-            + $"Last: {(reason.Length > 0 ? reason : "no answer")}. {advice}") { IsOutage = true };
+            : "Check the addresses, and that a majority of the members is running.";
+        return new($"No member answered for {seconds} s{(subject.Length > 0 ? " about " : "")}{subject}; tried {tried}. "
+            + $"Last error: {(reason.Length > 0 ? reason : "no answer")}. {advice}") { IsOutage = true };
     }
 }

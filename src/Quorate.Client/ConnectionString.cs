@@ -4,13 +4,13 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Client;
 
-/// <summary>"HOST:PORT,HOST:PORT;name=value;name=value".</summary>
+/// <summary>Parses connection strings of the form "HOST:PORT,HOST:PORT;name=value;name=value".</summary>
 internal static partial class ConnectionString
 {
     private const int DefaultPort = 2181, MostNameBytes = 512;
     private const string Example = "\"10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s\"";
 
-    /// <summary>A copy of these options, with what their connection string says in its place.</summary>
+    /// <summary>Returns a validated copy of the options, with the values from their connection string applied.</summary>
     public static QuorateClientOptions Apply(QuorateClientOptions options)
     {
         var copy = options.Copy();
@@ -25,23 +25,24 @@ internal static partial class ConnectionString
         tls.Apply(copy);
         copy.ConnectionString = string.Join(',', Addresses(parts[0]));
         if (copy.SessionTimeout < TimeSpan.FromMilliseconds(1) || copy.SessionTimeout > TimeSpan.FromDays(1))
-            throw new QuorateConfigurationException($"the session time-out is {copy.SessionTimeout}: give one between a second and a day");
+            throw new QuorateConfigurationException($"The session timeout is {copy.SessionTimeout}. It must be from 1 ms to 1 day.");
         if (copy.OperationTimeout == Timeout.InfiniteTimeSpan) copy.OperationTimeout = null;
         if (copy.OperationTimeout < TimeSpan.FromMilliseconds(1) || copy.OperationTimeout > TimeSpan.FromDays(1))
-            throw new QuorateConfigurationException($"the operation timeout is {copy.OperationTimeout}: give one between 1 ms and a day");
+            throw new QuorateConfigurationException($"The operation timeout is {copy.OperationTimeout}. It must be from 1 ms to 1 day.");
         copy.ClientName ??= "";
         if (Encoding.UTF8.GetByteCount(copy.ClientName) > MostNameBytes)
-            throw new QuorateConfigurationException($"the client's name is longer than {MostNameBytes} bytes");
+            throw new QuorateConfigurationException($"The client name is longer than {MostNameBytes} bytes.");
         return copy;
     }
 
-    /// <summary>HOST:PORT each.</summary>
+    /// <summary>Parses a list of addresses, and normalizes each to HOST:PORT.</summary>
     public static IReadOnlyList<string> Addresses(string text)
     {
         var addresses = new List<string>();
         foreach (string address in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             addresses.Add(Address(address));
-        if (addresses.Count == 0) throw new QuorateConfigurationException($"the connection string names no member: {Example} names two");
+        if (addresses.Count == 0)
+            throw new QuorateConfigurationException($"The connection string has no member address. Example: {Example}.");
         return addresses;
     }
 
@@ -55,8 +56,8 @@ internal static partial class ConnectionString
         bool isPort = !hasPort || int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port);
         if (!isPort || port is < 1 or > 65535 || Uri.CheckHostName(host.Trim('[', ']')) == UriHostNameType.Unknown)
         {
-            string shown = Secret().IsMatch(text) || text.AsSpan().ContainsAny('=', '@') ? "an address" : $"\"{text}\"";
-            throw new QuorateConfigurationException($"{shown} in the connection string is no HOST:PORT: {Example} is a whole one");
+            string shown = Secret().IsMatch(text) || text.AsSpan().ContainsAny('=', '@') ? "An address" : $"The address \"{text}\"";
+            throw new QuorateConfigurationException($"{shown} in the connection string is not in the form HOST:PORT. Example: {Example}.");
         }
         return host.Contains(':', StringComparison.Ordinal) && bracket < 0 ? $"[{host}]:{port}" : $"{host}:{port}";
     }
@@ -89,9 +90,9 @@ internal static partial class ConnectionString
         string name = part.Split('=')[0].Trim();
         bool isName = !followsSecret && part.Contains('=', StringComparison.Ordinal) && name.All(char.IsAsciiLetter);
         return new QuorateConfigurationException(
-            (isName ? $"the connection string has no option \"{name}\"" : $"option {position} of the connection string is not known")
-            + $": there are clientName, sessionTimeout, operationTimeout, user and password, and for TLS "
-            + $"{TlsOptions.Names}. Write each as ;NAME=VALUE, and a value that contains a semicolon in double quotes");
+            (isName ? $"The connection string option \"{name}\" is unknown" : $"Option {position} of the connection string is unknown")
+                + ". The options are clientName, sessionTimeout, operationTimeout, user, password, "
+                + $"{TlsOptions.Names}. Write each as ;NAME=VALUE, and put a value that contains a semicolon in double quotes.");
     }
 
     /// <summary>Returns false if there is no such option.</summary>
@@ -102,7 +103,7 @@ internal static partial class ConnectionString
         value = Unquoted(name, value, part);
         // Messages and the log show other values, so a password must not end up in one.
         if (!Secret().IsMatch(name) && MisplacedPassword().IsMatch(value))
-            throw new QuorateConfigurationException("the connection string needs a semicolon before its password option");
+            throw new QuorateConfigurationException("The connection string needs a semicolon before its password option.");
         if (tls.Take(name, value)) return true;
         if (name.Equals(nameof(options.ClientName), StringComparison.OrdinalIgnoreCase)) options.ClientName = value;
         else if (name.Equals(nameof(options.User), StringComparison.OrdinalIgnoreCase)) options.User = value;
@@ -129,7 +130,7 @@ internal static partial class ConnectionString
     /// <summary>A number alone is refused unless it is a day, which is how earlier releases read "1".</summary>
     private static TimeSpan TimeOf(string name, string value) => Durations.Parse(value)
         ?? (TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time) && time <= TimeSpan.FromDays(1) ? time
-            : throw new QuorateConfigurationException($"{name} in the connection string is not a duration such as {Durations.Examples}"));
+            : throw new QuorateConfigurationException($"{name} in the connection string is not a duration such as {Durations.Examples}."));
 
     [GeneratedRegex("""\G[^;=]+=\s*"(?<value>(?:[^"]|"")*)"\s*(?=;|\z)""")]
     private static partial Regex Quoted();

@@ -4,61 +4,121 @@ using Quorate.Client;
 namespace Quorate;
 
 /// <summary>
-/// The one object that an application keeps. It connects by itself, goes to another member by itself, and may be used from any thread.
+/// Connects to a Quorate cluster and provides its locks, maps, queues and other primitives. Create one client for the whole application. It
+/// is thread-safe, connects in the background, and fails over to another member automatically.
 /// </summary>
+/// <remarks>
+/// <para>
+/// By default, a call with a cancellation token waits through an outage until the token is canceled, and a call without one fails after the
+/// session timeout. <see cref="QuorateClientOptions.OperationTimeout"/> limits both. The client retries unanswered writes, and each write
+/// takes effect at most once. Any call that contacts the cluster can throw the following exceptions.
+/// </para>
+/// <para>
+/// <see cref="QuorateUnavailableException"/>: no member answered in time, or the members are out of disk space or memory. The call had no
+/// effect.
+/// </para>
+/// <para><see cref="QuorateOutcomeUnknownException"/>: a write was sent but not answered. It took effect once or not at all.</para>
+/// <para><see cref="QuorateLostException"/>: the grant or fence that the call relied on is no longer held.</para>
+/// <para><see cref="QuorateNotAllowedException"/>: authentication failed, or the user lacks a permission.</para>
+/// <para><see cref="QuorateClusterReplacedException"/>: the cluster was wiped, recovered or restored during the call.</para>
+/// <para><see cref="QuorateException"/>: the partition group does not exist, or was deleted during the call.</para>
+/// <para>
+/// <see cref="QuorateUnreadableException"/> and <see cref="NotSupportedException"/>: a value cannot be deserialized as the requested type,
+/// or would lose data if it were stored.
+/// </para>
+/// <para>
+/// <see cref="ArgumentException"/> and <see cref="InvalidOperationException"/>: the client or the cluster rejected the request, for example
+/// because it exceeds a limit.
+/// </para>
+/// <para>
+/// <see cref="OperationCanceledException"/>: the caller's token was canceled. Nothing was acquired, but a write that was already sent may
+/// still take effect.
+/// </para>
+/// <para><see cref="ObjectDisposedException"/>: the client was disposed.</para>
+/// </remarks>
 public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposable
 {
-    /// <summary>The name of the client's ActivitySource and of its Meter, for AddSource and AddMeter.</summary>
+    /// <summary>
+    /// The name of the client's <c>ActivitySource</c> and <c>Meter</c>. Pass it to OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>.
+    /// </summary>
     public const string TelemetryName = "Quorate.Client";
 
-    /// <summary>"10.0.0.1:2181,10.0.0.2:2181", then options by their names: ";clientName=billing;sessionTimeout=10s".</summary>
+    /// <summary>
+    /// Creates a client from a connection string. The client connects in the background, so this method does not wait for the network.
+    /// </summary>
+    /// <param name="connectionString">
+    /// Member addresses, optionally followed by options: <c>10.0.0.1:2181,10.0.0.2:2181;clientName=billing;sessionTimeout=10s</c>.
+    /// </param>
+    /// <returns>The client. Dispose it when the application stops.</returns>
+    /// <exception cref="QuorateConfigurationException">An address or an option is invalid.</exception>
     public static QuorateClient Create(string connectionString) => Create(new QuorateClientOptions { ConnectionString = connectionString });
 
-    /// <summary>Returns at once, whether there are members or not. The options are copied.</summary>
+    /// <summary>
+    /// Creates a client from options. The client connects in the background, so this method does not wait for the network.
+    /// </summary>
+    /// <param name="options">The options. They are copied, so later changes have no effect.</param>
+    /// <returns>The client. Dispose it when the application stops.</returns>
+    /// <exception cref="QuorateConfigurationException">An address or an option is invalid.</exception>
     public static QuorateClient Create(QuorateClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
         return new ConnectedClient(ConnectionString.Apply(options));
     }
 
-    /// <summary>Only for those who want a wrong address to fail now and not at the first use.</summary>
+    /// <summary>
+    /// Waits until the client is connected. Calling this method is optional: use it to detect a wrong address at startup.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="QuorateUnavailableException">No member answered in time.</exception>
     public virtual Task ConnectAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// Another partition group, with logs and a protocol of its own: "quorate groups create NAME" makes one. Costs nothing and asks
-    /// nobody. The client itself is the group "default".
+    /// Gets a partition group, which has its own logs, leaders and replication protocol. This method does not contact the cluster.
     /// </summary>
+    /// <param name="name">
+    /// The case-insensitive name of a group that was created with <c>quorate groups create</c> or <see cref="Groups"/>. The client itself
+    /// is the group <c>default</c>.
+    /// </param>
+    /// <returns>The group. If it does not exist, its operations throw <see cref="QuorateException"/>.</returns>
     public virtual QuorateGroup GetGroup(string name) => throw new NotSupportedException();
 
     /// <summary>
-    /// Data that every member changes at once, also when it is cut off: "quorate groups create NAME --protocol gossip" makes such a group.
-    /// It promises much less than others do, and so has an interface of its own.
+    /// Gets a gossip group, whose data is eventually consistent and stays available without a quorum. This method does not contact the
+    /// cluster.
     /// </summary>
+    /// <param name="name">The name of a group that was created with <c>quorate groups create NAME --protocol gossip</c>.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateGossip GetGossip(string name) => throw new NotSupportedException();
 
     /// <summary>
-    /// What became of a transaction whose id was written down (<see cref="QuorateTransaction.GetIdAsync"/>), or came with a
-    /// <see cref="QuorateOutcomeUnknownException"/>. The question ends one that is still under way: its outcome is Never, and its
-    /// work runs again.
+    /// Determines whether a transaction committed. If the transaction is still in progress, this call aborts it: the outcome is
+    /// <see cref="TransactionOutcome.Never"/>, and its work runs again.
     /// </summary>
+    /// <param name="transactionId">
+    /// An id from <see cref="QuorateTransaction.GetIdAsync"/> or <see cref="QuorateOutcomeUnknownException.TransactionId"/>.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The outcome. The cluster keeps it for ten minutes after the transaction ends.</returns>
+    /// <exception cref="ArgumentException"><paramref name="transactionId"/> is not a transaction id.</exception>
     [Experimental("QUORATE001")]
     public virtual Task<TransactionOutcome> GetOutcomeAsync(string transactionId, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Makes, lists and deletes groups.</summary>
+    /// <summary>Gets the API that creates, lists and deletes partition groups.</summary>
     [Experimental("QUORATE001")]
     public virtual QuorateGroups Groups => throw new NotSupportedException();
 
-    /// <summary>Who is there, members and clients: a hint.</summary>
+    /// <summary>Gets the API that lists and watches the cluster's members and clients.</summary>
     [Experimental("QUORATE001")]
     public virtual QuorateMembers Members => throw new NotSupportedException();
 
-    /// <summary>Messages to other clients, which nobody stores.</summary>
+    /// <summary>Gets the API that sends messages to other clients without storing them.</summary>
     [Experimental("QUORATE001")]
     public virtual QuorateMessages Messages => throw new NotSupportedException();
 
-    /// <summary>Gives back at once whatever is held, and fires its Lost.</summary>
+    /// <summary>
+    /// Closes the client. Everything that it holds is released immediately, and the <see cref="Grant.Lost"/> tokens are canceled.
+    /// </summary>
     public virtual ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
@@ -70,87 +130,169 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }
 
-/// <summary>Where primitives live. A name belongs to its kind: a lock and a semaphore of one name do not know of each other.</summary>
+/// <summary>Provides the primitives of a partition group. <see cref="QuorateClient"/> is itself the group <c>default</c>.</summary>
+/// <remarks>
+/// Getting a primitive does not contact the cluster, and primitives need not be created or disposed. A name has 1 to 512 bytes in UTF-8;
+/// any other name causes an <see cref="ArgumentException"/>. Each kind of primitive has its own namespace, so a lock and a semaphore with
+/// the same name are unrelated.
+/// </remarks>
 public abstract class QuorateGroup
 {
+    /// <summary>Gets the name of the group.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>Costs nothing and asks nobody; the first operation does.</summary>
+    /// <summary>Gets a distributed lock that has one holder at a time.</summary>
+    /// <param name="name">The name of the lock.</param>
     public virtual QuorateLock GetLock(string name) => throw new NotSupportedException();
 
+    /// <summary>Gets a distributed lock that admits many readers or one writer.</summary>
+    /// <param name="name">The name of the lock.</param>
     public virtual QuorateReaderWriterLock GetReaderWriterLock(string name) => throw new NotSupportedException();
 
-    /// <summary>The number that was said last counts, so a rolling deployment can change it.</summary>
+    /// <summary>Gets a distributed semaphore that admits a limited number of holders.</summary>
+    /// <param name="name">The name of the semaphore.</param>
+    /// <param name="permits">
+    /// The maximum number of holders. The value of the most recent acquire request applies to all clients, so a rolling deployment can
+    /// change it. Lowering it does not revoke permits that are held.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="permits"/> is not positive.</exception>
     public virtual QuorateSemaphore GetSemaphore(string name, int permits) => throw new NotSupportedException();
 
-    /// <summary>The candidate is what the others see of this one, an address for instance; by default the client's name.</summary>
+    /// <summary>Gets an election that chooses one leader among its candidates.</summary>
+    /// <param name="name">The name of the election.</param>
+    /// <param name="candidate">
+    /// The name that other clients see for this candidate, such as its address; at most 1,024 bytes. The default is
+    /// <see cref="QuorateClientOptions.ClientName"/>.
+    /// </param>
     public virtual QuorateElection GetElection(string name, string? candidate = null) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Gets a sorted map. Keys are strings, integers, enums, Guid, DateOnly, DateTime, DateTimeOffset, or tuples of these. Values go
-    /// through the serializer, except for byte[].
-    /// </summary>
+    /// <summary>Gets a map whose entries are sorted by key.</summary>
+    /// <typeparam name="TKey">
+    /// The key type: a string, an integer, an enum, <see cref="Guid"/>, <see cref="DateOnly"/>, <see cref="DateTime"/>,
+    /// <see cref="DateTimeOffset"/>, or a tuple of up to seven of these.
+    /// </typeparam>
+    /// <typeparam name="TValue">The value type. A byte array is stored as it is, and other values are serialized.</typeparam>
+    /// <param name="name">The name of the map.</param>
+    /// <exception cref="NotSupportedException"><typeparamref name="TKey"/> is not a supported key type.</exception>
     public virtual QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) where TKey : notnull => throw new NotSupportedException();
 
+    /// <summary>Gets a variable that holds a single versioned value.</summary>
+    /// <param name="name">The name of the variable.</param>
     public virtual QuorateVariable<T> GetVariable<T>(string name) => throw new NotSupportedException();
 
+    /// <summary>Gets a 64-bit counter that starts at 0.</summary>
+    /// <param name="name">The name of the counter.</param>
     public virtual QuorateCounter GetCounter(string name) => throw new NotSupportedException();
 
+    /// <summary>Gets a generator of unique 64-bit ids.</summary>
+    /// <param name="name">The name of the generator.</param>
     public virtual QuorateIdGenerator GetIdGenerator(string name) => throw new NotSupportedException();
 
-    /// <summary>Values: whatever the serializer takes; byte[] as it is. The options hold for what is taken through this object.</summary>
+    /// <summary>Gets a work queue, which delivers each item until a worker completes it.</summary>
+    /// <param name="name">The name of the queue.</param>
+    /// <param name="options">
+    /// The retry settings for items that are taken through the returned object, or <see langword="null"/> for the defaults.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
     public virtual QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) => throw new NotSupportedException();
 
-    /// <summary>Items: what a map has as keys, sorted as they are; else whatever the serializer takes.</summary>
+    /// <summary>Gets a set of distinct items.</summary>
+    /// <param name="name">The name of the set.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateSet<T> GetSet<T>(string name) where T : notnull => throw new NotSupportedException();
 
-    /// <summary>The capacity that was said last counts.</summary>
+    /// <summary>Gets a bounded first-in, first-out queue.</summary>
+    /// <param name="name">The name of the queue.</param>
+    /// <param name="capacity">The maximum number of items. The value of the most recent enqueue request applies to all clients.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="capacity"/> is not positive.</exception>
     [Experimental("QUORATE001")]
     public virtual QuorateQueue<T> GetQueue<T>(string name, int capacity) => throw new NotSupportedException();
 
-    /// <summary>So many take part; up to a thousand.</summary>
+    /// <summary>Gets a barrier at which a number of participants wait for each other.</summary>
+    /// <param name="name">The name of the barrier.</param>
+    /// <param name="participants">
+    /// The number of participants, from 1 to 1,000. The value of the most recent arrival applies to all clients.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="participants"/> is not positive.</exception>
     [Experimental("QUORATE001")]
     public virtual QuorateBarrier GetBarrier(string name, int participants) => throw new NotSupportedException();
 
-    /// <summary>Begins at this number: what the first one says that signals counts, until somebody resets it.</summary>
+    /// <summary>Gets a countdown that releases its waiters when it reaches zero.</summary>
+    /// <param name="name">The name of the countdown.</param>
+    /// <param name="initialCount">
+    /// The starting count. The value of the client that signals first applies until the countdown is reset.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="initialCount"/> is negative.</exception>
     [Experimental("QUORATE001")]
     public virtual QuorateCountdown GetCountdown(string name, long initialCount) => throw new NotSupportedException();
 
+    /// <summary>
+    /// Gets a map that holds a set of small values under each key. It supports the same key types as <see cref="GetMap"/>.
+    /// </summary>
+    /// <param name="name">The name of the multimap.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) where TKey : notnull =>
         throw new NotSupportedException();
 
+    /// <summary>Gets an ordered topic, which delivers messages to its current subscribers.</summary>
+    /// <param name="name">The name of the topic.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateTopic<T> GetTopic<T>(string name) => throw new NotSupportedException();
 
-    /// <summary>
-    /// A quick topic is that of <see cref="QuorateClient.Messages"/> with this name; in another group than the client's own it is called
-    /// GROUP/NAME there.
-    /// </summary>
+    /// <summary>Gets a topic with the specified delivery guarantees.</summary>
+    /// <param name="name">
+    /// The name of the topic. A quick topic is the topic of <see cref="QuorateClient.Messages"/> with this name, or with the name
+    /// <c>GROUP/NAME</c> outside the default group.
+    /// </param>
+    /// <param name="kind">The delivery guarantees.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => throw new NotSupportedException();
 
+    /// <summary>Gets an append-only log of records.</summary>
+    /// <param name="name">The name of the log.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateLog<T> GetLog<T>(string name) => throw new NotSupportedException();
 
+    /// <summary>Gets a tree of values that are addressed by paths.</summary>
+    /// <param name="name">The name of the tree.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateTree<T> GetTree<T>(string name) => throw new NotSupportedException();
 
-    /// <summary>An instance of your own primitive: its kind is registered at the members.</summary>
+    /// <summary>Gets an instance of a custom primitive.</summary>
+    /// <param name="kind">The name under which the members registered the primitive. It must not contain a slash.</param>
+    /// <param name="name">The name of the instance.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateCustom GetCustom(string kind, string name) => throw new NotSupportedException();
 
     /// <summary>
-    /// Runs the work, and again until what it has read is still so; then all that it has written happens at once. It costs least where
-    /// names share a partition: those with the same word before a colon always do, as "shop:orders" and "shop:mail".
+    /// Runs an optimistic transaction. Its writes commit atomically if nothing that it read has changed; otherwise the work runs again.
     /// </summary>
+    /// <remarks>
+    /// A transaction is cheapest within one partition. Names with the same prefix before a colon, such as <c>shop:orders</c> and
+    /// <c>shop:mail</c>, always share a partition. If the work throws, nothing is written.
+    /// </remarks>
+    /// <param name="work">
+    /// The function that reads and writes through the transaction. It may run several times, so it should have no other side effects.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The result of the run that committed.</returns>
+    /// <exception cref="QuorateOutcomeUnknownException">
+    /// The commit was not answered, so the transaction took effect completely or not at all. See
+    /// <see cref="QuorateClient.GetOutcomeAsync"/>.
+    /// </exception>
+    /// <exception cref="QuorateLostException">The fence of a view that the work used is no longer held. Nothing was written.</exception>
     [Experimental("QUORATE001")]
     public virtual Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Runs a transaction whose work has no result. It is otherwise the same as the overload that has one.</summary>
+    /// <summary>
+    /// Runs an optimistic transaction whose work has no result. See <see cref="TransactAsync{T}"/> for guarantees and exceptions.
+    /// </summary>
+    /// <param name="work">
+    /// The function that reads and writes through the transaction. It may run several times, so it should have no other side effects.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     [Experimental("QUORATE001")]
     public Task TransactAsync(Func<QuorateTransaction, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {

@@ -4,21 +4,28 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate;
 
-/// <summary>Settable, as the options pattern binds them. Copied by <see cref="QuorateClient.Create(QuorateClientOptions)"/>.</summary>
+/// <summary>Configures a <see cref="QuorateClient"/>. The client copies the options when it is created.</summary>
 public sealed class QuorateClientOptions
 {
     /// <summary>
-    /// HOST:PORT of some members, with commas; they tell of the others. Behind them options by their names, each after a semicolon.
+    /// Gets or sets the comma-separated addresses of one or more members, optionally followed by options that override these properties:
+    /// <c>10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s</c>. The client discovers the other members.
     /// </summary>
     public string ConnectionString { get; set; } = "";
 
-    /// <summary>What operators and other clients see of this one.</summary>
+    /// <summary>
+    /// Gets or sets the name that operators and other clients see, for example as the holder of a lock. The default is the machine name.
+    /// </summary>
     public string ClientName { get; set; } = Environment.MachineName;
 
     /// <summary>
-    /// After so long without an answer everything held counts as lost. Shorter: others take over sooner. Longer: pauses and bad networks do
-    /// less harm. Members may have bounds for it.
+    /// Gets or sets how long the client can go without an answer from the cluster before it loses everything that it holds. The default is
+    /// 10 seconds.
     /// </summary>
+    /// <remarks>
+    /// A shorter timeout lets other clients take over sooner after a crash. A longer one tolerates longer pauses and network failures. The
+    /// members' <c>minSessionTimeout</c> and <c>maxSessionTimeout</c> settings bound the value.
+    /// </remarks>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -29,24 +36,36 @@ public sealed class QuorateClientOptions
     /// </summary>
     public TimeSpan? OperationTimeout { get; set; }
 
-    /// <summary>What reads show unless a map's own WithReads says otherwise.</summary>
+    /// <summary>
+    /// Gets or sets the consistency of reads. The default is <see cref="ReadConsistency.Linearizable"/>.
+    /// <see cref="QuorateData{TSelf}.WithReads"/> overrides it for one view.
+    /// </summary>
     public ReadConsistency Reads { get; set; } = ReadConsistency.Linearizable;
 
-    /// <summary>Who this client is, where members ask: a user of theirs. Empty: whom its certificate names, or nobody.</summary>
+    /// <summary>
+    /// Gets or sets the user to authenticate as. If it is empty, the client is the user that its certificate names, or is anonymous.
+    /// </summary>
     public string User { get; set; } = "";
 
+    /// <summary>Gets or sets the password of <see cref="User"/>.</summary>
     public string Password { get; set; } = "";
 
-    /// <summary>
-    /// Null: no TLS. Certificates of clients belong here, too. The connection string can say the same with files:
+    /// <summary>Gets or sets the TLS options, including client certificates, or <see langword="null"/> to connect without TLS.</summary>
+    /// <remarks>
+    /// The connection string can also configure TLS:
     /// <c>;tls=true;tlsAuthority=FILE;tlsCertificate=FILE;tlsKey=FILE;tlsPassword=PASSWORD</c>.
-    /// </summary>
+    /// </remarks>
     public SslClientAuthenticationOptions? Tls { get; set; }
 
-    /// <summary>For the default serializer. With trimming or ahead-of-time compilation give it a TypeInfoResolver for your types.</summary>
+    /// <summary>
+    /// Gets or sets the options of the default serializer. In a trimmed or ahead-of-time compiled application, set
+    /// <see cref="JsonSerializerOptions.TypeInfoResolver"/> to a context that lists your types.
+    /// </summary>
     public JsonSerializerOptions Json { get; set; } = new(JsonSerializerDefaults.Web);
 
-    /// <summary>Makes values into bytes; null: System.Text.Json with <see cref="Json"/>.</summary>
+    /// <summary>
+    /// Gets or sets a custom serializer for values, or <see langword="null"/> to use System.Text.Json with <see cref="Json"/>.
+    /// </summary>
     public QuorateSerializer? Serializer { get; set; }
 
     /// <summary>
@@ -58,10 +77,10 @@ public sealed class QuorateClientOptions
     /// <summary>Gets or sets where the client logs. Without one, it writes errors to standard error and drops other events.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
-    /// <summary>What stands between the client and its sockets: links that tests cut.</summary>
+    /// <summary>Gets or sets a wrapper around the client's network, with which tests cut links.</summary>
     internal Func<INetwork, Action<Action>, INetwork>? Through { get; set; }
 
-    /// <summary>A member's own helper: nobody who asks who is there is told of it.</summary>
+    /// <summary>Gets or sets whether the client is left out of membership listings, as internal clients are.</summary>
     internal bool IsHidden { get; set; }
 
     internal QuorateClientOptions Copy() => (QuorateClientOptions)MemberwiseClone();

@@ -3,26 +3,38 @@ using System.Text.Json;
 namespace Quorate;
 
 /// <summary>
-/// What Quorate could not do. Misuse is ArgumentException or InvalidOperationException; OperationCanceledException only comes of the
-/// caller's own token.
+/// The exception that is thrown when a Quorate operation fails. Invalid requests throw <see cref="ArgumentException"/> or
+/// <see cref="InvalidOperationException"/> instead, and only the caller's own token causes an <see cref="OperationCanceledException"/>.
 /// </summary>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The exception that caused this one, if any.</param>
 public class QuorateException(string message, Exception? inner = null) : Exception(message, inner)
 {
-    /// <summary>The same call may work later, and repeating it can do no harm.</summary>
+    /// <summary>Gets whether the call is safe to retry and may succeed later.</summary>
     public virtual bool IsTransient => false;
 }
 
-/// <summary>A setting, an address or a data directory cannot be used; nothing was touched. One clear line.</summary>
+/// <summary>The exception that is thrown when a setting, an address or a data directory cannot be used. Nothing was changed.</summary>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateConfigurationException(string message, Exception? inner = null) : QuorateException(message, inner);
 
 /// <summary>
-/// The members refused it: this client's user lacks a right, or is none. Nothing happened. The message says which right for which name.
+/// The exception that is thrown when authentication fails or the user lacks a permission, which the message names. The call had no effect.
 /// </summary>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateNotAllowedException(string message, Exception? inner = null) : QuorateException(message, inner);
 
-/// <summary>Nobody who could answer was reached; nothing happened.</summary>
+/// <summary>
+/// The exception that is thrown when no member answers in time, or the cluster temporarily cannot accept the call. The call had no effect
+/// and can be retried.
+/// </summary>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateUnavailableException(string message, Exception? inner = null) : QuorateException(message, inner)
 {
+    /// <inheritdoc/>
     public override bool IsTransient => true;
 
     /// <summary>Gets whether no member has answered. Otherwise the members have refused the call for now.</summary>
@@ -30,17 +42,23 @@ public sealed class QuorateUnavailableException(string message, Exception? inner
 }
 
 /// <summary>
-/// The session ended, or the client gave up, before the answer to a write came: it happened once or not at all. Look before you repeat it.
+/// The exception that is thrown when a write was sent, but the session ended or the call timed out before the answer arrived. The write
+/// took effect once or not at all, so check the data before you retry it.
 /// </summary>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateOutcomeUnknownException(string message, Exception? inner = null) : QuorateException(message, inner)
 {
     /// <summary>
-    /// Of a transaction that the members can still be asked about (<see cref="QuorateClient.GetOutcomeAsync"/>); else null.
+    /// Gets the id to pass to <see cref="QuorateClient.GetOutcomeAsync"/>, or <see langword="null"/> if the call was not a transaction that
+    /// has an id.
     /// </summary>
     public string? TransactionId { get; init; }
 }
 
-/// <summary>What this call relied on is no longer held.</summary>
+/// <summary>The exception that is thrown when a call relies on a lock, leadership, work item or fence that is no longer held.</summary>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateLostException(string message, Exception? inner = null) : QuorateException(message, inner);
 
 /// <summary>

@@ -51,7 +51,7 @@ internal static class Telemetry
         return new Telling(operation, client, activity, Stopwatch.GetTimestamp());
     }
 
-    /// <summary>One operation of a caller.</summary>
+    /// <summary>Measures one operation, and records its span and duration when it is disposed.</summary>
     internal sealed class Telling(string operation, PartitionClient client, Activity? activity, long began) : IDisposable
     {
         private string? _error;

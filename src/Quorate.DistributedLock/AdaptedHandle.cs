@@ -2,6 +2,7 @@ using Medallion.Threading;
 
 namespace Quorate.DistributedLock;
 
+/// <summary>Adapts a grant to DistributedLock's handle interface.</summary>
 internal sealed class AdaptedHandle(Grant grant) : IDistributedSynchronizationHandle
 {
     private volatile bool _isDisposed;

@@ -2,6 +2,7 @@ using Medallion.Threading;
 
 namespace Quorate.DistributedLock;
 
+/// <summary>Adapts a <see cref="QuorateLock"/> to <see cref="IDistributedLock"/>.</summary>
 internal sealed class AdaptedLock(QuorateLock inner) : IDistributedLock
 {
     private readonly Entrance _entrance = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
@@ -23,6 +24,7 @@ internal sealed class AdaptedLock(QuorateLock inner) : IDistributedLock
         TimeSpan? timeout = null, CancellationToken cancellationToken = default) => _entrance.EnterAsync(timeout, cancellationToken);
 }
 
+/// <summary>Adapts a <see cref="QuorateSemaphore"/> to <see cref="IDistributedSemaphore"/>.</summary>
 internal sealed class AdaptedSemaphore(QuorateSemaphore inner, int maxCount) : IDistributedSemaphore
 {
     private readonly Entrance _entrance = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time

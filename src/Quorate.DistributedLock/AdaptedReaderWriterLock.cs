@@ -2,6 +2,7 @@ using Medallion.Threading;
 
 namespace Quorate.DistributedLock;
 
+/// <summary>Adapts a <see cref="QuorateReaderWriterLock"/> to <see cref="IDistributedReaderWriterLock"/>.</summary>
 internal sealed class AdaptedReaderWriterLock(QuorateReaderWriterLock inner) : IDistributedReaderWriterLock
 {
     private readonly Entrance _readers = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time

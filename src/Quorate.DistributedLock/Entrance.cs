@@ -29,7 +29,7 @@ internal sealed class Entrance(string name, Func<TimeSpan?, CancellationToken, T
     /// <returns>The timeout, or <see langword="null"/> if it is infinite.</returns>
     private static TimeSpan? Checked(TimeSpan? timeout) => timeout == Timeout.InfiniteTimeSpan ? null
         : timeout < TimeSpan.Zero || timeout?.TotalMilliseconds > int.MaxValue
-            ? throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "A timeout is infinite, or 0 to Int32.MaxValue milliseconds.")
+            ? throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be infinite, or 0 to Int32.MaxValue ms.")
             : timeout;
 
     private async Task<IDistributedSynchronizationHandle?> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken)
@@ -59,5 +59,5 @@ internal sealed class Entrance(string name, Func<TimeSpan?, CancellationToken, T
         await acquiring.ConfigureAwait(false) ?? throw Late(timeout);
 
     private TimeoutException Late(TimeSpan? timeout) =>
-        new($"Could not acquire \"{name}\" within {timeout}: others held it, or no member of the cluster served.");
+        new($"Could not acquire \"{name}\" within {timeout}: it was held by another caller, or the cluster was unavailable.");
 }

@@ -3,10 +3,16 @@ using Quorate.DistributedLock;
 
 namespace Quorate;
 
-/// <summary>What Quorate knows of a handle beside DistributedLock's own members.</summary>
+/// <summary>Provides extension methods for the handles of <see cref="QuorateDistributedSynchronizationProvider"/>.</summary>
 public static class QuorateDistributedHandles
 {
-    /// <summary>The token to send along with writes. Only what a single holder can have has one: a lock, or a write lock.</summary>
+    /// <summary>
+    /// Gets the fence of a lock or write lock. Send its token with your writes, so that a data store can reject an earlier holder.
+    /// </summary>
+    /// <param name="handle">The handle.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The handle is that of a read lock or semaphore, or was not created by this provider.
+    /// </exception>
     public static Fence GetFence(this IDistributedSynchronizationHandle handle)
     {
         ArgumentNullException.ThrowIfNull(handle);
@@ -14,9 +20,9 @@ public static class QuorateDistributedHandles
         {
             AdaptedHandle { Grant: ExclusiveGrant grant } => grant.Fence,
             AdaptedHandle => throw new InvalidOperationException(
-                "A read lock or a semaphore has no fence: of its rightful holders it would refuse all but the last. Take the write lock."),
+                "A read lock or a semaphore has no fence, because it has several holders at once. Use a lock or a write lock."),
             _ => throw new InvalidOperationException(
-                $"A {handle.GetType().Name} has no fence: take each lock by itself, from " +
+                $"A {handle.GetType().Name} has no fence. Acquire each lock separately from " +
                 $"a {nameof(QuorateDistributedSynchronizationProvider)}."),
         };
     }

@@ -7,19 +7,31 @@ using Quorate.DistributedLock;
 namespace Quorate;
 
 /// <summary>
-/// What DistributedLock's users register in the place of another provider. A lock made here and <see cref="QuorateGroup.GetLock"/> of the
-/// same name are one.
+/// Implements the provider interfaces of the DistributedLock library with Quorate. A lock from this provider is the same lock that
+/// <see cref="QuorateGroup.GetLock"/> returns for its name.
 /// </summary>
+/// <param name="client">The client that holds the locks.</param>
 public sealed class QuorateDistributedSynchronizationProvider(QuorateClient client)
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
     private readonly QuorateClient _client = client ?? throw new ArgumentNullException(nameof(client));
 
+    /// <summary>Gets a distributed lock. This method does not contact the cluster.</summary>
+    /// <param name="name">
+    /// The name of the lock. An empty or overlong name, or one with a null character, is replaced by a prefix and a hash.
+    /// </param>
     public IDistributedLock CreateLock(string name) => new AdaptedLock(_client.GetLock(Shorten(name)));
 
+    /// <summary>Gets a distributed reader-writer lock. This method does not contact the cluster.</summary>
+    /// <param name="name">
+    /// The name of the lock. An empty or overlong name, or one with a null character, is replaced by a prefix and a hash.
+    /// </param>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>
         new AdaptedReaderWriterLock(_client.GetReaderWriterLock(Shorten(name)));
 
+    /// <summary>Gets a distributed semaphore. This method does not contact the cluster.</summary>
+    /// <param name="name">The name of the semaphore. It is shortened like the name of a lock.</param>
+    /// <param name="maxCount">The maximum number of holders. The value of the most recent acquire request applies to all clients.</param>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
         new AdaptedSemaphore(_client.GetSemaphore(Shorten(name), maxCount), maxCount);
 

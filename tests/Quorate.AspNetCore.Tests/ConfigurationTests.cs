@@ -90,7 +90,7 @@ public class ConfigurationTests : IAsyncLifetime
 
         var configuration = _instances.Begin().Configuration;
         missing = Assert.Throws<QuorateConfigurationException>(() => configuration.AddQuorate("typo"));
-        Assert.Contains("the map \"typo\" has no entries", missing.Message, StringComparison.Ordinal);
+        Assert.Contains("The settings map \"typo\" is empty", missing.Message, StringComparison.Ordinal);
 
         configuration.AddQuorate("later", optional: true);
         var reloaded = NextReload(configuration);
@@ -107,8 +107,8 @@ public class ConfigurationTests : IAsyncLifetime
         using var configuration = new ConfigurationManager();
         configuration["ConnectionStrings:quorate"] = _instances.ConnectionString + ";sessionTimeout=00:00:00.5";
         var missing = Assert.Throws<QuorateUnavailableException>(() => configuration.AddQuorate());
-        Assert.Contains("the settings in the map \"settings\" cannot be read", missing.Message, StringComparison.Ordinal);
-        Assert.Matches("no member answered for 0.5 s.*; tried 127.0.0.1:", missing.Message);
+        Assert.Contains("Cannot load the required settings from the map \"settings\"", missing.Message, StringComparison.Ordinal);
+        Assert.Matches("No member answered for 0.5 s.*; tried 127.0.0.1:", missing.Message);
         configuration.AddQuorate(optional: true);
         Assert.Null(configuration["Rate"]);
     }

@@ -59,7 +59,7 @@ public sealed class ProviderTests : IAsyncLifetime
             await using var two = await locks.AcquireReadLockAsync("a");
             Assert.Null(await locks.TryAcquireWriteLockAsync("a"));
             var refused = Assert.Throws<InvalidOperationException>(() => two.GetFence());
-            Assert.Contains("Take the write lock", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("Use a lock or a write lock", refused.Message, StringComparison.Ordinal);
         }
         await using var writer = await locks.AcquireWriteLockAsync("a");
         Assert.True(writer.GetFence().Token > 0);

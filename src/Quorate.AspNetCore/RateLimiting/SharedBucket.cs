@@ -46,7 +46,7 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
             long taken = choose(tokens);
             if (taken == 0 ? isFresh : await TryWriteAsync(entry, tokens - taken, filled).ConfigureAwait(false)) return taken;
             if (isFresh && ClientClock.Micros() > until)
-                throw new QuorateUnavailableException($"Cannot take tokens of \"{name}\": other instances always came first.");
+                throw new QuorateUnavailableException($"Cannot take tokens from \"{name}\" in time because of contention. Try again.");
             Remember(entry = await map.GetAsync(name).ConfigureAwait(false));
         }
     }

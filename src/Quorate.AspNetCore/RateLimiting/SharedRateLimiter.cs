@@ -124,7 +124,7 @@ internal sealed class SharedRateLimiter : RateLimiter
             when (failed is QuorateUnavailableException or QuorateOutcomeUnknownException or QuorateClusterReplacedException)
         {
             if (outage != RateLimiterOutage.Throw) return new SharedLease(null, isAcquired: outage == RateLimiterOutage.Allow);
-            throw failed as QuorateUnavailableException ?? new("The rate limiter got no answer, and granted nothing.", failed);
+            throw failed as QuorateUnavailableException ?? new("The cluster did not answer, so no permits were granted.", failed);
         }
         finally
         {

@@ -48,7 +48,7 @@ internal sealed class LossNotifier(INotes notes)
             }
             catch (AggregateException thrown)
             {
-                notes.Note(NoteKind.ClientLost, 2, "a callback of Lost threw: " + thrown.InnerException);
+                notes.Note(NoteKind.ClientLost, 2, "a callback of a grant's Lost token threw an exception: " + thrown.InnerException);
             }
             next.Then?.Invoke();
         }

@@ -1,8 +1,8 @@
 namespace Quorate.Client;
 
 /// <summary>
-/// Lets the caller of a synchronous member wait for an answer itself. Whatever awaits an answer goes on in the thread pool, unless a
-/// context was there to take it: this one runs it on the client's own thread, and all that it runs wakes the caller (primitives.md §8).
+/// Lets a synchronous caller block for an answer without the thread pool. A continuation normally runs in the pool; this synchronization
+/// context runs it on the client's thread instead, where it only wakes the caller (primitives.md §8).
 /// </summary>
 internal sealed class AnswerGate : SynchronizationContext
 {
@@ -14,7 +14,7 @@ internal sealed class AnswerGate : SynchronizationContext
 
     private AnswerGate() => _open = Open;
 
-    /// <summary>The answer is there when this returns, and whoever awaits it then does not wait.</summary>
+    /// <summary>Blocks until the answer is complete, so that a later await does not suspend.</summary>
     public static void Wait(in ValueTask<bool> answer)
     {
         if (answer.IsCompleted) return;

@@ -1,14 +1,14 @@
 namespace Quorate.Client;
 
-/// <summary>
-/// Lets the callers go on whose answers came, in the thread pool. For the client's thread only.
-/// One worker does it for all of a turn, one after the other, and then rings once for all that they have asked next: a worker and a ring
-/// for each would cost more than the rest of a call. A caller may take long, or block until another one of the same turn is through. So the
-/// client's thread looks after a moment, and gives the others to workers of their own.
-/// </summary>
+/// <summary>Resumes the callers of answered calls in the thread pool. Used only on the client's thread.</summary>
+/// <remarks>
+/// One worker resumes all callers of a turn in sequence, and then wakes the loop once for all of their next requests. A worker and a wakeup
+/// per call would cost more than the rest of the call. A caller may be slow, or block on another caller of the same turn, so after a short
+/// time the loop gives each remaining caller its own worker.
+/// </remarks>
 internal sealed class AnsweredCalls(ClientLoop loop)
 {
-    /// <summary>How long callers whose answers came together may hold one another up.</summary>
+    /// <summary>How long the callers of one turn may delay each other.</summary>
     private const long MomentMicros = 1_000;
 
     private readonly Queue<AnsweredTurn> _told = new();
@@ -45,7 +45,7 @@ internal sealed class AnsweredCalls(ClientLoop loop)
         Free(turn);
     }
 
-    /// <summary>The client's thread ends, and looks no more.</summary>
+    /// <summary>Dispatches all remaining calls when the client's thread exits.</summary>
     public void End()
     {
         if (_turn is { } turn) _told.Enqueue(turn);
@@ -59,10 +59,10 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     }
 }
 
-/// <summary>The calls that were answered in one turn.</summary>
+/// <summary>The calls that were answered in one turn, as one work item.</summary>
 internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
 {
-    /// <summary>So many callers go on before the client's thread begins with what the first of them ask.</summary>
+    /// <summary>The number of callers that are resumed before the loop is woken for their next requests.</summary>
     private const int CallersARing = 64;
 
     [ThreadStatic] private static AnsweredTurn? t_current;
@@ -73,22 +73,22 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
 
     public List<IThreadPoolWorkItem> Calls { get; } = [];
 
-    /// <summary>Monotone microseconds.</summary>
+    /// <summary>Gets or sets when the batch was dispatched, in monotonic microseconds.</summary>
     public long Begun { get; set; }
 
-    /// <summary>All callers went on.</summary>
+    /// <summary>Gets whether all callers were resumed.</summary>
     public bool IsOver => _isOver;
 
-    /// <summary>Work was left for this loop. True: the present thread rings soon, and the caller need not.</summary>
+    /// <summary>Returns true if the current thread will wake this loop soon, so that the caller need not.</summary>
     public static bool RingsFor(ClientLoop loop)
     {
         if (t_current is not { } turn || !turn.IsOf(loop)) return false;
         turn._owesRing = true;
-        Interlocked.MemoryBarrier(); // the client's thread says "late" before it looks for work: one of the two sees the other
+        Interlocked.MemoryBarrier(); // the loop sets _isLate before it looks for work, so one side sees the other
         return !turn._isLate;
     }
 
-    /// <summary>It takes long. From now on what its callers ask rings at once, and each who still waits gets a worker.</summary>
+    /// <summary>Gives each remaining caller its own worker. From now on, their requests wake the loop immediately.</summary>
     public void Hurry()
     {
         _isLate = true;

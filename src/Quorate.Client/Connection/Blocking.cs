@@ -1,13 +1,13 @@
 using System.Runtime.CompilerServices;
 
-[assembly: InternalsVisibleTo("Quorate.DistributedLock")] // which is called synchronously
+[assembly: InternalsVisibleTo("Quorate.DistributedLock")] // for its synchronous methods
 
 namespace Quorate.Client;
 
 /// <summary>
-/// For interfaces of .NET that are called synchronously. Blocking on a task that goes on in the thread pool starves a busy server: the
-/// callers occupy the threads that their answers need. What is asked in <see cref="Run"/> is waited for by the caller itself, and the
-/// client's own thread answers it (primitives.md §8).
+/// Supports .NET interfaces that are called synchronously. Blocking on a task that continues in the thread pool starves a busy server,
+/// because the callers occupy the threads that their answers need. Inside <see cref="Run"/>, the caller waits itself and the client's
+/// thread completes the call (primitives.md §8).
 /// </summary>
 internal static class Blocking
 {
@@ -31,8 +31,8 @@ internal static class Blocking
     }
 
     /// <summary>
-    /// To stand before the await of what the client's thread completes. It waits in <see cref="Run"/>, and does nothing otherwise. A wait
-    /// is woken by whoever completes the task, also when all that awaits it has to go through the pool.
+    /// Blocks inside <see cref="Run"/>, and otherwise does nothing. Call it before awaiting a task that the client's thread completes. The
+    /// completing thread wakes the waiter directly, even if the task's continuations run in the pool.
     /// </summary>
     public static void Wait(Task answer)
     {

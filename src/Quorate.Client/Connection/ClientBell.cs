@@ -4,10 +4,13 @@ using System.Net.Sockets;
 namespace Quorate.Client;
 
 /// <summary>
-/// Wakes the client's thread, which sleeps in Select: a datagram socket that sends to itself. A ring costs a system call only when the
-/// thread may be asleep. The race that it avoids: 1 the thread finds its queue empty; 2 another one queues work and rings; 3 the thread
-/// falls asleep. Hence each side raises its own flag before it reads the other's, with a full fence between: one of the two sees the other.
+/// Wakes the client's thread from Select with a datagram socket that sends to itself. A signal costs a system call only if the thread may
+/// be asleep.
 /// </summary>
+/// <remarks>
+/// It avoids this race: (1) the thread finds its queue empty; (2) another thread queues work and signals; (3) the thread goes to sleep.
+/// Each side sets its own flag before it reads the other's, with a full fence in between, so at least one sees the other.
+/// </remarks>
 internal sealed class ClientBell : IDisposable
 {
     private static readonly byte[] s_stroke = [1];
@@ -24,7 +27,7 @@ internal sealed class ClientBell : IDisposable
 
     public Socket Socket { get; }
 
-    /// <summary>From any thread, after the work was queued.</summary>
+    /// <summary>Wakes the thread. Any thread may call it after queuing work.</summary>
     public void Ring()
     {
         if (Interlocked.Exchange(ref _rung, 1) != 0 || Volatile.Read(ref _asleep) != 1) return;
@@ -34,23 +37,23 @@ internal sealed class ClientBell : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            return; // the client was closed meanwhile: nobody is left to be woken
+            return; // the client was closed concurrently
         }
     }
 
-    /// <summary>The thread is about to wait; false when it must not, because it was rung.</summary>
+    /// <summary>Announces that the thread is about to wait. Returns false if it was already signaled and must not wait.</summary>
     public bool MaySleep()
     {
         Interlocked.Exchange(ref _asleep, 1);
         return Volatile.Read(ref _rung) == 0;
     }
 
-    /// <summary>The thread is awake, and looks at its queue after this.</summary>
+    /// <summary>Resets the signal. The thread must check its queue afterward.</summary>
     public void Awake(bool wasStruck)
     {
         Volatile.Write(ref _asleep, 0);
         Interlocked.Exchange(ref _rung, 0);
-        // One stroke at a time: of a second one, which can only be there when two rings met this, the next wait wakes at once.
+        // Read one datagram only. If two signals raced with this, the second datagram ends the next wait immediately.
         if (wasStruck) Socket.Receive(_drop, 0, _drop.Length, SocketFlags.None, out _);
     }
 

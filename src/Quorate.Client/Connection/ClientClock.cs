@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Quorate.Client;
 
 /// <summary>
-/// Monotone microseconds that go on while the machine sleeps. The framework's own counter stands still then, except on Windows: a lock
-/// would seem to be held for as long as the lid was closed.
+/// A monotonic clock that keeps running while the machine sleeps. The framework's clock pauses then, except on Windows, so a lock would
+/// appear to be held throughout the sleep.
 /// </summary>
 internal static unsafe partial class ClientClock
 {

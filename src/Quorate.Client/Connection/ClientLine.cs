@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>The line behind a lock, a read-write lock, a semaphore or an election: entering it, and who holds.</summary>
+/// <summary>Joins the wait queue of a lock, reader-writer lock, semaphore or election, and queries its holders.</summary>
 internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, string name, string operations)
 {
     private static readonly Func<HeldPlace, Grant> s_exclusive = static place => new HeldGrant(place);
@@ -15,13 +15,13 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
 
     private string Subject => $"the {kind} \"{name}\"";
 
-    /// <summary>So many permits there are. 1 but for a semaphore.</summary>
+    /// <summary>Gets the number of permits, which is 1 except for a semaphore.</summary>
     public int Capacity { get; init; } = 1;
 
-    /// <summary>What others see of whoever enters; null: the client's name.</summary>
+    /// <summary>Gets the name that other clients see for the waiter, or null for the client's name.</summary>
     public string? Who { get; init; }
 
-    /// <summary>Waits until it is granted. Whoever can cancel waits for members, too, however long they are away.</summary>
+    /// <summary>Waits for the grant. A call with a cancellation token waits through outages of any length.</summary>
     public async Task<TGrant> EnterAsync<TGrant>(CancellationToken cancellationToken, bool isShared = false, bool isPatient = false)
         where TGrant : Grant
     {
@@ -30,12 +30,12 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
         return (TGrant)grant!;
     }
 
-    /// <summary>Null: somebody else still has it.</summary>
+    /// <summary>Waits for the grant until the timeout. Returns null if other callers still hold it.</summary>
     public async Task<TGrant?> TryEnterAsync<TGrant>(TimeSpan timeout, CancellationToken cancellationToken, bool isShared = false)
         where TGrant : Grant
     {
         if (timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan)
-            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "a time to wait is not negative");
+            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be non-negative or infinite.");
         long until = timeout == TimeSpan.Zero ? 0 : timeout == Timeout.InfiniteTimeSpan || timeout.TotalDays > 10_000 ? Instant.Never
             : ClientClock.Micros() + (long)timeout.TotalMicroseconds;
         var limit = until == Instant.Never ? null : timeout + client.OperationTimeout;
@@ -43,14 +43,14 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
             () => throw client.TimedOut(Subject, limit!.Value), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>What a writer holds becomes a reader's.</summary>
+    /// <summary>Downgrades a write lock to a read lock.</summary>
     public async Task<Grant> ShareAsync(ExclusiveGrant writer, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(writer);
         cancellationToken.ThrowIfCancellationRequested();
         if (writer.Fence.Place is not { } held || held.Kind != kind || held.Text != name)
-            throw new ArgumentException($"this is no write lock of \"{name}\" that this process holds", nameof(writer));
-        if (!held.TryHandOver(client)) throw new QuorateLostException($"the write lock \"{name}\" is not held any more");
+            throw new ArgumentException($"The grant is not a write lock of \"{name}\" that this process holds.", nameof(writer));
+        if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
         var place = new SharedPlace(client, held) { Hand = s_shared, IsShared = true, IsOnce = true, IsPatient = true };
         return (await place.EnterAsync(_share, cancellationToken).ConfigureAwait(false))!;
     }

@@ -5,10 +5,9 @@ using System.Net.Sockets;
 namespace Quorate.Client;
 
 /// <summary>
-/// A thread that turns clients. As a rule a process has one client, and so one thread. Where there are many, one turn does for all what
-/// would cost a wake-up for each.
+/// An event loop thread that drives client connections. Connections share a loop, so that one wakeup serves many of them.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes the bell when it ends.")]
+[SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes the wakeup when it ends.")]
 internal sealed class ClientLoop
 {
     private const int MostClients = 32;
@@ -26,7 +25,7 @@ internal sealed class ClientLoop
 
     private ClientLoop() => _answered = new AnsweredCalls(this);
 
-    /// <summary>A loop that runs until the client that it is asked for has joined it and is over.</summary>
+    /// <summary>Reserves a slot in a loop. The loop runs until the client that takes the slot has joined and ended.</summary>
     public static ClientLoop Find()
     {
         lock (s_gate)
@@ -49,7 +48,7 @@ internal sealed class ClientLoop
         _bell.Ring();
     }
 
-    /// <summary>From any thread, after work was left for a client of this loop.</summary>
+    /// <summary>Wakes the loop. Any thread may call it after posting work for one of the loop's clients.</summary>
     public void Call()
     {
         if (!AnsweredTurn.RingsFor(this)) Ring();
@@ -57,7 +56,7 @@ internal sealed class ClientLoop
 
     public void Ring() => _bell.Ring();
 
-    /// <summary>For this loop's thread only: its caller goes on in the thread pool, as soon as what arrived is read.</summary>
+    /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the loop's thread.</summary>
     public void Answered(IThreadPoolWorkItem call) => _answered.Add(call);
 
     private void Run()
@@ -86,14 +85,14 @@ internal sealed class ClientLoop
         lock (s_gate) _places -= over;
     }
 
-    /// <summary>Sleeps until something arrives, the bell rings, or a client has something to do.</summary>
+    /// <summary>Sleeps until input arrives, the wakeup is signaled, or a client's timer is due.</summary>
     private void Wait()
     {
         _sockets.Begin(_bell.Socket);
         long wake = _answered.NextWake;
         foreach (var client in _clients) wake = Math.Min(wake, client.WaitWith(_sockets));
         long wait = Math.Clamp(wake - ClientClock.Micros(), 0, LongestWaitMicros);
-        if (wait > 0) wait += 999; // systems count whole milliseconds, and the last part of one would be spent turning round and round
+        if (wait > 0) wait += 999; // round up to whole milliseconds, or the loop would spin for the remainder
         _bell.Awake(_sockets.Wait(_bell.MaySleep() ? (int)wait : 0));
     }
 }
@@ -114,7 +113,7 @@ internal interface ILoopClient
     void Act(Instant now);
 }
 
-/// <summary>Sockets that one thread waits for. Whoever added some asks for them in the same order.</summary>
+/// <summary>The sockets that one thread waits for. Callers must query their sockets in the order in which they added them.</summary>
 internal sealed class PolledSockets
 {
     private readonly List<Socket> _reads = [], _writes = [], _errors = [];
@@ -135,7 +134,7 @@ internal sealed class PolledSockets
         if (isConnecting) _errors.Add(socket);
     }
 
-    /// <summary>True: the bell was struck.</summary>
+    /// <summary>Waits for the sockets. Returns true if the wakeup was signaled.</summary>
     public bool Wait(int micros)
     {
         var bell = _reads[0];
@@ -146,7 +145,7 @@ internal sealed class PolledSockets
 
     public bool CanRead(Socket socket) => IsNext(_reads, ref _read, socket);
 
-    /// <summary>Or its connecting came to an end.</summary>
+    /// <summary>Determines whether the socket is writable or its connection attempt has ended.</summary>
     public bool CanWrite(Socket socket) => IsNext(_writes, ref _write, socket) | IsNext(_errors, ref _error, socket);
 
     private static bool IsNext(List<Socket> ready, ref int at, Socket socket)

@@ -6,8 +6,8 @@ using System.Net.Sockets;
 namespace Quorate.Client;
 
 /// <summary>
-/// The one connection of a client, over the framework's sockets, none of whose calls blocks. Used on the client's thread only; a host's
-/// name is looked up on a thread of its own, for that can take seconds.
+/// Manages a client's single connection over non-blocking sockets. Used only on the client's thread. Host names are resolved on a separate
+/// thread, because that can take seconds.
 /// </summary>
 internal sealed class ClientNetwork(Action<Action> post, SslClientAuthenticationOptions? tls = null) : INetwork, IDisposable
 {
@@ -24,7 +24,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         int colon = address.LastIndexOf(':');
         string host = address[..Math.Max(0, colon)].Trim('[', ']');
         if (!ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
-            connection.Dial([], port, "it is no HOST:PORT"); // what a member told
+            connection.Dial([], port, "the address is not in the form HOST:PORT"); // an address that a member reported
         else if (IPAddress.TryParse(host, out var ip)) connection.Dial([ip], port);
         else new Thread(() => Resolve(connection, host, port)) { IsBackground = true, Name = "quorate-client-dns" }.Start();
         return connection;
@@ -33,7 +33,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
         throw new NotSupportedException("a client does not listen");
 
-    /// <summary>Its thread is about to wait. False: it must not, since a connection ended.</summary>
+    /// <summary>Adds the socket before the loop waits. Returns false if the loop must not wait, because the connection has ended.</summary>
     public bool WaitWith(PolledSockets sockets)
     {
         if (_connection is not { } connection) return true;
@@ -41,7 +41,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         return !connection.HasEnded;
     }
 
-    /// <summary>After the wait: whether <see cref="Read"/> has something to tell.</summary>
+    /// <summary>Determines, after the wait, whether <see cref="Read"/> has anything to report.</summary>
     public bool IsReady(PolledSockets sockets)
     {
         _canRead = _canWrite = false;
@@ -50,7 +50,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         return _canRead || _canWrite || connection.HasEnded;
     }
 
-    /// <summary>Tells the owner what happened and what arrived.</summary>
+    /// <summary>Reports connection events and received bytes to the owner.</summary>
     public void Read()
     {
         if (_connection is not { } connection) return;
@@ -74,13 +74,13 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         }
         catch (Exception unknown) when (unknown is SocketException or ArgumentException)
         {
-            failure = $"the name cannot be looked up: {unknown.Message}";
+            failure = $"the host name cannot be resolved: {unknown.Message}";
         }
         post(() => connection.Dial(found, port, failure));
     }
 }
 
-/// <summary>A connection to a member, or the attempt to make one.</summary>
+/// <summary>A connection to a member, or an attempt to connect.</summary>
 internal sealed class ClientConnection : Connection
 {
     private readonly ByteWriter _unread = new();
@@ -89,7 +89,9 @@ internal sealed class ClientConnection : Connection
     private int _candidate;
     private string? _closed;
 
-    /// <summary>A name that stands for several members, as a headless service has it, begins with another one at each attempt.</summary>
+    /// <summary>
+    /// Creates a connection. If a name has several addresses, as a headless service does, each attempt starts with the next one.
+    /// </summary>
     public ClientConnection(string address, IConnectionOwner owner, uint turn) => (RemoteAddress, Owner, _turn) = (address, owner, turn);
 
     public Socket? Socket { get; private set; }
@@ -100,7 +102,7 @@ internal sealed class ClientConnection : Connection
     public bool IsOver { get; private set; }
     public bool HasUnsent => Output.Length > 0 || Line is { HasUnsent: true };
 
-    /// <summary>It broke, and its owner does not know yet.</summary>
+    /// <summary>Gets whether the connection has failed and its owner was not notified yet.</summary>
     public bool HasEnded => !IsOver && Socket is null && !IsConnecting && _closed is not null;
 
     public override bool Reading { get; set; } = true;
@@ -125,7 +127,7 @@ internal sealed class ClientConnection : Connection
     public void Dial(IPAddress[] found, int port, string failure = "")
     {
         if (IsOver) return;
-        _closed = failure.Length > 0 ? failure : found.Length == 0 ? "the name has no address" : null;
+        _closed = failure.Length > 0 ? failure : found.Length == 0 ? "the host name has no address" : null;
         _candidates = new IPEndPoint[found.Length];
         for (int i = 0; i < found.Length; i++) _candidates[i] = new IPEndPoint(found[(i + _turn) % found.Length], port);
         _candidate = -1;
@@ -140,7 +142,7 @@ internal sealed class ClientConnection : Connection
             if (Line is not null)
             {
                 Line.Greet(Socket, RemoteAddress, Greeted);
-                Socket = null; // its own now; this stays connecting
+                Socket = null; // the handshake owns the socket, and IsConnecting stays true
                 return;
             }
             IsConnecting = false;
@@ -205,7 +207,7 @@ internal sealed class ClientConnection : Connection
         }
     }
 
-    /// <summary>In the read half of a turn, never out of an own send.</summary>
+    /// <summary>Notifies the owner of a failure. Called in the read half of a turn, never from within the owner's own send.</summary>
     public void TellClosed()
     {
         if (!HasEnded) return;

@@ -6,13 +6,13 @@ using Quorate.Client.Core;
 namespace Quorate.Client;
 
 /// <summary>
-/// What a client does on its thread, the loop's: only there the core is turned and the socket used. Callers leave work for it and never
-/// wait for it. Nothing that counts needs the thread pool: pings, grants and losses go on while every thread of it is blocked.
+/// Runs the <see cref="ClientCore"/> of one partition on a client loop. Only the loop's thread polls the core and uses the socket; callers
+/// post work and never block on it. Pings, grants and losses do not need the thread pool, so they continue while it is exhausted.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes what it uses when it ends.")]
 internal sealed class ClientThread : ILoopClient
 {
-    /// <summary>How long giving back waits to hear that others can have it.</summary>
+    /// <summary>How long a release waits for the cluster's confirmation.</summary>
     private const long LeaveMicros = 1_000_000;
 
     private readonly ConcurrentQueue<Action<ClientThread>> _posted = new();
@@ -32,7 +32,7 @@ internal sealed class ClientThread : ILoopClient
     private volatile bool _isOver;
     private bool _isTurning;
 
-    /// <summary><paramref name="through"/>: what stands between the core and the sockets, if anything does.</summary>
+    /// <summary>Creates the session and joins a loop. <paramref name="through"/> optionally wraps the network.</summary>
     public ClientThread(ClientSettings settings, INotes log, SslClientAuthenticationOptions? tls = null,
         Func<INetwork, Action<Action>, INetwork>? through = null)
     {
@@ -44,13 +44,13 @@ internal sealed class ClientThread : ILoopClient
         _loop.Join(this);
     }
 
-    /// <summary>For the client's thread only.</summary>
+    /// <summary>Gets the core. Used only on the client's thread.</summary>
     public ClientCore Core { get; }
 
-    /// <summary>Its number; 0: the root.</summary>
+    /// <summary>Gets the partition's number, which is 0 for the root.</summary>
     public int Partition { get; }
 
-    /// <summary>The lease of what is granted in this turn. For the client's thread only.</summary>
+    /// <summary>Gets the lease that covers the grants of this turn. Used only on the client's thread.</summary>
     public Lease Lease
     {
         get
@@ -63,13 +63,13 @@ internal sealed class ClientThread : ILoopClient
     /// <summary>Gets the microseconds for which no member has served this connection, or 0 while one does. Any thread may ask.</summary>
     public long UnservedMicros => Volatile.Read(ref _unservedSince) is not Instant.Never and var since ? ClientClock.Micros() - since : 0;
 
-    /// <summary>It ended: the client was disposed, or failed.</summary>
+    /// <summary>Gets a task that completes when the client was disposed or has failed.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>What ended the thread though nobody asked for it: a fault of ours.</summary>
+    /// <summary>Gets the internal error that stopped the session, if any.</summary>
     public Exception? Failure => _failure;
 
-    /// <summary>From any thread: runs in the next turn. False: there is none any more.</summary>
+    /// <summary>Posts work for the next turn from any thread. Returns false if the session has ended.</summary>
     public bool TryPost(Action<ClientThread> work)
     {
         if (_isOver) return false;
@@ -99,10 +99,10 @@ internal sealed class ClientThread : ILoopClient
         }
     }
 
-    /// <summary>For the client's thread only: its caller goes on in the thread pool, as soon as what arrived is read.</summary>
+    /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the client's thread.</summary>
     public void Answered(IThreadPoolWorkItem call) => _loop.Answered(call);
 
-    /// <summary>Completes when the place is others', or no member can be asked.</summary>
+    /// <summary>Leaves a wait queue, and completes <paramref name="left"/> when the cluster confirms or is unreachable.</summary>
     public void LeaveAndTell(Place place, TaskCompletionSource left)
     {
         Core.Leave(place);
@@ -110,7 +110,7 @@ internal sealed class ClientThread : ILoopClient
         else _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, left));
     }
 
-    /// <summary>Completes when the row is gone, or no member can be asked.</summary>
+    /// <summary>Removes a registered row, and completes <paramref name="gone"/> when the cluster confirms or is unreachable.</summary>
     public void UnregisterAndTell(Registration registration, TaskCompletionSource gone)
     {
         Core.Unregister(registration);
@@ -152,7 +152,7 @@ internal sealed class ClientThread : ILoopClient
         if (!_isTurning) BeginTurn(now);
         RunPosted();
         Core.Pump(now);
-        if (!Renew()) Core.Lose("its time-out passed");
+        if (!Renew()) Core.Lose("the session timeout elapsed");
         _network.Flush();
         Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
         TellLeft(now.Micros);
@@ -167,9 +167,9 @@ internal sealed class ClientThread : ILoopClient
         }
         catch (Exception broken)
         {
-            // The only place where an exception of this client ends. Everything held counts as lost, and callers are told why.
+            // All internal exceptions end here. Every grant counts as lost, and callers receive the reason.
             _failure = broken;
-            _log.Note(NoteKind.ClientLost, 3, "the client stopped, which is a fault: please report it. " + broken);
+            _log.Note(NoteKind.ClientLost, 3, "the client stopped because of an internal error; please report it: " + broken);
             TellAll();
         }
     }
@@ -188,7 +188,7 @@ internal sealed class ClientThread : ILoopClient
         _ended.TrySetResult();
     }
 
-    /// <summary>After a fault: whoever holds or waits is told, as far as the core still can.</summary>
+    /// <summary>Notifies all holders and waiters after an internal error, as far as the core still can.</summary>
     private void TellAll()
     {
         try
@@ -197,11 +197,11 @@ internal sealed class ClientThread : ILoopClient
         }
         catch (Exception again)
         {
-            _log.Note(NoteKind.ClientLost, 3, "not every caller could be told: " + again.Message);
+            _log.Note(NoteKind.ClientLost, 3, "some callers could not be notified of the failure: " + again.Message);
         }
     }
 
-    /// <summary>Tells other threads until when the session is held. False: one of them found it over already.</summary>
+    /// <summary>Publishes the session's expiry to other threads. Returns false if one of them has already found it expired.</summary>
     private bool Renew()
     {
         long until = Core.LostAt;

@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// What primitives speak through: the client of the partition where their names live. For the client's own group that is the root's, known
-/// from the beginning. For other groups the root says which one it is when the first call needs it, and again after the group was deleted.
+/// Routes the calls of primitives to the partition that holds their names. The default group is always in the root. For other groups, the
+/// first call asks the root, and so does the first call after the group was deleted.
 /// </summary>
 internal sealed class PartitionClient
 {
@@ -23,10 +23,10 @@ internal sealed class PartitionClient
     /// <summary>Whether the group's storage is memory or mapped, so that a partition can be lost and begin again.</summary>
     private volatile bool _mayBeLost;
 
-    /// <summary>Calls that go by way of the root. Later ones follow them, or they would overtake.</summary>
+    /// <summary>The number of calls being routed through the root. Later calls take the same path, so that they cannot overtake.</summary>
     private int _onTheWay;
 
-    /// <summary>Of the root.</summary>
+    /// <summary>Creates the client of the root partition.</summary>
     public PartitionClient(ConnectedClient client, ConnectedGroup group)
         : this(client, group, slot: 0) => _thread = client.Thread;
 
@@ -41,7 +41,7 @@ internal sealed class PartitionClient
     /// <summary>Gets the group's name as the cluster spells it, or as the caller spelled it before the first call.</summary>
     public string GroupName => _listedName ?? Group.Name;
 
-    /// <summary>Null before a call was there.</summary>
+    /// <summary>Gets the partition's session, or null before the first call.</summary>
     public ClientThread? At => _thread;
 
     public bool IsRoot => Group.Route is null;
@@ -69,8 +69,8 @@ internal sealed class PartitionClient
     public ReadConsistency Reads => _client.Reads;
 
     /// <summary>
-    /// From any thread: the work runs in the next turn of the partition's own thread, as soon as that is known. When it never is, the call
-    /// hears it by <see cref="Call.OnUnavailable"/>. False: the client is over.
+    /// Posts work from any thread. It runs in the partition's next turn once the route is known. If routing fails, the call receives
+    /// <see cref="Call.OnUnavailable"/>. Returns false if the client has ended.
     /// </summary>
     public bool TryPost(Call call, Action<ClientThread> work)
     {
@@ -104,9 +104,7 @@ internal sealed class PartitionClient
         return true;
     }
 
-    /// <summary>
-    /// From any thread, after a call was posted: its caller waits no more. Work that never began needs no end.
-    /// </summary>
+    /// <summary>Posts the cleanup of a call whose caller stopped waiting. A call that was not routed yet is only forgotten.</summary>
     public void End(Call call, Action<ClientThread> work)
     {
         if (Volatile.Read(ref _onTheWay) == 0) _thread?.TryPost(work);
@@ -133,10 +131,10 @@ internal sealed class PartitionClient
     }
 
     public void WorkFailed(string election, Exception failure) =>
-        Note(3, $"the work of the leader of \"{election}\" failed; there is a new term: {failure}");
+        Note(3, $"the leader's work for the election \"{election}\" failed; a new term begins: {failure}");
 
-    /// <summary>Whoever works until it is cancelled goes on when the members' disks have room again.</summary>
-    public void WorkWaits(string what, QuorateUnavailableException reason) => Note(2, $"{what}, and tries again: {reason.Message}");
+    /// <summary>Logs that a long-running worker must wait, for example for disk space, and will retry.</summary>
+    public void WorkWaits(string what, QuorateUnavailableException reason) => Note(2, $"{what}, and will retry: {reason.Message}");
 
     public void EntryLost(string text) => _client.Log.Note(NoteKind.ClientLost, 2, text);
 
@@ -147,19 +145,19 @@ internal sealed class PartitionClient
 
     public void Note(int level, string text) => _client.Log.Note(NoteKind.ClientWork, level, text);
 
-    /// <summary>Why nothing can be asked any more: of the client, or of the group that was.</summary>
+    /// <summary>Creates the exception for a call whose client was closed or whose group no longer exists.</summary>
     public Exception Closed()
     {
         if (Group.Route is null || _client.IsOver) return _client.Closed();
         return _thread?.Failure is { } failure ? ConnectedClient.Broken(failure)
             : _thread is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
-            : new QuorateException($"the group \"{Group.Name}\" was deleted while this call waited, or it was not on disks and all " +
-                "its members restarted: all that it held is gone");
+            : new QuorateException($"The group \"{Group.Name}\" was deleted while this call waited, or it was not stored on disk and "
+                + "all of its members restarted. Its data is lost.");
     }
 
-    /// <summary>Why a call ends without an answer.</summary>
-    /// <param name="at">Where it waited; null: it was not known yet where its name lives.</param>
-    /// <param name="reason">What the core says.</param>
+    /// <summary>Creates the exception for a call that ended without an answer.</summary>
+    /// <param name="at">The session in which the call waited, or null if it was not routed yet.</param>
+    /// <param name="reason">The reason that the core reported.</param>
     public Exception Unavailable(ClientThread? at, string reason)
     {
         if (Group.Route is not { } route) return _client.Unavailable(reason);
@@ -167,23 +165,23 @@ internal sealed class PartitionClient
         if (at is null) return Unrouted(route, reason);
         if (at.Core.Denied is { Length: > 0 } denied) return _client.NotAllowed(denied);
         return new QuorateUnavailableException(FormattableString.Invariant(
-            $"no member served the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
-            $"Last: {(reason.Length > 0 ? reason : "no answer")}. A majority of the members that hold it must run: " +
-            "\"quorate groups\" names them");
+            $"No member served the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
+            $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of its replicas must be running; "
+                + "\"quorate groups\" lists their members.");
     }
 
     private Exception Unrouted(GroupRoute route, string reason) => route.End switch
     {
         RouteEnd.Missing => new NoGroupException(
-            $"there is no group \"{Group.Name}\": \"quorate groups create {Group.Name}\" makes it, and \"quorate groups\" lists all"),
+            $"The group \"{Group.Name}\" does not exist. Create it with \"quorate groups create {Group.Name}\"."),
         RouteEnd.Leaving => new NoGroupException(
-            $"the group \"{Group.Name}\" was deleted. Its name is free when \"quorate groups\" does not show it any more"),
-        RouteEnd.Making => new QuorateUnavailableException($"the group \"{Group.Name}\" is still being made" +
-            $"{(reason.Length > 0 ? ": " + reason : "")}. \"quorate groups\" shows how far it is"),
+            $"The group \"{Group.Name}\" was deleted. Its name can be reused when \"quorate groups\" no longer lists it."),
+        RouteEnd.Making => new QuorateUnavailableException($"The group \"{Group.Name}\" is still being created" +
+            $"{(reason.Length > 0 ? ": " + reason : "")}. \"quorate groups\" shows its progress."),
         RouteEnd.Gossip => new GossipGroupException(
-            $"the group \"{Group.Name}\" is of protocol gossip, which has no partitions: use GetGossip, or \"quorate gossip\""),
+            $"The group \"{Group.Name}\" uses the gossip protocol and has no partitions. Use GetGossip or \"quorate gossip\"."),
         RouteEnd.NotAllowed => new QuorateNotAllowedException(reason),
-        RouteEnd.Refused => new QuorateException($"the members do not say where the group \"{Group.Name}\" is: {reason}"),
+        RouteEnd.Refused => new QuorateException($"Cannot look up the group \"{Group.Name}\": {reason}."),
         _ => _client.Unavailable(reason),
     };
 
@@ -210,7 +208,7 @@ internal sealed class PartitionClient
     private bool IsBeginningAgain(GroupRow group) => In(group).State != GroupState.Listed ||
         (group.Storage != GroupRow.Disk && _client.Find(NumberIn(group)) is { IsOver: true, Core.IsDeleted: true });
 
-    /// <summary>On the root's thread.</summary>
+    /// <summary>Routes a call. Called on the root's thread.</summary>
     private void Find(ClientThread root, GroupRoute route, OnTheWay call)
     {
         if (route.Group is { } known && _client.Find(NumberIn(known)) is { IsOver: true }) route.Group = null; // it was deleted
@@ -221,6 +219,7 @@ internal sealed class PartitionClient
 
     private GroupPartition In(GroupRow group) => group.Partitions[GroupRow.PartitionOf(_slot, group.Partitions.Count)];
 
+    /// <summary>A call that waits for the root to report its partition.</summary>
     private sealed class OnTheWay(PartitionClient to, Call call, Action<ClientThread> work) : RoutedCall(call)
     {
         protected internal override bool IsHeldUp(GroupRow group) => to.IsBeginningAgain(group);
@@ -240,7 +239,7 @@ internal sealed class PartitionClient
     }
 }
 
-/// <summary>For our own HTTP side, which has a code for it.</summary>
+/// <summary>Reports that a group does not exist. The HTTP API has a status code for it.</summary>
 internal sealed class NoGroupException(string message) : QuorateException(message);
 
 /// <summary>Reports that a gossip group was used like a group with partitions. The HTTP API has a status code for it.</summary>

@@ -6,5 +6,5 @@ internal static class RoomErrors
     /// <summary>Both causes share one answer code, which older clients understand. The reason for memory already says what to do.</summary>
     public static QuorateUnavailableException Of(string reason) =>
         new(reason.StartsWith("the memory ", StringComparison.Ordinal) ? reason
-            : "the members' disks are full: make room there. " + reason);
+            : $"The members' disks are full: {reason}. Free disk space and try again.");
 }

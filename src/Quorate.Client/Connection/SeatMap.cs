@@ -6,8 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// The map of strings to bytes behind the adapters. It takes keys of any length, copies no value, and fails fast during an outage. Inside
-/// <see cref="Blocking.Run"/> its calls need no thread of the pool.
+/// The map of strings to bytes that the adapters use. It accepts keys of any length, copies no values, and fails fast during an outage.
+/// Inside <see cref="Blocking.Run"/>, its calls do not need the thread pool.
 /// </summary>
 internal sealed class SeatMap
 {
@@ -21,7 +21,7 @@ internal sealed class SeatMap
     public SeatMap(QuorateClient client, string group, string name, TimeSpan timeout)
     {
         var connected = client as ConnectedClient ?? throw new NotSupportedException(
-            $"{client.GetType()} has no synchronous members: in a test put QuorateInMemory.Start() in its place");
+            $"{client.GetType()} does not support synchronous calls. In tests, use QuorateInMemory.Start() instead.");
         _rows = (connected.GetGroup(group) as ConnectedGroup ?? connected.Own).RowsOf(PrimitiveKind.Map, name).FailingFast(timeout);
     }
 

@@ -30,7 +30,7 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
     /// <summary>Gets why there is nothing more to read.</summary>
     public string FailureText => _failure is not null ? "TLS: " + _failure
         : _heard ? "the member closed the connection"
-        : "TLS: the member closed the connection right behind the greeting: perhaps it wants a certificate that it believes";
+        : "TLS: the member closed the connection right after the handshake; it may require a trusted client certificate";
 
     /// <summary>Takes the socket for the handshake.</summary>
     /// <param name="socket">A connected socket.</param>

@@ -2,7 +2,7 @@ using Quorate.Client.Core;
 
 namespace Quorate.Client;
 
-/// <summary>Waits until a member serves the client.</summary>
+/// <summary>Waits until the client has a session with a member.</summary>
 internal sealed class ServedCall(PartitionClient client) : Greeting
 {
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -3,21 +3,21 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Client;
 
-/// <summary>What a connection string says of TLS. Naming any file asks for it, too.</summary>
+/// <summary>The TLS options of a connection string. Specifying an authority or certificate file enables TLS.</summary>
 internal sealed class TlsOptions
 {
     public const string Names = "tls, tlsAuthority, tlsCertificate, tlsKey and tlsPassword";
     private bool? _wanted;
     private string _authority = "", _certificate = "", _key = "", _password = "";
 
-    /// <summary>False: it is another option.</summary>
+    /// <summary>Records an option. Returns false if it is not a TLS option.</summary>
     public bool Take(string name, string value)
     {
         switch (name.ToUpperInvariant())
         {
             case "TLS":
                 _wanted = bool.TryParse(value, out bool wanted) ? wanted
-                    : throw new QuorateConfigurationException($"tls is \"{value}\" in the connection string: it must be true or false");
+                    : throw new QuorateConfigurationException($"The connection string sets tls to \"{value}\". Use true or false.");
                 return true;
             case "TLSAUTHORITY": _authority = value; return true;
             case "TLSCERTIFICATE": _certificate = value; return true;
@@ -35,8 +35,8 @@ internal sealed class TlsOptions
         if (_wanted is null && !hasFiles && options.Tls is null && _key.Length + _password.Length > 0)
         {
             throw new QuorateConfigurationException(
-                $"{(_key.Length > 0 ? "tlsKey" : "tlsPassword")} is given without tlsCertificate, so the connection would not be "
-                + "encrypted: name the certificate, or set tls to true or false");
+                $"The option {(_key.Length > 0 ? "tlsKey" : "tlsPassword")} is set without tlsCertificate, so the connection would "
+                    + "not be encrypted. Set tlsCertificate, or set tls to true or false.");
         }
         if (!(_wanted ?? hasFiles)) return;
         if (!hasFiles)

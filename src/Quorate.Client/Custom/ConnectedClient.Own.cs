@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>The client is its own group, which lives in the root.</summary>
+/// <summary>Forwards the client's primitives to the default group, which is stored in the root partition.</summary>
 internal sealed partial class ConnectedClient
 {
     public ConnectedGroup Own { get; }

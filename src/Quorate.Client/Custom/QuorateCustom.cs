@@ -2,16 +2,22 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>One of your own primitives: its function is registered at the members (CustomPrimitive, in the package Quorate).</summary>
+/// <summary>
+/// Represents an instance of a custom primitive: a function that the members register as a <c>CustomPrimitive</c> from the Quorate package.
+/// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateCustom
 {
+    /// <summary>Gets the name of the instance.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>
-    /// Takes effect exactly once. Throws <see cref="InvalidOperationException"/> when the function does, or is not registered; then nothing
-    /// has changed. Members read requests by the names of web JSON.
-    /// </summary>
+    /// <summary>Runs the primitive's function on the leader. The request takes effect exactly once.</summary>
+    /// <param name="request">The request. The members deserialize it with the web defaults of System.Text.Json.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The function's answer.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// The function threw, exceeded a limit, or is not registered on the leader. Nothing was changed.
+    /// </exception>
     public virtual Task<TAnswer> AskAsync<TRequest, TAnswer>(TRequest request, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }

@@ -4,6 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
+/// <summary>Creates the primitives of a gossip group.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedGossip(ConnectedClient client, string name) : QuorateGossip
 {
@@ -29,6 +30,7 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name) : Quo
     public override GossipFlag GetFlag(string name) => new ConnectedGossipFlag(new GossipRows(this, PrimitiveKind.Barrier, name));
 }
 
+/// <summary>A gossip map, with one entry per key.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyFormat<TKey> keys) : GossipMap<TKey, TValue> where TKey : notnull
 {
@@ -84,6 +86,7 @@ internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyForma
     }
 }
 
+/// <summary>A gossip set, whose items are the keys of entries with empty values.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> where T : notnull
 {
@@ -140,6 +143,7 @@ internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> wher
     }
 }
 
+/// <summary>A gossip counter: one entry whose siblings are summed.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
 {
@@ -155,6 +159,7 @@ internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
     private static long SumOf(byte[] siblings) => GossipCounters.Value(siblings);
 }
 
+/// <summary>A gossip register: a map with only the empty key.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedGossipRegister<T>(ConnectedGossipMap<string, T> map) : GossipRegister<T>
 {
@@ -167,6 +172,7 @@ internal sealed class ConnectedGossipRegister<T>(ConnectedGossipMap<string, T> m
         map.PutAsync("", value, over, cancellationToken);
 }
 
+/// <summary>A gossip flag: one entry that exists while the flag is enabled.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedGossipFlag(GossipRows rows) : GossipFlag
 {

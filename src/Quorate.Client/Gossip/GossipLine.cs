@@ -46,7 +46,7 @@ internal sealed class GossipLine : ILoopClient
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (1 + sizeof(long) + arguments.Length is > TypedFrames.MaxBytes and var bytes)
-            throw new InvalidOperationException($"the request has {bytes} bytes, and a gossip value has less than 1 MiB");
+            throw new InvalidOperationException($"The request has {bytes} bytes. A gossip value must be smaller than 1 MiB.");
         var timeout = isWatching ? null : _client.OperationTimeout;
         var call = new Request(this, kind, arguments) { IsPatient = isWatching ? cancellationToken.CanBeCanceled : timeout is not null };
         Post(() => _core.Ask(call));
@@ -114,6 +114,7 @@ internal sealed class GossipLine : ILoopClient
     private Exception Unavailable(string reason, TimeSpan waited) => _failure is { } failure ? ConnectedClient.Broken(failure)
         : _core.IsClosed ? _client.Closed() : _client.NoAnswer($"the group \"{_group}\"", waited, reason);
 
+    /// <summary>A gossip request and the task that its caller awaits.</summary>
     private sealed class Request(GossipLine line, GossipFrame kind, byte[] arguments) : GossipCall(kind, arguments)
     {
         private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -142,7 +143,7 @@ internal sealed class GossipLine : ILoopClient
             _answer.TrySetException(line.Unavailable(reason, line._client.SessionTimeout));
 
         protected internal override void OnOutcomeUnknown(string reason) => _answer.TrySetException(
-            new QuorateOutcomeUnknownException($"No answer came to an addition, so it was counted once or not at all: {reason}"));
+            new QuorateOutcomeUnknownException($"An addition was not answered, so it was counted once or not at all: {reason}."));
 
         private static Exception RefusalOf(AnswerCode code, string reason) => code switch
         {

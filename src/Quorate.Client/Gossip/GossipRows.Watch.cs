@@ -3,12 +3,12 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Hearing of changes. A member tells them by positions of its own: at another one everything is looked at again.</summary>
+/// <summary>Watches for changes. Positions are local to a member, so after a failover all entries are compared again.</summary>
 internal sealed partial class GossipRows
 {
     private static readonly IComparer<byte[]> s_order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
 
-    /// <summary>Each entry that is there, then each that differs from what was told of it; without siblings: it was removed.</summary>
+    /// <summary>Returns each existing entry, and then each entry that has changed. An entry without siblings was removed.</summary>
     public async IAsyncEnumerable<(byte[] Key, byte[] Siblings)> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var told = new SortedDictionary<byte[], byte[]>(s_order);
@@ -32,7 +32,7 @@ internal sealed partial class GossipRows
         }
     }
 
-    /// <summary>The siblings of one entry now, and whenever they differ.</summary>
+    /// <summary>Returns the siblings of one entry, now and after each change.</summary>
     public async IAsyncEnumerable<byte[]> FollowAsync(byte[] key, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         byte[]? told = null;
@@ -47,7 +47,7 @@ internal sealed partial class GossipRows
         }
     }
 
-    /// <summary>What the only entry of this name comes to, now and whenever that differs.</summary>
+    /// <summary>Returns the value of a single-entry primitive, now and after each change.</summary>
     public async IAsyncEnumerable<T> FollowAsync<T>(Func<byte[], T> read, [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : struct, IEquatable<T>
     {
@@ -85,7 +85,7 @@ internal sealed partial class GossipRows
         return true;
     }
 
-    /// <summary>They name the changes that made these siblings: other siblings have others.</summary>
+    /// <summary>Gets the dots, which identify the writes that created the siblings.</summary>
     private static byte[] DotsOf(byte[] siblings)
     {
         var dots = new ByteWriter(16);

@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>The entries of one name.</summary>
+/// <summary>Reads and writes the entries of one gossip primitive.</summary>
 [Experimental("QUORATE001")]
 internal sealed partial class GossipRows
 {
@@ -17,7 +17,7 @@ internal sealed partial class GossipRows
     public GossipRows(ConnectedGossip group, PrimitiveKind kind, string name)
     {
         (_group, _kind, _name) = (group, kind, Encoding.UTF8.GetBytes(name));
-        Primitive = new DataRows(group.Client.Own.Of(name), kind, name); // which looks at the name, too
+        Primitive = new DataRows(group.Client.Own.Of(name), kind, name); // also validates the name
     }
 
     /// <summary>Gets the object that converts and names the keys and values. No call goes through it.</summary>

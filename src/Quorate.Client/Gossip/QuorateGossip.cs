@@ -1,133 +1,276 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
 /// <summary>
-/// A group of protocol "gossip": one member answers each call at once, from what it has, also when it hears no other one. Members tell each
-/// other, and come to the same. So a write may be unseen elsewhere for a while, two may write at the same time and neither be refused, and
-/// nothing here can be a lock. All of it lives in the members' memory.
+/// Provides the eventually consistent data of a gossip group. A single member answers each call from its own copy, even without a quorum,
+/// and the members converge in the background.
 /// </summary>
+/// <remarks>
+/// Reads may be stale, and concurrent writes are all accepted, so this data cannot provide mutual exclusion. It is kept only in the
+/// members' memory, and is lost if they all stop.
+/// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateGossip
 {
+    /// <summary>Gets the name of the group.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>Keys and values as in <see cref="QuorateGroup.GetMap"/>.</summary>
+    /// <summary>
+    /// Gets a map that keeps concurrently written values. It supports the same types as <see cref="QuorateGroup.GetMap"/>.
+    /// </summary>
+    /// <param name="name">The name of the map.</param>
     public virtual GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name) where TKey : notnull => throw new NotSupportedException();
 
-    /// <summary>Who adds wins against who removes at the same time.</summary>
+    /// <summary>Gets a set in which an addition wins over a concurrent removal.</summary>
+    /// <param name="name">The name of the set.</param>
     public virtual GossipSet<T> GetSet<T>(string name) where T : notnull => throw new NotSupportedException();
 
+    /// <summary>Gets a counter that sums the additions made at all members.</summary>
+    /// <param name="name">The name of the counter.</param>
     public virtual GossipCounter GetCounter(string name) => throw new NotSupportedException();
 
-    /// <summary>A single value.</summary>
+    /// <summary>Gets a register that holds a single value.</summary>
+    /// <param name="name">The name of the register.</param>
     public virtual GossipRegister<T> GetRegister<T>(string name) => throw new NotSupportedException();
 
-    /// <summary>Who raises it wins against who lowers it at the same time.</summary>
+    /// <summary>Gets a Boolean flag for which enabling wins over concurrent disabling.</summary>
+    /// <param name="name">The name of the flag.</param>
     public virtual GossipFlag GetFlag(string name) => throw new NotSupportedException();
 }
 
-/// <summary>What one member has of an entry.</summary>
-/// <typeparam name="T">Of its value.</typeparam>
+/// <summary>
+/// Represents an entry of a gossip map or register as one member has it. Pass it to a write to replace exactly these values.
+/// </summary>
 [Experimental("QUORATE001")]
 public sealed class Seen<T>
 {
     internal Seen(IReadOnlyList<T> values, byte[] dots) => (Values, Dots) = (values, dots);
 
     /// <summary>
-    /// Mostly one. Several were written by callers who did not know of each other; the newest comes first, by clocks that may be wrong.
+    /// Gets the entry's values. There is more than one only after concurrent writes. They are sorted newest first, by clocks that may
+    /// disagree.
     /// </summary>
     public IReadOnlyList<T> Values { get; }
 
-    /// <summary>The last writer's.</summary>
+    /// <summary>Gets the value with the latest timestamp (last writer wins).</summary>
     public T Newest => Values[0];
 
     internal byte[] Dots { get; }
 }
 
+/// <summary>Represents an eventually consistent map. Concurrent writes to one key are all kept until a later write replaces them.</summary>
 [Experimental("QUORATE001")]
 public abstract class GossipMap<TKey, TValue> where TKey : notnull
 {
-    /// <summary>Null: the member that answers has none.</summary>
+    /// <summary>Gets an entry from the connected member. The result may be stale.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's values, or <see langword="null"/> if that member does not have the key.</returns>
+    /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
+    public Task<Seen<TValue>?> GetAsync(TKey key, CancellationToken cancellationToken = default) => SeeAsync(key, cancellationToken);
+
+    /// <summary>Implements <see cref="GetAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<Seen<TValue>?> SeeAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>All entries of one member, in the order of their keys, but not of one moment.</summary>
+    /// <summary>Reads all entries from the connected member in key order. The result is read in pages and is not a snapshot.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <remarks>To mock or override this method, use <see cref="SeeAllAsync"/>, which it calls.</remarks>
+    public IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>>> ReadAllAsync(CancellationToken cancellationToken = default) =>
+        SeeAllAsync(cancellationToken);
+
+    /// <summary>Implements <see cref="ReadAllAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>>> SeeAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
-    /// All entries of one member, then each that changes there; null: it was removed. Steps may be left out, the last never. When that
-    /// member is lost the next one may know less for a moment, and that is told like any other change.
+    /// Returns each existing entry, and then each entry that changes. A slow reader may skip intermediate states, but always receives the
+    /// latest one.
     /// </summary>
+    /// <remarks>After a failover, the next member may briefly have older data, which is reported like any other change.</remarks>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>An endless stream of keys and their values. The value is <see langword="null"/> for an entry that was removed.</returns>
     public virtual IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>?>> WatchAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Takes the place of what was seen; without that, of all that the member has which answers.</summary>
+    /// <summary>Writes an entry. Values that other clients write concurrently are kept alongside this one.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="over">
+    /// The result of an earlier read, whose values this call replaces. If it is <see langword="null"/>, the call replaces all values that
+    /// the answering member has.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task PutAsync(TKey key, TValue value, Seen<TValue>? over = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>As <see cref="PutAsync"/>. What somebody else writes at the same time stays.</summary>
+    /// <summary>Removes an entry. Values that other clients write concurrently are kept.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="over">
+    /// The result of an earlier read, whose values this call replaces. If it is <see langword="null"/>, the call replaces all values that
+    /// the answering member has.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task RemoveAsync(TKey key, Seen<TValue>? over = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>The entry; where there are several values, what this makes of them takes their place.</summary>
+    /// <summary>Reads an entry and, if it has concurrent values, replaces them with one merged value.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="merge">The function that combines the values. It is not called if there is only one.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The merged or only value, or the default value if the key does not exist.</returns>
     public virtual Task<TValue?> MergeAsync(
         TKey key, Func<IReadOnlyList<TValue>, TValue> merge, CancellationToken cancellationToken = default) =>
             throw new NotSupportedException();
 }
 
+/// <summary>Represents an eventually consistent set in which an addition wins over a concurrent removal.</summary>
 [Experimental("QUORATE001")]
 public abstract class GossipSet<T> where T : notnull
 {
+    /// <summary>Adds an item to the set.</summary>
+    /// <param name="item">The item.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task AddAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Removes an item from the set. It stays if another client adds it concurrently.</summary>
+    /// <param name="item">The item.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task RemoveAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Determines whether the connected member has an item. The result may be stale.</summary>
+    /// <param name="item">The item.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <remarks>To mock or override this method, use <see cref="SeesAsync"/>, which it calls.</remarks>
+    public Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default) => SeesAsync(item, cancellationToken);
+
+    /// <summary>Implements <see cref="ContainsAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<bool> SeesAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Reads all items from the connected member. The result is read in pages and is not a snapshot.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <remarks>To mock or override this method, use <see cref="SeeAllAsync"/>, which it calls.</remarks>
+    public IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) => SeeAllAsync(cancellationToken);
+
+    /// <summary>Implements <see cref="ReadAllAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual IAsyncEnumerable<T> SeeAllAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>As <see cref="GossipMap{TKey, TValue}.WatchAsync"/>: each item, and whether it is there.</summary>
+    /// <summary>
+    /// Returns each existing item, and then each item that is added or removed. A slow reader may skip intermediate states, but always
+    /// receives the latest one.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>
+    /// An endless stream of items, each with <see langword="true"/> if it is in the set or <see langword="false"/> if it was removed.
+    /// </returns>
     public virtual IAsyncEnumerable<KeyValuePair<T, bool>> WatchAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }
 
+/// <summary>Represents an eventually consistent counter that sums the additions made at all members.</summary>
 [Experimental("QUORATE001")]
 public abstract class GossipCounter
 {
-    /// <summary>Nothing that is added is lost, and nothing counts twice. Returns the sum as one member has it.</summary>
+    /// <summary>Adds to the counter. Concurrent additions all count, and none counts twice.</summary>
+    /// <param name="amount">The amount to add, which may be negative.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The new sum at the connected member.</returns>
+    /// <exception cref="QuorateOutcomeUnknownException">The answer was lost, so the addition counted once or not at all.</exception>
+    /// <exception cref="InvalidOperationException">The sum would not fit in 64 bits.</exception>
     public virtual Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Gets the sum from the connected member. The result may be stale.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
+    public Task<long> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
+
+    /// <summary>Implements <see cref="GetAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<long> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>The sum now, and whenever it differs. Steps may be left out, the last never.</summary>
+    /// <summary>
+    /// Returns the current sum, and then the sum after each change. A slow reader may skip intermediate values, but always receives the
+    /// latest one.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<long> FollowAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
-/// <inheritdoc cref="GossipMap{TKey, TValue}"/>
+/// <summary>Represents a single eventually consistent value. Concurrent writes are all kept until a later write replaces them.</summary>
 [Experimental("QUORATE001")]
 public abstract class GossipRegister<T>
 {
+    /// <summary>Gets the register from the connected member. The result may be stale.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The register's values, or <see langword="null"/> if that member has none.</returns>
+    /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
+    public Task<Seen<T>?> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
+
+    /// <summary>Implements <see cref="GetAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<Seen<T>?> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>The value now, and whenever it differs; null: there is none. Steps may be left out, the last never.</summary>
+    /// <summary>
+    /// Returns the current values, and then the values after each change. A slow reader may skip intermediate states, but always receives
+    /// the latest one.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>An endless stream of states. A state is <see langword="null"/> if the register has no value.</returns>
     public virtual IAsyncEnumerable<Seen<T>?> FollowAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Writes the register. Values that other clients write concurrently are kept alongside this one.</summary>
+    /// <param name="value">The value to store.</param>
+    /// <param name="over">
+    /// The result of an earlier read, whose values this call replaces. If it is <see langword="null"/>, the call replaces all values that
+    /// the answering member has.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task PutAsync(T value, Seen<T>? over = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }
 
+/// <summary>Represents an eventually consistent Boolean flag that is initially disabled. Enabling wins over concurrent disabling.</summary>
 [Experimental("QUORATE001")]
 public abstract class GossipFlag
 {
+    /// <summary>Enables the flag.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <remarks>To mock or override this method, use <see cref="RaiseAsync"/>, which it calls.</remarks>
+    public Task EnableAsync(CancellationToken cancellationToken = default) => RaiseAsync(cancellationToken);
+
+    /// <summary>Implements <see cref="EnableAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task RaiseAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Disables the flag. It stays enabled if another client enables it concurrently.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <remarks>To mock or override this method, use <see cref="LowerAsync"/>, which it calls.</remarks>
+    public Task DisableAsync(CancellationToken cancellationToken = default) => LowerAsync(cancellationToken);
+
+    /// <summary>Implements <see cref="DisableAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task LowerAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Determines whether the flag is enabled at the connected member. The result may be stale.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
+    public Task<bool> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
+
+    /// <summary>Implements <see cref="GetAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<bool> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Whether it is raised now, and whenever that differs. Steps may be left out, the last never.</summary>
+    /// <summary>
+    /// Returns whether the flag is enabled, now and after each change. A slow reader may skip intermediate states, but always receives the
+    /// latest one.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<bool> FollowAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

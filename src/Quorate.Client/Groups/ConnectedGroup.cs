@@ -6,16 +6,16 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>A group as one client has it. Its primitives ask nobody before their first operation does.</summary>
+/// <summary>Creates the primitives of a partition group. They do not contact the cluster before their first operation.</summary>
 internal sealed partial class ConnectedGroup : QuorateGroup
 {
     private readonly ConnectedClient _client;
     private readonly ConcurrentDictionary<string, ConnectedIdGenerator> _generators = [];
 
-    /// <summary>By slots (partitions.md §1): names of one slot are together for ever, whatever becomes of partitions.</summary>
+    /// <summary>The clients by slot (partitions.md §1). Names in one slot always share a partition.</summary>
     private readonly PartitionClient?[] _bySlot;
 
-    /// <summary>The client's own: all names live in the root's space.</summary>
+    /// <summary>Creates the default group, whose names are all in the root partition.</summary>
     public ConnectedGroup(ConnectedClient client)
     {
         (_client, Name) = (client, GroupRow.DefaultName);
@@ -28,7 +28,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         _bySlot = new PartitionClient?[GroupRow.Slots];
     }
 
-    /// <summary>Where its names live, for the root's thread only; null: in the root.</summary>
+    /// <summary>Gets the group's route, or null for the default group. Used only on the root's thread.</summary>
     public GroupRoute? Route { get; }
 
     public override string Name { get; }
@@ -57,7 +57,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     public override QuorateCounter GetCounter(string name) => new ConnectedCounter(RowsOf(PrimitiveKind.Counter, name));
 
-    /// <summary>One for each name: two that take blocks of their own would not rise together.</summary>
+    /// <summary>Returns one generator per name, because ids from two generators with separate blocks would not increase together.</summary>
     public override QuorateIdGenerator GetIdGenerator(string name) =>
         _generators.GetOrAdd(Checked(name), static (said, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, said)), this);
 
@@ -100,7 +100,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     {
         TopicKind.Ordered => GetTopic<T>(name),
         TopicKind.Quick => new QuickTopic<T>(new ConnectedMessages(_client), Checked(Route is null ? name : $"{Name}/{Checked(name)}")),
-        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there are Ordered and Quick"),
+        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Use Ordered or Quick."),
     };
 
     [Experimental("QUORATE001")]
@@ -114,13 +114,11 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     {
         ArgumentException.ThrowIfNullOrEmpty(kind);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("a kind has no slash", nameof(kind));
+        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("The kind must not contain a slash.", nameof(kind));
         return new ConnectedCustom(RowsOf(PrimitiveKind.Own, $"{kind}/{name}"), name);
     }
 
-    public ValueFormat Values => _client.Values;
-
-    /// <summary>Where this name lives.</summary>
+    /// <summary>Validates a name, and gets the client of its partition.</summary>
     public PartitionClient Of(string name)
     {
         Checked(name);
@@ -128,7 +126,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         return At(GroupRow.SlotOf(Encoding.UTF8.GetBytes(name)));
     }
 
-    /// <summary>Of a group that does not live in the root.</summary>
+    /// <summary>Gets the client of a slot. Not for the default group.</summary>
     public PartitionClient At(int slot)
     {
         var known = Volatile.Read(ref _bySlot[slot]);
@@ -142,7 +140,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         ArgumentException.ThrowIfNullOrEmpty(name);
         int bytes = Encoding.UTF8.GetByteCount(name);
         if (bytes > SpaceRequest.MaxNameBytes)
-            throw new ArgumentException($"the name has {bytes} bytes as UTF-8, and {SpaceRequest.MaxNameBytes} are the most", nameof(name));
+            throw new ArgumentException($"The name has {bytes} bytes in UTF-8. The limit is {SpaceRequest.MaxNameBytes}.", nameof(name));
         return name;
     }
 }

@@ -4,11 +4,11 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>The catalogue of groups, which is a primitive in the root's space (partitions.md §2).</summary>
+/// <summary>Manages the catalog of groups, which is a primitive in the root partition (partitions.md §2).</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
 {
-    /// <summary>Between two looks at a group that is being made or deleted.</summary>
+    /// <summary>The polling interval for a group that is being created or deleted.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(ClientLimits.RoutePauseMicros / 1000.0);
 
     private readonly DataRows _rows = new(client.Own.Of(GroupRow.CatalogueName), PrimitiveKind.Groups, GroupRow.CatalogueName);
@@ -36,7 +36,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         var made = await WaitWhileAsync(
             name, static g => g.State is GroupState.Wanted or GroupState.Offered, until, cancellationToken).ConfigureAwait(false);
         if (made is not { State: GroupState.Listed })
-            throw new QuorateException($"the group \"{name}\" was deleted by somebody else while it was being made");
+            throw new QuorateException($"The group \"{name}\" was deleted by another client while it was being created.");
         await ServeAsync(made, cancellationToken).ConfigureAwait(false);
     }
 
@@ -78,7 +78,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         var group = await WaitWhileAsync(
             name, g => IsWanted(g) && !g.Partitions.All(IsDone), until, cancellationToken).ConfigureAwait(false);
         if (group is null || !IsWanted(group))
-            throw new QuorateException($"the group \"{name}\" was changed or deleted by another client before it had {replicas} replicas");
+            throw new QuorateException($"The group \"{name}\" was changed or deleted by another client before it had {replicas} replicas.");
         bool IsWanted(GroupRow g) => g.State == GroupState.Listed && g.Replicas == replicas;
         bool IsDone(GroupPartition p) => p.Present.Members.Length == replicas && p.Wanted.Members.Length == replicas;
     }
@@ -124,11 +124,11 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         };
     }
 
-    /// <summary>Each partition has elected, and lets this client in.</summary>
+    /// <summary>Waits until every partition has a leader and accepts this client.</summary>
     private Task ServeAsync(GroupRow made, CancellationToken cancellationToken) =>
         Task.WhenAll(GreetAll(made.Name, made.Partitions.Count, cancellationToken));
 
-    /// <summary>How many partitions of a group let nobody in for so long: too few of their members are there.</summary>
+    /// <summary>Counts the partitions that accept no session within the timeout, because too few of their members are running.</summary>
     public async Task<int> CountSilentAsync(QuorateGroupView group, TimeSpan patience)
     {
         using var end = new CancellationTokenSource(patience);
@@ -141,7 +141,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
     {
         var group = (ConnectedGroup)client.GetGroup(name);
         var greeted = new List<Task>();
-        if (partitions == 0) return []; // every member has all of it, and nobody leads
+        if (partitions == 0) return []; // a gossip group has no partitions and no leader
         for (int slot = 0, next = 0; slot < GroupRow.Slots; slot++)
         {
             if (GroupRow.PartitionOf(slot, partitions) < next) continue;
@@ -170,11 +170,11 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         {
             GroupState.Leaving => "was deleted, and its name is not free yet",
             GroupState.Listed => "is still changing its replicas",
-            _ => "is still being made",
+            _ => "is still being created",
         };
         string trouble = group.Trouble.Length > 0 ? ": " + group.Trouble : "";
-        return new($"the group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows how far it is; a call with a cancellation " +
-            "token waits longer");
+        return new($"The group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows its progress. Pass a cancellation "
+            + "token to wait longer.");
     }
 
     private async Task<GroupRow?> FindAsync(string name, CancellationToken cancellationToken) =>

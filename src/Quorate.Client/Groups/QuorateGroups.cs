@@ -4,34 +4,50 @@ using Quorate.Wire;
 namespace Quorate;
 
 /// <summary>
-/// The partition groups of a cluster. "default" is not among them: every cluster has it, and nobody makes or deletes it.
+/// Creates, lists and deletes the partition groups of a cluster. The group <c>default</c> always exists, and is not listed.
 /// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateGroups
 {
-    /// <summary>As <see cref="CreateAsync(string, QuorateGroupOptions, CancellationToken)"/>, with what is usual.</summary>
+    /// <summary>Creates a group with the default options, and waits until it serves requests.</summary>
+    /// <param name="name">The name of the group.</param>
+    /// <param name="cancellationToken">A token that stops the wait. The cluster continues to create the group unless you delete it.</param>
+    /// <exception cref="InvalidOperationException">The cluster rejected the name.</exception>
     public virtual Task CreateAsync(string name, CancellationToken cancellationToken = default) =>
         CreateAsync(name, new QuorateGroupOptions(), cancellationToken);
 
     /// <summary>
-    /// Completes when the group serves. When its name belonged to another one that was deleted, it is free some time later, and this call
-    /// waits for that. Cancelled, it goes on being made: <see cref="DeleteAsync(string, CancellationToken)"/> ends that.
+    /// Creates a group, and waits until it serves requests. If a group with this name is being deleted, the call first waits until the name
+    /// is free.
     /// </summary>
+    /// <param name="name">The name of the group.</param>
+    /// <param name="options">The group's partitions, replicas, protocol and storage.</param>
+    /// <param name="cancellationToken">A token that stops the wait. The cluster continues to create the group unless you delete it.</param>
+    /// <exception cref="InvalidOperationException">The cluster rejected the name or the options.</exception>
+    /// <exception cref="QuorateUnavailableException">The group was not ready in time. A call with a token waits longer.</exception>
     public virtual Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>In the order of their names.</summary>
+    /// <summary>Lists the groups, sorted by name.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<IReadOnlyList<QuorateGroupView>> ListAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>All that the group holds is gone, and whoever holds something in it loses it. False: there is none of this name.</summary>
+    /// <summary>Deletes a group and all of its data. Clients lose every grant that they hold in it.</summary>
+    /// <param name="name">The name of the group.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if the group was deleted, or <see langword="false"/> if it does not exist.</returns>
     public virtual Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>
-    /// The same, also when a partition has lost most of its members for good: without <paramref name="force"/> the name then stays taken.
-    /// If such members still run somewhere, their clients and those of the next group of this name may hold the same lock. It is refused
-    /// while each partition has its members.
-    /// </summary>
+    /// <summary>Deletes a group and all of its data, optionally even if a partition has permanently lost its majority.</summary>
+    /// <param name="name">The name of the group.</param>
+    /// <param name="force">
+    /// Whether to free the name without that majority. If the missing members are still running, their clients and the clients of a new
+    /// group with this name may hold the same lock.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if the group was deleted, or <see langword="false"/> if it does not exist.</returns>
+    /// <exception cref="InvalidOperationException"><paramref name="force"/> is set, but no partition has lost its members.</exception>
     public virtual Task<bool> DeleteAsync(string name, bool force, CancellationToken cancellationToken = default) =>
         force ? throw new NotSupportedException() : DeleteAsync(name, cancellationToken);
 
@@ -44,17 +60,23 @@ public abstract class QuorateGroups
     public virtual Task SetReplicasAsync(string name, int replicas, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Replicas begin to move until all members have about as many: after members were added.</summary>
+    /// <summary>
+    /// Starts to move replicas until all members hold about the same number. Call it after adding members. It does not wait for the moves.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task BalanceAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// A "primary-backup" partition whose last replicas in sync are gone for good goes on with what another member has. What that one lacks
-    /// is lost, and so is all that is held there. It is refused while somebody is there who has everything.
+    /// Makes a member the primary of a <c>primary-backup</c> partition that has permanently lost all of its in-sync replicas. Writes that
+    /// the member lacks are lost, and so are all grants in the partition.
     /// </summary>
-    /// <param name="name">The group.</param>
-    /// <param name="partition">Its number, as <see cref="QuorateGroupView.Trouble"/> names it.</param>
-    /// <param name="member">Who goes on.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <param name="name">The name of the group.</param>
+    /// <param name="partition">The partition's number, as shown in <see cref="QuorateGroupView.Trouble"/>.</param>
+    /// <param name="member">The id of the member to promote.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The cluster rejected the request, for example because an in-sync replica is still available.
+    /// </exception>
     public virtual Task PromoteAsync(string name, int partition, int member, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }
@@ -63,74 +85,86 @@ public abstract class QuorateGroups
 [Experimental("QUORATE001")]
 public sealed class QuorateGroupOptions
 {
-    /// <summary>Its names are spread over so many logs, each with a leader of its own: 1 to 64.</summary>
+    /// <summary>Gets or sets the number of partitions, from 1 to 64. Each partition has its own log and leader.</summary>
     public int Partitions { get; set; } = GroupRow.UsualPartitions;
 
-    /// <summary>On how many members each partition lives; 0: on three, or on all members until the cluster has three.</summary>
+    /// <summary>
+    /// Gets or sets the number of members that hold each partition. The default, 0, means three, or all members while the cluster has fewer
+    /// than three.
+    /// </summary>
     public int Replicas { get; set; }
 
-    /// <summary>"raft", "multi-paxos", "zab" or "primary-backup".</summary>
+    /// <summary>
+    /// Gets or sets the replication protocol: <c>raft</c>, <c>multi-paxos</c>, <c>zab</c>, <c>primary-backup</c> or <c>gossip</c>.
+    /// </summary>
     public string Protocol { get; set; } = GroupRow.UsualProtocol;
 
-    /// <summary>
-    /// "disk": what was answered survives as all else that the cluster has. "memory": it survives as long as one member after the other
-    /// restarts; when all do at once, or most, the group begins again, empty. "mapped": the same, and only restarts of whole machines
+    /// <summary>Gets or sets the storage level: <c>disk</c> (the default), <c>memory</c> or <c>mapped</c>.</summary>
+    /// <remarks>
+    /// With <c>disk</c>, acknowledged writes are durable. With <c>memory</c>, they survive rolling restarts, but the group restarts empty
+    /// if most or all of its members restart at once. <c>mapped</c> is like <c>memory</c>, except that only restarts of whole machines
     /// count.
-    /// </summary>
+    /// </remarks>
     public string Storage { get; set; } = "disk";
 
     /// <summary>
-    /// Only members with these labels hold the group: "zone=a". Several values of a key are a choice: "zone=a,b". Empty: all members may.
+    /// Gets or sets the labels that a member must have to hold the group, such as <c>zone=a</c>. <c>zone=a,b</c> accepts either value. If
+    /// it is empty, any member may hold the group.
     /// </summary>
     public string Labels { get; set; } = "";
 
-    /// <summary>When a write is answered, in a group of "primary-backup".</summary>
+    /// <summary>Gets or sets when a <c>primary-backup</c> group acknowledges a write.</summary>
     public QuorateReplication Replication { get; set; }
 }
 
-/// <summary>When the primary of a "primary-backup" partition answers a write. Other protocols wait for most replicas, always.</summary>
+/// <summary>
+/// Specifies when the primary of a <c>primary-backup</c> partition acknowledges a write. The consensus protocols always wait for a
+/// majority.
+/// </summary>
 [Experimental("QUORATE001")]
 public enum QuorateReplication
 {
-    /// <summary>When all replicas in sync have it: nothing is lost as long as one of them is left.</summary>
+    /// <summary>After all in-sync replicas have the write. No data is lost as long as one of them survives.</summary>
     Synchronous,
 
     /// <summary>
-    /// When the primary has it. When the primary dies, its newest answers may be lost, and whatever is held in that partition is.
+    /// As soon as the primary has the write. If the primary fails, recent writes may be lost, and all grants in the partition are lost.
     /// </summary>
     Asynchronous,
 }
 
-/// <summary>A group as the cluster has it.</summary>
-/// <param name="Name">As in <see cref="QuorateClient.GetGroup"/>.</param>
-/// <param name="State">Where it is in its life.</param>
-/// <param name="Protocol">Of each of its partitions.</param>
-/// <param name="Partitions">How many it has.</param>
-/// <param name="Replicas">The fewest replicas that any partition has now; 0 if that is not decided yet.</param>
-/// <param name="Members">The ids of all members that hold a part of it.</param>
-/// <param name="Trouble">Why it does not get on; empty when nothing is wrong.</param>
+/// <summary>Describes a partition group.</summary>
+/// <param name="Name">The name of the group.</param>
+/// <param name="State">The group's lifecycle state.</param>
+/// <param name="Protocol">The replication protocol of its partitions.</param>
+/// <param name="Partitions">The number of partitions.</param>
+/// <param name="Replicas">The lowest current number of replicas of any partition, or 0 if that is not decided yet.</param>
+/// <param name="Members">The ids of the members that hold at least one partition.</param>
+/// <param name="Trouble">The problem that keeps the group from making progress, or an empty string.</param>
 [Experimental("QUORATE001")]
 public sealed record QuorateGroupView(
     string Name, QuorateGroupState State, string Protocol, int Partitions, int Replicas, IReadOnlyList<int> Members, string Trouble)
 {
-    /// <summary>As in <see cref="QuorateGroupOptions.Storage"/>.</summary>
+    /// <summary>Gets the storage level. See <see cref="QuorateGroupOptions.Storage"/>.</summary>
     public string Storage { get; init; } = "disk";
 
-    /// <summary>As in <see cref="QuorateGroupOptions.Labels"/>.</summary>
+    /// <summary>Gets the labels that a member must have to hold the group. See <see cref="QuorateGroupOptions.Labels"/>.</summary>
     public string Labels { get; init; } = "";
 
-    /// <summary>When its writes are answered.</summary>
+    /// <summary>Gets when the group acknowledges writes, if its protocol is <c>primary-backup</c>.</summary>
     public QuorateReplication Replication { get; init; }
 }
 
+/// <summary>Specifies the lifecycle state of a partition group.</summary>
 [Experimental("QUORATE001")]
 public enum QuorateGroupState
 {
-    /// <summary>Members are chosen, and write down that they will hold it.</summary>
+    /// <summary>The group is being created: members are being chosen, and are recording their replica assignments.</summary>
     Making,
 
+    /// <summary>The group is created and accepts requests.</summary>
     Serving,
 
-    /// <summary>It was deleted. Its name is free when no member and no client can take it for the old one any more.</summary>
+    /// <summary>The group was deleted. Its name becomes free when no member or client can still be using the old group.</summary>
     Deleting,
 }

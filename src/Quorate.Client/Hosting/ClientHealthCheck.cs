@@ -7,7 +7,7 @@ internal sealed class ClientHealthCheck(QuorateClient client) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        // A test's own client needs no members.
+        // A mock client has no connection to check.
         string? trouble = client is ConnectedClient connected
             ? await connected.FindTroubleAsync(cancellationToken).ConfigureAwait(false) : null;
         return trouble is null ? HealthCheckResult.Healthy() : new HealthCheckResult(context.Registration.FailureStatus, trouble);

@@ -5,21 +5,21 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>What a host wants of its client beside the primitives.</summary>
+/// <summary>The parts of the client that hosting and health checks use.</summary>
 internal sealed partial class ConnectedClient
 {
     public const int MostNameBytes = SpaceRequest.MaxNameBytes;
 
     private static readonly TimeSpan s_firstConnection = TimeSpan.FromSeconds(1);
 
-    /// <summary>As 0.1.0, without what the build appends.</summary>
+    /// <summary>The product version, such as 0.1.0, without build metadata.</summary>
     private static readonly string s_version = (typeof(QuorateClient).Assembly
         .GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0").Split('+')[0];
 
-    /// <summary>A member that is there for this client only, and ends with it.</summary>
+    /// <summary>Gets an embedded member that exists only for this client, and is disposed with it.</summary>
     public IAsyncDisposable? Member { get; init; }
 
-    /// <summary>What others are told of a client that starts: nobody else has its number.</summary>
+    /// <summary>Creates the membership record of a new client, with a random id.</summary>
     public static Presence NewPresence()
     {
         Span<byte> drawn = stackalloc byte[8];
@@ -28,7 +28,7 @@ internal sealed partial class ConnectedClient
     }
 
     /// <summary>
-    /// Returns null while the client has a session, or otherwise what a caller would be told. A client without one gets a moment to
+    /// Returns null while the client has a session, or otherwise the error that a call would get. A client without one gets a moment to
     /// connect, because a health check may have created it just now.
     /// </summary>
     public async Task<string?> FindTroubleAsync(CancellationToken cancellationToken)

@@ -3,11 +3,11 @@ using Microsoft.Extensions.Hosting;
 
 namespace Quorate.Client;
 
-/// <summary>Runs a hosted service while this process leads: a new one in each term, in a scope of its own.</summary>
+/// <summary>Runs a hosted service while this process is the leader. Each term has a new instance in its own scope.</summary>
 internal sealed class LeaderService<TService>(QuorateElection election, IServiceScopeFactory scopes) : BackgroundService
     where TService : class, IHostedService
 {
-    /// <summary>How long the host waits for its services to stop.</summary>
+    /// <summary>The host's shutdown timeout.</summary>
     private CancellationToken _patience;
 
     public override Task StopAsync(CancellationToken cancellationToken)
@@ -18,12 +18,12 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => election.RunAsync(LeadAsync, stoppingToken);
 
-    /// <summary>Returns when the service has stopped, whatever stopped it: only then the leadership is given back.</summary>
+    /// <summary>Runs one term. It returns, and so releases the leadership, only after the service has stopped.</summary>
     private async Task LeadAsync(Leadership term, CancellationToken over)
     {
         var scope = scopes.CreateAsyncScope();
         await using var disposed = scope.ConfigureAwait(false);
-        // A scope disposes in reverse order: what is made first, the leadership, is given back last.
+        // A scope disposes in reverse order: the leadership is resolved first, so it is released last.
         scope.ServiceProvider.GetRequiredService<LeaderTerm>().Leadership = term;
         scope.ServiceProvider.GetRequiredService<Leadership>();
         var service = scope.ServiceProvider.GetRequiredService<TService>();
@@ -35,7 +35,7 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
         {
             if (life is not null) await life.StartedAsync(over).ConfigureAwait(false);
             await work.WaitAsync(over).ConfigureAwait(false);
-            // Its work is done. Given back now, the next instance would do it once more.
+            // Keep the leadership after the work is done. Otherwise the next instance would repeat the work.
             await Task.Delay(Timeout.Infinite, over).ConfigureAwait(false);
         }
         finally
@@ -43,15 +43,15 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
             if (life is not null) await life.StoppingAsync(_patience).ConfigureAwait(false);
             await service.StopAsync(_patience).ConfigureAwait(false);
             if (life is not null) await life.StoppedAsync(_patience).ConfigureAwait(false);
-            await work.ConfigureAwait(false); // StopAsync waits no longer than the host does; and a failure is told
+            await work.ConfigureAwait(false); // StopAsync may return early on the host's timeout; this also reports a failure
         }
     }
 }
 
-/// <summary>Takes a term's leadership into its scope.</summary>
+/// <summary>Makes a term's leadership available in its service scope.</summary>
 internal sealed class LeaderTerm
 {
-    private const string Missing = "There is a Leadership only in what AddLeaderService made: ask for it there, or take a QuorateElection.";
+    private const string Missing = "A Leadership can be resolved only in the scope of AddLeaderService. Elsewhere, use QuorateElection.";
 
     private Leadership? _leadership;
 

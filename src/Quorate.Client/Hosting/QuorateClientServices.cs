@@ -10,15 +10,17 @@ using Quorate.Client;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers a client, and what stands on it, where applications look for it.</summary>
+/// <summary>Provides extension methods that register a <see cref="QuorateClient"/>, its health check and leader services.</summary>
 public static class QuorateClientServiceCollectionExtensions
 {
     private const string DefaultName = "quorate";
 
     /// <summary>
-    /// A singleton <see cref="QuorateClient"/> from "ConnectionStrings:quorate", as Aspire and appsettings.json have it. The host refuses
-    /// to start without that key, but not without a server.
+    /// Registers a singleton <see cref="QuorateClient"/> that connects to <c>ConnectionStrings:quorate</c>. The host fails to start if the
+    /// connection string is missing or invalid, but not if the cluster is unreachable.
     /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A callback that configures the client's options.</param>
     public static IServiceCollection AddQuorateClient(this IServiceCollection services, Action<QuorateClientOptions>? configure = null)
     {
         Configure(services, DefaultName, configure);
@@ -26,7 +28,12 @@ public static class QuorateClientServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>Another one, by [FromKeyedServices(name)], from "ConnectionStrings:NAME".</summary>
+    /// <summary>
+    /// Registers an additional <see cref="QuorateClient"/> as a keyed singleton. Inject it with <c>[FromKeyedServices(name)]</c>.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="name">The service key. The client connects to <c>ConnectionStrings:NAME</c>.</param>
+    /// <param name="configure">A callback that configures the client's options.</param>
     public static IServiceCollection AddKeyedQuorateClient(
         this IServiceCollection services, string name, Action<QuorateClientOptions>? configure = null)
     {
@@ -37,18 +44,27 @@ public static class QuorateClientServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a check that fails while the client has no session: before its first connection, and when no member has answered for the
-    /// session timeout. It checks the keyed client of this name, or otherwise the default one.
+    /// Adds a health check that fails while the client has no session: before its first connection, and when no member has answered for the
+    /// session timeout.
     /// </summary>
+    /// <param name="builder">The health checks builder.</param>
+    /// <param name="name">The name of the check. If a keyed client has this name, it is checked instead of the default client.</param>
     public static IHealthChecksBuilder AddQuorateClient(this IHealthChecksBuilder builder, string name = DefaultName) =>
         builder.AddQuorateClient(failureStatus: null, tags: null, name);
 
-    /// <summary>Adds the same check with tags.</summary>
+    /// <summary>Adds a health check with tags that fails while the client has no session.</summary>
+    /// <param name="builder">The health checks builder.</param>
+    /// <param name="tags">The tags of the check.</param>
+    /// <param name="name">The name of the check. If a keyed client has this name, it is checked instead of the default client.</param>
     public static IHealthChecksBuilder AddQuorateClient(
         this IHealthChecksBuilder builder, IEnumerable<string> tags, string name = DefaultName) =>
         builder.AddQuorateClient(failureStatus: null, tags, name);
 
-    /// <summary>Adds the same check with the status that it reports when it fails.</summary>
+    /// <summary>Adds a health check that reports the specified status while the client has no session.</summary>
+    /// <param name="builder">The health checks builder.</param>
+    /// <param name="failureStatus">The status to report, or <see langword="null"/> for <see cref="HealthStatus.Unhealthy"/>.</param>
+    /// <param name="tags">The tags of the check.</param>
+    /// <param name="name">The name of the check. If a keyed client has this name, it is checked instead of the default client.</param>
     public static IHealthChecksBuilder AddQuorateClient(
         this IHealthChecksBuilder builder, HealthStatus? failureStatus, IEnumerable<string>? tags = null, string name = DefaultName)
     {
@@ -58,10 +74,17 @@ public static class QuorateClientServiceCollectionExtensions
     }
 
     /// <summary>
-    /// In the place of AddHostedService: an unchanged BackgroundService, on one instance only. Each term makes a new one in a scope of its
-    /// own, where it can ask for its <see cref="Leadership"/>; that is given back only after StopAsync has returned. One that fails is
-    /// logged, and there is a new term, here or elsewhere. One that ends its work keeps the leadership until the host stops.
+    /// Registers a hosted service that runs only on the application instance that leads an election. Use it in place of
+    /// <c>AddHostedService</c>.
     /// </summary>
+    /// <remarks>
+    /// Each term creates a new service in its own scope, from which it can resolve its <see cref="Leadership"/>. The leadership is released
+    /// only after <c>StopAsync</c> returns. If the service fails, the error is logged and a new term begins, on this or another instance.
+    /// If the service finishes, it keeps the leadership until the host stops.
+    /// </remarks>
+    /// <typeparam name="TService">The hosted service, such as an ordinary <see cref="BackgroundService"/>.</typeparam>
+    /// <param name="services">The service collection.</param>
+    /// <param name="election">The name of the election.</param>
     public static IServiceCollection AddLeaderService<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
         this IServiceCollection services, string election)
@@ -94,5 +117,5 @@ public static class QuorateClientServiceCollectionExtensions
         provider.GetRequiredService<HostedClients>().Create(provider.GetRequiredService<IOptionsMonitor<QuorateClientOptions>>().Get(name));
 
     private static QuorateClient Find(IServiceProvider provider) => provider.GetService<QuorateClient>()
-        ?? throw new InvalidOperationException("There is no QuorateClient among the services: call services.AddQuorateClient() too.");
+        ?? throw new InvalidOperationException("No QuorateClient is registered. Call services.AddQuorateClient().");
 }

@@ -5,11 +5,12 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Who leads, from the changes of the line's entries. Where changes were left out the members are asked, since a line cannot be listed.
+/// Follows the leader through the changes to the wait queue's entries. A wait queue cannot be listed, so the client queries the holder
+/// after missed changes.
 /// </summary>
 internal sealed partial class ConnectedElection
 {
-    /// <summary>The keys of all entries of a line; its other rows say nothing about who leads.</summary>
+    /// <summary>The keys of the wait queue's entries. Its other rows do not affect who leads.</summary>
     private static readonly KeyRange s_entries = new([1], [2], false);
 
     public override async IAsyncEnumerable<Holder?> FollowLeaderAsync(
@@ -34,16 +35,16 @@ internal sealed partial class ConnectedElection
     }
 }
 
-/// <summary>What somebody who follows an election knows of its leader.</summary>
+/// <summary>Tracks the current leader for a caller that follows an election.</summary>
 internal sealed class LeaderSight
 {
-    /// <summary>The leader's entry; null: there is no leader, or the members said who it is.</summary>
+    /// <summary>The key of the leader's entry, or null if there is no leader or it was learned from a query.</summary>
     private byte[]? _key;
     private Holder? _leader, _told;
     private long _highest;
     private bool _hasBegun;
 
-    /// <summary>Adds each new leader. True: only the members can say who leads now.</summary>
+    /// <summary>Adds each new leader to the list. Returns true if the current leader must be queried.</summary>
     public bool Read(ByteWriter news, List<Holder?> leaders)
     {
         bool mustAsk = false;
@@ -55,14 +56,14 @@ internal sealed class LeaderSight
             else if (one.Kind == RowNewsKind.Whole && !mustAsk && IsNews(_leader)) leaders.Add(_leader);
             else if (one.Kind == RowNewsKind.Gone && _leader is not null)
             {
-                if (_key is null) mustAsk = true; // it may have been the leader's
+                if (_key is null) mustAsk = true; // the removed entry may be the leader's
                 else if (one.Key.SequenceEqual(_key)) (_leader, _key) = (null, null);
             }
         }
         return mustAsk;
     }
 
-    /// <summary>The members' answer, which may be newer than the changes that come next. False: nothing new.</summary>
+    /// <summary>Applies a query's result, which may be newer than the next changes. Returns false if the leader is unchanged.</summary>
     public bool Learn(Holder? leader)
     {
         if (leader is null || leader.Token != _leader?.Token) (_leader, _key) = (leader, null);
@@ -74,7 +75,7 @@ internal sealed class LeaderSight
     {
         var r = new ByteReader(value);
         var entry = LineEntry.Read(ref r);
-        if (r.Failed || entry.Token < _highest || entry.Token == 0) return; // it waits, or the members said who came later
+        if (r.Failed || entry.Token < _highest || entry.Token == 0) return; // a waiter, or older than the queried leader
         _highest = entry.Token;
         _key = key.ToArray();
         _leader = new Holder(Encoding.UTF8.GetString(entry.Who), entry.Token, DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis));

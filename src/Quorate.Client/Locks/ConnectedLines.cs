@@ -1,5 +1,6 @@
 namespace Quorate.Client;
 
+/// <summary>Implements a lock over a wait queue.</summary>
 internal sealed class ConnectedLock(ClientLine line) : QuorateLock
 {
     public override string Name => line.Name;
@@ -14,6 +15,7 @@ internal sealed class ConnectedLock(ClientLine line) : QuorateLock
         await line.GetHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
 }
 
+/// <summary>Implements a reader-writer lock over a wait queue.</summary>
 internal sealed class ConnectedReaderWriterLock(ClientLine line) : QuorateReaderWriterLock
 {
     public override string Name => line.Name;
@@ -34,6 +36,7 @@ internal sealed class ConnectedReaderWriterLock(ClientLine line) : QuorateReader
         line.ShareAsync(writeLock, cancellationToken);
 }
 
+/// <summary>Implements a semaphore over a wait queue.</summary>
 internal sealed class ConnectedSemaphore(ClientLine line) : QuorateSemaphore
 {
     public override string Name => line.Name;
@@ -50,6 +53,7 @@ internal sealed class ConnectedSemaphore(ClientLine line) : QuorateSemaphore
     }
 }
 
+/// <summary>Implements an election over a wait queue, whose holder is the leader.</summary>
 internal sealed partial class ConnectedElection(PartitionClient client, ClientLine line) : QuorateElection
 {
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(10);
@@ -67,7 +71,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, ClientLi
         ArgumentNullException.ThrowIfNull(lead);
         for (int failures = 0; ; failures++)
         {
-            // Work that always fails must not make the leadership go round as fast as members can write.
+            // Back off, so that work that always fails does not rotate the leadership in a tight loop.
             var pause = TimeSpan.FromMilliseconds(failures == 0 ? 0 : 100 << Math.Min(failures, 7));
             await Task.Delay(pause < s_longestPause ? pause : s_longestPause, cancellationToken).ConfigureAwait(false);
             if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term) continue;
@@ -90,7 +94,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, ClientLi
         }
     }
 
-    /// <summary>Null: it could not be a candidate now, and tries again.</summary>
+    /// <summary>Campaigns once. Returns null if the cluster cannot accept a candidate at the moment.</summary>
     private async Task<Leadership?> EnterAsync(CancellationToken cancellationToken)
     {
         try
@@ -99,7 +103,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, ClientLi
         }
         catch (QuorateUnavailableException full)
         {
-            client.WorkWaits($"this client is no candidate of the election \"{line.Name}\" for a while", full);
+            client.WorkWaits($"this client cannot campaign in the election \"{line.Name}\" at the moment", full);
             return null;
         }
     }

@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// A grant under which this client reads and writes. The members must know it before the first operation does (primitives.md §4): from
-/// then on they refuse whoever held that line before.
+/// Registers a fence with a partition before its first operation there (primitives.md §4). From then on, the members reject earlier holders
+/// of that lock.
 /// </summary>
 internal sealed class FenceLine
 {
@@ -15,7 +15,7 @@ internal sealed class FenceLine
     private readonly SharedWork _standing;
     private volatile DataRows? _first;
 
-    /// <summary>Of the partition whose members have confirmed it. A group that was deleted and made anew does not know it.</summary>
+    /// <summary>The session of the partition that confirmed the fence. A group that was deleted and recreated does not know it.</summary>
     private volatile ClientThread? _standsAt;
 
     public FenceLine(Fence fence, int generation)
@@ -44,7 +44,7 @@ internal sealed class FenceLine
         return _standing.RunAsync(rows, cancellationToken);
     }
 
-    /// <summary>Asks the clock, where the grant is this process's own.</summary>
+    /// <summary>Determines whether the fence is known to be lost. It reads the clock if this process holds the grant.</summary>
     public bool IsLost(PartitionClient client) => _fence.Place is { IsHeld: false } || Generation != client.Generation;
 
     /// <summary>Gets a token that is canceled when this process's own grant is over.</summary>
@@ -56,11 +56,11 @@ internal sealed class FenceLine
     }
 
     public QuorateLostException Lost(DataRows rows) => new(
-        $"nothing was done with {rows}: it is fenced by a grant of the {_kind} \"{_line}\" which is not held any more");
+        $"Cannot use {rows}: it is fenced by a grant of the {_kind} \"{_line}\" that is no longer held. Nothing was changed.");
 
     private async Task SayAsync()
     {
-        if (Stands) return; // since its caller looked
+        if (Stands) return; // registered since the caller checked
         var rows = _first!;
         var call = rows.Begin();
         call.Generation = Generation;
@@ -70,7 +70,7 @@ internal sealed class FenceLine
     }
 }
 
-/// <summary>The fences of a client. Those that it has forgotten are only said once more.</summary>
+/// <summary>Caches the fences of a partition client. An evicted fence is simply registered again.</summary>
 internal sealed class FenceLines
 {
     private const int Most = 1024;

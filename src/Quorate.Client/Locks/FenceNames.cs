@@ -4,8 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Names of fences: which line a token is of, in one text that can travel. "lock/orders" is of the group that every cluster has,
-/// "lock@shop/orders" of the group "shop": tokens of different groups cannot be compared.
+/// Formats and parses fence names, which identify the lock that issued a token. "lock/orders" is in the default group, and
+/// "lock@shop/orders" is in the group "shop". Tokens of different groups are not comparable.
 /// </summary>
 internal static class FenceNames
 {
@@ -32,7 +32,7 @@ internal static class FenceNames
         return w.Written;
     }
 
-    /// <summary>The line, and by which name members mark its tokens.</summary>
+    /// <summary>Parses a fence name into the lock's kind and name, and the name under which members record its tokens.</summary>
     public static (PrimitiveKind Kind, string Line, byte[] Mark) Read(Fence fence)
     {
         string name = fence.Name ?? "";
@@ -41,10 +41,10 @@ internal static class FenceNames
         string line = name[(slash + 1)..];
         var (kind, word) = Array.Find(s_words, w => w.Word == head[0]);
         if (word is null || line.Length == 0 || head is not ([_] or [_, { Length: > 0 }]))
-            throw new ArgumentException($"\"{name}\" names no fence: take the Name of a grant's Fence, as \"lock/orders\"", nameof(fence));
+            throw new ArgumentException($"\"{name}\" is not a fence name. Use a Fence.Name such as \"lock/orders\".", nameof(fence));
         byte[] mark = Encoding.UTF8.GetBytes(line);
         if (head is [_, var group]) mark = [.. Encoding.UTF8.GetBytes(group), FenceName.Separator, .. mark];
         if (mark.Length <= SpaceRequest.MaxNameBytes) return (kind, line, mark);
-        throw new ArgumentException($"the {kind} and its group have names of {mark.Length} bytes: too long for a fence", nameof(fence));
+        throw new ArgumentException($"The {kind} and group names have {mark.Length} bytes: too long for a fence.", nameof(fence));
     }
 }

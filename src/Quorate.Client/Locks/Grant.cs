@@ -3,24 +3,33 @@ using Quorate.Client;
 namespace Quorate;
 
 /// <summary>
-/// What is held: a lock. Disposing gives it back, never throws, and waits for no server that is away: the session's end does it then, as
-/// after a crash. One that was forgotten is given back by the garbage collector, with a warning.
+/// Represents a lock, permit, leadership or work item that this client holds. It needs no renewal: it is held until it is disposed or the
+/// client's session is lost.
 /// </summary>
+/// <remarks>
+/// If the garbage collector finds a grant that was not disposed, the client logs a warning, cancels <see cref="Lost"/> and releases it.
+/// </remarks>
 public abstract class Grant : IAsyncDisposable
 {
+    /// <summary>Gets the name of the primitive that issued the grant.</summary>
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>
-    /// False for ever once it was lost or given back. Asks the clock, not a timer: right also in the first moment after a machine slept.
+    /// Gets whether the grant is still held. Once it is <see langword="false"/>, it stays <see langword="false"/>. The property reads the
+    /// clock, so it is also correct immediately after the machine resumes from sleep.
     /// </summary>
     public virtual bool IsHeld => throw new NotSupportedException();
 
     /// <summary>
-    /// Fires when it is lost, by this machine's own clock and before anybody else can get it, servers reachable or not. Not when you give
-    /// it back. Reading it costs nothing.
+    /// Gets a token that is canceled when the grant is lost. The client decides this by its own clock, before another client can acquire
+    /// the grant, even if the cluster is unreachable. Disposing the grant does not cancel the token.
     /// </summary>
     public virtual CancellationToken Lost => throw new NotSupportedException();
 
+    /// <summary>
+    /// Releases the grant, and waits up to one second for the cluster to confirm. This method never throws. If the cluster is unreachable,
+    /// the grant is released when the session ends.
+    /// </summary>
     public virtual ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
@@ -28,30 +37,44 @@ public abstract class Grant : IAsyncDisposable
     }
 }
 
-/// <summary>What only one can hold.</summary>
+/// <summary>Represents a grant that has only one holder at a time, and therefore has a fencing token.</summary>
 public abstract class ExclusiveGrant : Grant
 {
+    /// <summary>Gets the grant's fence. Send its token with your writes, so that a data store can reject an earlier holder.</summary>
     public virtual Fence Fence => throw new NotSupportedException();
 
-    /// <summary>Throws on null: the lock that you did not get must never become a write without a fence.</summary>
+    /// <summary>Converts a grant to its fence.</summary>
+    /// <param name="grant">The grant.</param>
+    /// <exception cref="ArgumentNullException">
+    /// <paramref name="grant"/> is <see langword="null"/>. This keeps a failed acquisition from causing an unfenced write.
+    /// </exception>
     public static implicit operator Fence(ExclusiveGrant grant) => (grant ?? throw new ArgumentNullException(nameof(grant))).Fence;
 }
 
 /// <summary>
-/// Which grant somebody acts under. The token rises with every holder of that name, over restarts and restored backups too. A bigint in
-/// SQL. Name and token may travel in a message to whoever writes on the holder's behalf: "new Fence(name, token)" is the same one there.
+/// Identifies one grant of a lock or election by its fencing token. To let another process write on the holder's behalf, send it both
+/// values; it can construct an equal fence from them.
 /// </summary>
-/// <param name="Name">What is held, and its name: "lock/orders". A lock and an election of one name do not know of each other.</param>
-/// <param name="Token">Greater than that of any holder before.</param>
+/// <param name="Name">The kind and name of the primitive, such as <c>lock/orders</c>.</param>
+/// <param name="Token">
+/// The fencing token. It is greater than that of every earlier holder, also across restarts and restored backups. Store it as a
+/// <c>bigint</c> in SQL.
+/// </param>
 public readonly record struct Fence(string Name, long Token)
 {
-    /// <summary>Where it comes from, if this process holds it.</summary>
+    /// <summary>Gets the waiter that holds the grant, if this process holds it.</summary>
     internal HeldPlace? Place { get; init; }
 
+    /// <summary>Determines whether two fences have the same name and token.</summary>
+    /// <param name="other">The fence to compare with.</param>
     public bool Equals(Fence other) => Name == other.Name && Token == other.Token;
 
+    /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Name, Token);
 }
 
-/// <summary>Who holds something; the name is its client's.</summary>
+/// <summary>Describes the holder of a lock or the leader of an election.</summary>
+/// <param name="Name">The holder's client name, or its candidate name in an election.</param>
+/// <param name="Token">The holder's fencing token.</param>
+/// <param name="Since">The time of the grant, by the cluster's clock.</param>
 public sealed record Holder(string Name, long Token, DateTimeOffset Since);

@@ -1,6 +1,6 @@
 namespace Quorate.Client;
 
-/// <summary>A lock that only one holds.</summary>
+/// <summary>The grant of a lock or write lock.</summary>
 internal sealed class HeldGrant(HeldPlace place) : ExclusiveGrant
 {
     ~HeldGrant() => place.GiveBackForgotten();
@@ -10,7 +10,7 @@ internal sealed class HeldGrant(HeldPlace place) : ExclusiveGrant
     public override bool IsHeld => place.IsHeld;
     public override CancellationToken Lost => place.Lost;
 
-    /// <summary>No await: who disposes synchronously waits for this very task, and needs no thread of the pool.</summary>
+    /// <summary>Releases the grant without an await, so that a synchronous caller does not need the thread pool.</summary>
     public override ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
@@ -19,7 +19,7 @@ internal sealed class HeldGrant(HeldPlace place) : ExclusiveGrant
     }
 }
 
-/// <summary>A permit, or a read lock.</summary>
+/// <summary>The grant of a permit or read lock.</summary>
 internal sealed class SharedGrant(HeldPlace place) : Grant
 {
     ~SharedGrant() => place.GiveBackForgotten();
@@ -28,7 +28,7 @@ internal sealed class SharedGrant(HeldPlace place) : Grant
     public override bool IsHeld => place.IsHeld;
     public override CancellationToken Lost => place.Lost;
 
-    /// <summary>No await: who disposes synchronously waits for this very task, and needs no thread of the pool.</summary>
+    /// <inheritdoc cref="HeldGrant.DisposeAsync"/>
     public override ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
@@ -37,7 +37,7 @@ internal sealed class SharedGrant(HeldPlace place) : Grant
     }
 }
 
-/// <summary>A term of a leader.</summary>
+/// <summary>The grant of one term as leader.</summary>
 internal sealed class HeldLeadership(HeldPlace place) : Leadership
 {
     ~HeldLeadership() => place.GiveBackForgotten();
@@ -47,7 +47,7 @@ internal sealed class HeldLeadership(HeldPlace place) : Leadership
     public override bool IsHeld => place.IsHeld;
     public override CancellationToken Lost => place.Lost;
 
-    /// <summary>No await: who disposes synchronously waits for this very task, and needs no thread of the pool.</summary>
+    /// <inheritdoc cref="HeldGrant.DisposeAsync"/>
     public override ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);

@@ -6,21 +6,21 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// A place in a line with a caller who awaits it. What the caller gets refers to it and not the other way round, so that a forgotten grant
-/// is found by the garbage collector.
+/// A waiter in a wait queue, with the caller that awaits its grant. The grant refers to the waiter but not the reverse, so that the garbage
+/// collector can find a grant that was never disposed.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "Lost may be asked for ever, and its source has no timer and no wait handle.")]
+[SuppressMessage("Design", "CA1001", Justification = "Lost may be read at any time, and its source has no timer and no wait handle.")]
 internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name) : Place(kind, Encoding.UTF8.GetBytes(name))
 {
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _lost = new();
 
-    /// <summary>Null once it is granted: its task refers to the grant, which would never be found to be forgotten.</summary>
+    /// <summary>The caller's wait. It is cleared on success, because its task would keep the grant reachable.</summary>
     private volatile TaskCompletionSource<Grant?>? _granted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private volatile Lease? _lease;
 
-    /// <summary>Where it is a place. Null: it is not known yet where its name lives.</summary>
+    /// <summary>The partition's session, or null while the call is being routed.</summary>
     private volatile ClientThread? _at;
 
     private CancellationTokenSource? _ended;
@@ -32,7 +32,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     /// <summary>Gets the name of the lock's group as the cluster spells it, so that all holders have the same fence name.</summary>
     public string Group { get; private set; } = client.GroupName;
 
-    /// <summary>Makes what the caller gets.</summary>
+    /// <summary>Gets the factory for the caller's grant.</summary>
     public required Func<HeldPlace, Grant> Hand { get; init; }
 
     /// <summary>Gets the <see cref="ClusterIdentity.Generation"/> in which it was granted.</summary>
@@ -60,14 +60,14 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     /// <summary>Gets whether it has ended without being released, even if <see cref="Lost"/> has not fired yet.</summary>
     public bool IsLost => !IsHeld && !_wasReleased;
 
-    /// <summary>Waits until it is granted. Null: somebody else has it.</summary>
-    /// <param name="operation">As traces have it.</param>
-    /// <param name="cancellationToken">The caller's.</param>
+    /// <summary>Waits for the grant. Returns null if other callers still hold it.</summary>
+    /// <param name="operation">The operation's name in traces.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
     public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         using var telling = Telemetry.Begin(operation, Text, client);
-        var granted = _granted!.Task; // before it is entered: then it may be gone
+        var granted = _granted!.Task; // read before posting, because the grant clears the field
         if (!client.TryPost(this, BeginAt)) _granted?.TrySetException(client.Closed());
         try
         {
@@ -86,7 +86,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         }
     }
 
-    /// <summary>On the partition's thread. It may be cancelled already.</summary>
+    /// <summary>Joins the wait queue, unless the wait was already canceled. Called on the partition's thread.</summary>
     protected virtual void Begin(ClientThread at)
     {
         if (_granted is { Task.IsCompleted: false }) at.Core.Enter(this);
@@ -108,10 +108,10 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         Begin(at);
     }
 
-    /// <summary>Another place of this client takes over what is held. False: it is not held any more.</summary>
+    /// <summary>Transfers the grant to another waiter of this client. Returns false if it is no longer held.</summary>
     public bool TryHandOver(PartitionClient to)
     {
-        if (to != client) throw new ArgumentException($"the {Kind} \"{Text}\" is held by another client");
+        if (to != client) throw new ArgumentException($"The {Kind} \"{Text}\" is held by another client.");
         if (!IsHeld || !TryEnd()) return false;
         _left.TrySetResult();
         return true;
@@ -128,10 +128,10 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         if (_granted?.TrySetException(View!.FenceLost()) == true) client.End(this, at => at.Core.Leave(this));
     }
 
-    /// <summary>As <see cref="ClientCore.Withdraw"/>. A place that has not begun yet is refused when it begins.</summary>
+    /// <summary>Posts <see cref="ClientCore.Withdraw"/>. A waiter that has not started yet is rejected when it starts.</summary>
     protected void Withdraw() => _at?.TryPost(at => at.Core.Withdraw(this));
 
-    /// <summary>Completes when others can have it, or no member can be asked. Only the first call gives it back.</summary>
+    /// <summary>Releases the grant once. The task completes when the cluster confirms or is unreachable.</summary>
     public Task GiveBack()
     {
         _wasReleased |= IsHeld;
@@ -139,10 +139,10 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         return _left.Task;
     }
 
-    /// <summary>As <see cref="ClientCore.Limit"/>.</summary>
+    /// <summary>Posts <see cref="ClientCore.Limit"/>.</summary>
     public void Limit(long begun) => _at!.TryPost(at => at.Core.Limit(this, begun));
 
-    /// <summary>The members know already that it is not held any more.</summary>
+    /// <summary>Forgets a grant that the members have already ended.</summary>
     public void Drop()
     {
         TryEnd();
@@ -157,8 +157,8 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     public void GiveBackForgotten()
     {
         if (!TryEnd()) return;
-        client.Forgot($"the {Kind} \"{Text}\" was never given back by the code that got it. The garbage collector found it, " +
-            "and it is given back now: use \"await using\", or RunAsync");
+        client.Forgot($"the {Kind} \"{Text}\" was never disposed. The garbage collector found the grant, "
+            + "so it is released now; use \"await using\" or RunAsync");
         var limit = Deadline.After(TimeSpan.FromSeconds(1));
         limit.Token.UnsafeRegister(_ => Release(), null);
         client.Losses.Fire(_lost, then: Release);
@@ -170,7 +170,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         }
     }
 
-    [SuppressMessage("Usage", "CA1816", Justification = "Nobody got this grant, so nobody will dispose it.")]
+    [SuppressMessage("Usage", "CA1816", Justification = "No caller received this grant, so it will never be disposed.")]
     protected internal override void OnGranted()
     {
         _lease = _at!.Lease;
@@ -180,7 +180,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         bool isTaken = _granted!.TrySetResult(grant);
         _granted = null;
         if (isTaken) return;
-        // It crossed with the caller's giving up, whose own leaving is on its way.
+        // The grant raced with the caller's cancellation, so release it.
         GC.SuppressFinalize(grant);
         TryEnd();
         _at.Core.Leave(this);
@@ -196,16 +196,16 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
             PlaceEnd.Closed => client.Closed(),
             PlaceEnd.Fenced => View!.FenceLost(),
             PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
-            PlaceEnd.Unavailable => new QuorateUnavailableException($"the {Kind} \"{Text}\": {reason}"),
+            PlaceEnd.Unavailable => new QuorateUnavailableException($"The {Kind} \"{Text}\" is unavailable: {reason}"),
             PlaceEnd.NoRoom => RoomErrors.Of(reason),
-            _ => new InvalidOperationException($"the members refuse the {Kind} \"{Text}\": {reason}"),
+            _ => new InvalidOperationException($"The cluster rejected the request for the {Kind} \"{Text}\": {reason}"),
         });
     }
 
     protected internal override void OnLost()
     {
         _left.TrySetResult();
-        _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWaiting("")); // it was another place's until now
+        _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWaiting("")); // it was taking over another waiter's grant
         if (!TryEnd()) return;
         Telemetry.Lost();
         client.Losses.Fire(_lost);
@@ -225,13 +225,13 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
 
     protected internal override void OnUnavailable(string reason) => _granted?.TrySetException(client.Unavailable(_at, reason));
 
-    /// <summary>The session was lost, and the place is not entered again.</summary>
+    /// <summary>Creates the exception for a wait that ends because the session was lost.</summary>
     protected virtual Exception LostWaiting(string reason) =>
-        new QuorateLostException($"{SessionLost(reason)} while this client waited for the {Kind} \"{Text}\"");
+        new QuorateLostException($"{SessionLost(reason)} while this client waited for the {Kind} \"{Text}\".");
 
-    protected static string SessionLost(string reason) => reason.Length > 0 ? $"the session was lost ({reason})" : "the session was lost";
+    protected static string SessionLost(string reason) => reason.Length > 0 ? $"The session was lost ({reason})" : "The session was lost";
 
-    /// <summary>It is given back or lost, whichever comes first. False: it was already.</summary>
+    /// <summary>Marks the grant as released or lost. Returns false if it had already ended.</summary>
     private bool TryEnd()
     {
         if (Interlocked.Exchange(ref _end, 1) != 0) return false;

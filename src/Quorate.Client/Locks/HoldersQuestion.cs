@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Who holds something, oldest first.</summary>
+/// <summary>Queries the holders of a wait queue, oldest first.</summary>
 internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind, string name)
     : Question(kind, Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
 {
@@ -27,7 +27,7 @@ internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind
         {
             string reason = rest.Text();
             _answer.TrySetException(code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(reason)
-                : new QuorateException($"the members do not say who holds \"{name}\": {reason}"));
+                : new QuorateException($"Cannot get the holders of \"{name}\": {reason}."));
             return;
         }
         var holders = new List<Holder>();
@@ -38,7 +38,7 @@ internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind
             holders.Add(new Holder(Encoding.UTF8.GetString(entry.Who), entry.Token, since));
         }
         if (rest.Ok) _answer.TrySetResult(holders);
-        else _answer.TrySetException(new QuorateException("the answer cannot be read: is the member of a later release?"));
+        else _answer.TrySetException(new QuorateException("Cannot parse the member's response. It may run a newer release."));
     }
 
     protected internal override void OnUnavailable(string reason)

@@ -1,8 +1,8 @@
 namespace Quorate.Client;
 
 /// <summary>
-/// Until when what a session holds is held. Any thread asks it; whoever first finds it over ends it for all. Without that a caller could
-/// read "lost", and "held" a moment later, when an answer that had been on its way is counted.
+/// The time until which a session's grants are held. Any thread may check it, and the first one to find it expired ends it permanently.
+/// Otherwise a late answer could make a grant appear held again after a caller saw it lost.
 /// </summary>
 internal sealed class Lease(long until)
 {
@@ -25,7 +25,7 @@ internal sealed class Lease(long until)
         }
     }
 
-    /// <summary>From the client's thread. False: it is over.</summary>
+    /// <summary>Extends the lease from the client's thread. Returns false if it has already ended.</summary>
     public bool Extend(long until)
     {
         long before = Interlocked.Read(ref _until);

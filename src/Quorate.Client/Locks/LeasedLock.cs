@@ -3,19 +3,20 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// A lock for somebody who has no session: it is held for a time that its holder renews, under the token alone, through whichever client.
+/// A lock for callers without a session, such as HTTP clients. It is held for a lease time, and any client can renew or release it with the
+/// token.
 /// </summary>
 internal sealed class LeasedLock(PartitionClient client, string name)
 {
     private readonly DataRows _rows = new(client, PrimitiveKind.Lock, name);
 
-    /// <summary>Answers with the token; null: somebody else still holds it. Cancelled, nothing was taken.</summary>
+    /// <summary>Returns the token, or null if another caller still holds the lock. A canceled call acquires nothing.</summary>
     public async Task<long?> TryAcquireAsync(string? who, TimeSpan wait, TimeSpan lease, CancellationToken cancellationToken)
     {
         var line = new ClientLine(client, PrimitiveKind.Lock, name, "lock") { Who = who };
         var grant = await line.TryEnterAsync<ExclusiveGrant>(wait, cancellationToken).ConfigureAwait(false);
         if (grant is null) return null;
-        await using var given = grant.ConfigureAwait(false); // unless the members know it by its token
+        await using var given = grant.ConfigureAwait(false); // releases the lock unless it becomes a lease
         var place = grant.Fence.Place!;
         cancellationToken.ThrowIfCancellationRequested();
         bool isLeased = await AskAsync(LineOperation.Lease, "lease", w =>
@@ -24,19 +25,19 @@ internal sealed class LeasedLock(PartitionClient client, string name)
             w.Int64(place.Token);
             w.Int64(Lives.Millis(lease));
         }).ConfigureAwait(false);
-        if (!isLeased) throw new QuorateLostException($"the lock \"{name}\" was lost at once: try again");
+        if (!isLeased) throw new QuorateLostException($"The lock \"{name}\" was lost before its lease began. Try again.");
         place.Drop();
         return place.Token;
     }
 
-    /// <summary>Its time begins anew. False: it is not held by this token any more.</summary>
+    /// <summary>Restarts the lease. Returns false if this token no longer holds the lock.</summary>
     public Task<bool> RenewAsync(long token, TimeSpan lease) => AskAsync(LineOperation.Renew, "renew", w =>
     {
         w.Int64(token);
         w.Int64(Lives.Millis(lease));
     });
 
-    /// <summary>False: it was not held by this token any more.</summary>
+    /// <summary>Releases the lock. Returns false if this token no longer holds it.</summary>
     public Task<bool> ReleaseAsync(long token) => AskAsync(LineOperation.Return, "release", w => w.Int64(token));
 
     private async Task<bool> AskAsync(LineOperation operation, string told, Action<ByteWriter> arguments)

@@ -1,25 +1,35 @@
 namespace Quorate;
 
-/// <summary>One leader among those who are candidates.</summary>
+/// <summary>Elects one leader among the clients that campaign. Candidates are elected in the order of their requests.</summary>
 public abstract partial class QuorateElection
 {
+    /// <summary>Gets the name of the election.</summary>
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>
-    /// Runs the work whenever this client leads, until the work returns while it still leads or the caller cancels. After the leadership
-    /// was lost, whether the work then returns or throws, and after an exception of the work, which is logged, it is a candidate again.
+    /// Campaigns, and runs the work whenever this client is the leader. If the leadership is lost, the client campaigns again. If the work
+    /// throws, the client logs the exception and campaigns again after a pause.
     /// </summary>
+    /// <param name="lead">The leader's work. Its token is canceled when the leadership is lost or the caller cancels.</param>
+    /// <param name="cancellationToken">A token that stops the work and the campaign.</param>
+    /// <returns>A task that completes when the work returns while this client still leads.</returns>
     public virtual Task RunAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Is a candidate once, and returns when elected.</summary>
+    /// <summary>Waits until this client is elected for one term.</summary>
+    /// <param name="cancellationToken">A token that withdraws the candidacy.</param>
+    /// <returns>The leadership. Dispose it to resign.</returns>
     public virtual Task<Leadership> CampaignAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Gets the current leader. Use the result only as a hint, because the leader may change at any time.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The leader, or <see langword="null"/> if there is none.</returns>
     public virtual Task<Holder?> GetLeaderAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
+/// <summary>Represents one term as the leader of an election. Dispose it to resign.</summary>
 public abstract class Leadership : ExclusiveGrant
 {
-    /// <summary>Higher than any leader's before.</summary>
+    /// <summary>Gets the term, which is the fencing token. It is greater than that of every earlier leader.</summary>
     public long Term => Fence.Token;
 }

@@ -1,30 +1,39 @@
 namespace Quorate;
 
 /// <summary>
-/// One holder at a time, in the order of asking. Not re-entrant, also not through one client. Held as long as the session lives, which
-/// needs nothing from you.
+/// Represents a distributed lock that has one holder at a time. Requests are granted in order, and the lock is held until it is released or
+/// the session is lost. It is not reentrant, even within one client.
 /// </summary>
 public abstract class QuorateLock
 {
+    /// <summary>Gets the name of the lock.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>
-    /// Waits until it is yours. With a token it goes on through outages of any length, until you cancel; cancelled means that nothing was
-    /// taken. Without one it throws <see cref="QuorateUnavailableException"/> when no member answers for the session's time-out.
-    /// </summary>
+    /// <summary>Waits until the lock is acquired.</summary>
+    /// <param name="cancellationToken">
+    /// A token that cancels the wait; a canceled call acquires nothing. With a token, the call waits through outages of any length.
+    /// </param>
+    /// <returns>The grant. Dispose it to release the lock.</returns>
+    /// <exception cref="QuorateUnavailableException">
+    /// The call has no token and no member answered for the session timeout, or the members are out of disk space or memory.
+    /// </exception>
     public virtual Task<ExclusiveGrant> AcquireAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Null: somebody else still has it. With TimeSpan.Zero nobody waits. The time is for waiting behind others; while no member answers,
-    /// the session's time-out counts as in every call.
-    /// </summary>
+    /// <summary>Tries to acquire the lock within a timeout.</summary>
+    /// <param name="timeout">
+    /// How long to wait for other holders, or <see cref="TimeSpan.Zero"/> not to wait. It does not limit the wait for an unreachable
+    /// cluster.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The grant, or <see langword="null"/> if another caller still holds the lock.</returns>
+    /// <exception cref="QuorateUnavailableException">No member answered in time.</exception>
     public virtual Task<ExclusiveGrant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Acquires, works, gives back. The work's token is cancelled by yours and by the loss of the lock; a loss is thrown as
-    /// <see cref="QuorateLostException"/>, so it never looks like a cancellation.
-    /// </summary>
+    /// <summary>Acquires the lock, runs the work, and releases the lock.</summary>
+    /// <param name="work">The work to run. Its token is canceled when the lock is lost or the caller cancels.</param>
+    /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
+    /// <exception cref="QuorateLostException">The lock was lost while the work ran. Another holder may be running.</exception>
     public virtual async Task RunAsync(Func<ExclusiveGrant, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
@@ -42,7 +51,9 @@ public abstract class QuorateLock
         if (!grant.IsHeld) throw new QuorateLostException(LostText);
     }
 
-    /// <summary>Runs work under the lock like the overload without a result, and returns the work's result.</summary>
+    /// <summary>Acquires the lock, runs the work, releases the lock, and returns the work's result.</summary>
+    /// <param name="work">The work to run. Its token is canceled when the lock is lost or the caller cancels.</param>
+    /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
     /// <exception cref="QuorateLostException">The lock was lost while the work ran. Its result is discarded.</exception>
     public async Task<T> RunAsync<T>(Func<ExclusiveGrant, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
     {
@@ -55,9 +66,11 @@ public abstract class QuorateLock
             result = await work(grant, token).ConfigureAwait(false);
     }
 
-    /// <summary>For people and logs: when you read it, it may be somebody else.</summary>
+    /// <summary>Gets the current holder. Use the result only for diagnostics, because the holder may change at any time.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The holder, or <see langword="null"/> if the lock is free.</returns>
     public virtual Task<Holder?> GetHolderAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     private string LostText =>
-        $"the lock \"{Name}\" was lost while its work ran: no member answered for the session's time-out. Another holder may be at work";
+        $"The lock \"{Name}\" was lost while its work ran: no member answered for the session timeout. Another holder may be running.";
 }

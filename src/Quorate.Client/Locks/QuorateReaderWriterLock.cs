@@ -1,28 +1,50 @@
 namespace Quorate;
 
-/// <summary>Many readers or one writer, in the order of asking.</summary>
+/// <summary>
+/// Represents a distributed lock that admits many readers or one writer. Requests are granted in order, so readers wait behind a waiting
+/// writer. It is not reentrant, and handles outages like <see cref="QuorateLock"/>.
+/// </summary>
 public abstract class QuorateReaderWriterLock
 {
+    /// <summary>Gets the name of the lock.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>Waits as <see cref="QuorateLock.AcquireAsync"/> does, together with other readers.</summary>
+    /// <summary>Waits until a read lock is acquired.</summary>
+    /// <param name="cancellationToken">A token that cancels the wait. A canceled call acquires nothing.</param>
+    /// <returns>The grant, which has no fence. Dispose it to release the lock.</returns>
     public virtual Task<Grant> AcquireReadLockAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Null: a writer still has it, or waits in front.</summary>
+    /// <summary>Tries to acquire a read lock within a timeout.</summary>
+    /// <param name="timeout">How long to wait for other holders, or <see cref="TimeSpan.Zero"/> not to wait.</param>
+    /// <param name="cancellationToken">A token that cancels the wait. A canceled call acquires nothing.</param>
+    /// <returns>The grant, or <see langword="null"/> if a writer still holds the lock or waits ahead of this request.</returns>
     public virtual Task<Grant?> TryAcquireReadLockAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Waits until the write lock is acquired.</summary>
+    /// <param name="cancellationToken">A token that cancels the wait. A canceled call acquires nothing.</param>
+    /// <returns>The grant. Dispose it to release the lock.</returns>
     public virtual Task<ExclusiveGrant> AcquireWriteLockAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Null: others still have it.</summary>
+    /// <summary>Tries to acquire the write lock within a timeout.</summary>
+    /// <param name="timeout">How long to wait for other holders, or <see cref="TimeSpan.Zero"/> not to wait.</param>
+    /// <param name="cancellationToken">A token that cancels the wait. A canceled call acquires nothing.</param>
+    /// <returns>The grant, or <see langword="null"/> if other callers still hold the lock.</returns>
     public virtual Task<ExclusiveGrant?> TryAcquireWriteLockAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
-    /// From writer to reader with no other writer in between. The write lock is not held any more from this call on, and need not be
-    /// disposed; when it is cancelled or fails, nothing is held. To ask for the read lock while writing would wait for ever.
+    /// Converts the write lock to a read lock, without letting another writer in. Use this method because acquiring a read lock while
+    /// holding the write lock would wait forever.
     /// </summary>
+    /// <param name="writeLock">The write lock. It is no longer held after this call, and need not be disposed.</param>
+    /// <param name="cancellationToken">
+    /// A token that cancels the call. If the call is canceled or fails after it has started, neither lock is held.
+    /// </param>
+    /// <returns>The read lock.</returns>
+    /// <exception cref="ArgumentException"><paramref name="writeLock"/> is not this client's grant of this lock.</exception>
+    /// <exception cref="QuorateLostException">The write lock was lost.</exception>
     public virtual Task<Grant> DowngradeAsync(ExclusiveGrant writeLock, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }

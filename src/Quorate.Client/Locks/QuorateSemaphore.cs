@@ -1,16 +1,27 @@
 namespace Quorate;
 
-/// <summary>So many holders at once. All permits of a process that died are free after its session.</summary>
+/// <summary>
+/// Represents a distributed semaphore. Requests are granted in order, and outages are handled as for <see cref="QuorateLock"/>. The permits
+/// of a crashed process are released when its session expires.
+/// </summary>
 public abstract class QuorateSemaphore
 {
+    /// <summary>Gets the name of the semaphore.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>Waits as <see cref="QuorateLock.AcquireAsync"/> does.</summary>
+    /// <summary>Waits until a permit is acquired.</summary>
+    /// <param name="cancellationToken">A token that cancels the wait. A canceled call acquires nothing.</param>
+    /// <returns>The grant, which has no fence. Dispose it to release the permit.</returns>
     public virtual Task<Grant> AcquireAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Null: others still have all permits.</summary>
+    /// <summary>Tries to acquire a permit within a timeout.</summary>
+    /// <param name="timeout">How long to wait for other holders, or <see cref="TimeSpan.Zero"/> not to wait.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The grant, or <see langword="null"/> if other callers still hold all permits.</returns>
     public virtual Task<Grant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Gets the number of free permits. Use the result only as a hint, because it may change at any time.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<int> GetAvailableAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Client;
 
-/// <summary>Watching a map, or a part of one.</summary>
+/// <summary>Watches and follows a map or a range of it.</summary>
 internal sealed partial class ConnectedMap<TKey, TValue>
 {
     public override async IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(
@@ -46,7 +46,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         }
     }
 
-    /// <summary>True: the last of them ends a version.</summary>
+    /// <summary>Decodes changes. Returns true if the last one completes a version.</summary>
     private bool ReadChanges(ByteWriter news, List<MapChange<TKey, TValue>> changes)
     {
         bool isWhole = false;
@@ -63,7 +63,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         return isWhole;
     }
 
-    /// <summary>The last whole state that is told; null: none is.</summary>
+    /// <summary>Applies changes, and returns the last complete snapshot among them, if any.</summary>
     private IReadOnlyDictionary<TKey, TValue>? ReadStates(ByteWriter news, FollowedMap<TKey, TValue>.Builder entries)
     {
         IReadOnlyDictionary<TKey, TValue>? state = null;

@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>A map, or the view of a part of one: a row for each entry.</summary>
+/// <summary>Implements a map, or a view of a key range, with one row per entry.</summary>
 internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client, DataRows rows, KeyFormat<TKey> keys, KeyRange range)
     : QuorateMap<TKey, TValue> where TKey : notnull
 {
@@ -73,7 +73,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
             call.Generation = generation;
             if (await rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false))
                 return new(key, value, DataRows.End(call));
-            entry = WhatIsThere(call, key); // the refusal shows it, so nobody asks again
+            entry = WhatIsThere(call, key); // the rejection contains the current entry
             call.Recycle();
         }
     }
@@ -146,7 +146,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         return done;
     }
 
-    /// <summary>A call that gives an entry a value.</summary>
+    /// <summary>Prepares a call that writes an entry.</summary>
     private DataCall Begin(TKey key, TValue value, DataCondition condition, long version, long life)
     {
         var call = rows.Begin();
@@ -166,13 +166,13 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     private int WriteEntry(DataCall call, TKey key, TValue value)
     {
         if (!WriteKey(call, key))
-            throw new ArgumentOutOfRangeException(nameof(key), key, $"this view of {rows} is of a part that the key does not belong to");
+            throw new ArgumentOutOfRangeException(nameof(key), key, $"The key is outside the range of this view of {rows}.");
         int length = call.Bytes.Length;
         rows.Values.Write(value, call.Bytes);
         return length;
     }
 
-    /// <summary>False: this view has no such entry.</summary>
+    /// <summary>Encodes the key. Returns false if it is outside this view's range.</summary>
     private bool WriteKey(DataCall call, TKey key)
     {
         keys.Write(key, call.Bytes);
@@ -189,11 +189,11 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         return r.Ok ? new(key, ValueOf(key, value).Value, version) : throw rows.Unreadable();
     }
 
-    /// <summary>The row that a refusal shows; null: there is none.</summary>
+    /// <summary>Decodes the current entry from a failed conditional write. Returns null if there is none.</summary>
     private Entry<TKey, TValue>? WhatIsThere(DataCall call, TKey key)
     {
         var r = new ByteReader(call.Bytes.Written);
-        r.Int32(); // the change, of which there was one
+        r.Int32(); // the index of the failed change
         bool isThere = r.Bool();
         long version = r.Int64();
         var value = r.Sized();
@@ -211,9 +211,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 }
 
+/// <summary>Validates and converts times to live.</summary>
 internal static class Lives
 {
-    /// <summary>A time to live as members count it.</summary>
+    /// <summary>Converts a time to live to whole milliseconds, rounding up.</summary>
     public static long Millis(TimeSpan timeToLive) => timeToLive > TimeSpan.Zero ? (long)Math.Ceiling(timeToLive.TotalMilliseconds)
-        : throw new ArgumentOutOfRangeException(nameof(timeToLive), timeToLive, "a time to live is longer than nothing");
+        : throw new ArgumentOutOfRangeException(nameof(timeToLive), timeToLive, "The time to live must be positive.");
 }

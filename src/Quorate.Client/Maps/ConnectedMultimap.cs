@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>A row for each pair, whose key holds both: the values of a key are one range.</summary>
+/// <summary>Implements a multimap with one row per pair. The row's key holds both parts, so the values of a key form one range.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMultimap<TKey, TValue> where TKey : notnull
 {

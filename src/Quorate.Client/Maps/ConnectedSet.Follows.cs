@@ -15,7 +15,7 @@ internal sealed partial class ConnectedSet<T>
             if (ReadStates(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), items) is { } state) yield return state;
     }
 
-    /// <summary>The last whole state that is told; null: none is.</summary>
+    /// <summary>Applies changes, and returns the last complete snapshot among them, if any.</summary>
     private ImmutableHashSet<T>? ReadStates(ByteWriter news, FollowedItems items)
     {
         ImmutableHashSet<T>? state = null;
@@ -54,7 +54,7 @@ internal sealed partial class ConnectedSet<T>
         public ImmutableHashSet<T> ToImmutable() => _items.ToImmutable();
     }
 
-    /// <summary>Items are the same when the members cannot tell them apart, whatever their type thinks of it.</summary>
+    /// <summary>Compares items by their serialized bytes, as the members do, instead of by their own Equals.</summary>
     private sealed class SameItem(ConnectedSet<T> set) : IEqualityComparer<T>
     {
         public bool Equals(T? x, T? y) =>

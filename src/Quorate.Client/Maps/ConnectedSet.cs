@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>A row for each item, which is its key.</summary>
+/// <summary>Implements a set with one row per item. The item is the row's key.</summary>
 [Experimental("QUORATE001")]
 internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> where T : notnull
 {

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Client;
 
-/// <summary>A map of paths, in whose order everything below a path follows it.</summary>
+/// <summary>Implements a tree as a map of paths, sorted so that each path is directly followed by its descendants.</summary>
 [Experimental("QUORATE001")]
 internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows rows) : QuorateTree<T>
 {
@@ -48,11 +48,11 @@ internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows 
                 .ConfigureAwait(false);
             foreach (var (child, entry) in page)
             {
-                if (child.AsSpan().SequenceEqual(last)) continue; // something below it
+                if (child.AsSpan().SequenceEqual(last)) continue; // a descendant of the previous child
                 last = child;
                 yield return entry;
             }
-            if (rest is not null) rest = rest.From([.. last[..^1], 1]); // the next child: nobody reads all that is below this one
+            if (rest is not null) rest = rest.From([.. last[..^1], 1]); // skip the rest of this child's subtree
         }
 
         (byte[] Child, Entry<string, T?> Entry) Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
@@ -66,8 +66,8 @@ internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows 
 }
 
 /// <summary>
-/// Paths as keys: the UTF-8 of each name, and a zero behind each. So what is below a path follows it at once, which "/" between names would
-/// not do: "/a-b" stands before "/a/b".
+/// Encodes a path as the UTF-8 of each segment followed by a zero byte, so that a path's descendants sort directly after it. A slash would
+/// not work as the separator, because "/a-b" sorts before "/a/b".
 /// </summary>
 internal sealed class PathKeys() : KeyFormat<string>(default(Wire.KeyFamily))
 {
@@ -83,7 +83,7 @@ internal sealed class PathKeys() : KeyFormat<string>(default(Wire.KeyFamily))
         ArgumentNullException.ThrowIfNull(key);
         if (key == "/") return;
         bool isPath = key.StartsWith('/') && !key.EndsWith('/') && !key.Contains('\0') && !key.Contains("//", StringComparison.Ordinal);
-        if (!isPath) throw new ArgumentException($"\"{key}\" is no path: \"/\" is one, and \"/eu/berlin\"", nameof(key));
+        if (!isPath) throw new ArgumentException($"\"{key}\" is not a valid path, such as \"/\" or \"/eu/berlin\".", nameof(key));
         int start = into.Length;
         s_text.Write(key[1..], into);
         into.WrittenMutable[start..].Replace((byte)'/', (byte)0);
@@ -93,5 +93,6 @@ internal sealed class PathKeys() : KeyFormat<string>(default(Wire.KeyFamily))
     public override string Read(ReadOnlySpan<byte> key) =>
         key.IsEmpty ? "/" : "/" + s_text.Read(key[..^1]).Replace('\0', '/');
 
-    public override string ReadFirst(ReadOnlySpan<byte> keys, out int length) => throw new NotSupportedException("a path ends its key");
+    public override string ReadFirst(ReadOnlySpan<byte> keys, out int length) =>
+        throw new NotSupportedException("A path must be the last part of a key.");
 }

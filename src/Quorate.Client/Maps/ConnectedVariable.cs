@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>A map of one entry, whose key is empty.</summary>
+/// <summary>Implements a variable as a map with only the empty key.</summary>
 internal sealed partial class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateVariable<T>
 {
     public override string Name => map.Name;
@@ -29,7 +29,7 @@ internal sealed partial class ConnectedVariable<T>(QuorateMap<string, T> map) : 
     }
 }
 
-/// <summary>One row with an empty key, whose value members add to.</summary>
+/// <summary>Implements a counter as one row with an empty key. The members perform the additions.</summary>
 internal sealed partial class ConnectedCounter(DataRows rows) : QuorateCounter
 {
     public override string Name => rows.Name;
@@ -63,7 +63,7 @@ internal sealed partial class ConnectedCounter(DataRows rows) : QuorateCounter
     public override Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) =>
         AddAsync(rows, amount, "add", cancellationToken);
 
-    /// <summary>Answers with the number after it.</summary>
+    /// <summary>Adds to a counter row, and returns the new value.</summary>
     public static async Task<long> AddAsync(DataRows rows, long amount, string told, CancellationToken cancellationToken)
     {
         var call = rows.Begin();

@@ -33,6 +33,7 @@ internal sealed class FollowedMap<TKey, TValue>(
         return key;
     }
 
+    /// <summary>Applies changes to a followed map, and creates its snapshots.</summary>
     internal sealed class Builder(IComparer<TKey> order)
     {
         private readonly ImmutableSortedDictionary<TKey, TValue>.Builder _readable =

@@ -3,39 +3,58 @@ namespace Quorate;
 public abstract partial class QuorateMap<TKey, TValue>
 {
     /// <summary>
-    /// The whole content, each time as it was at one moment: now, and whenever it differs. For settings, routes, members. Steps may be left
-    /// out, the last never. A fence is looked at when it begins.
+    /// Returns a snapshot of the whole map, and then a new snapshot whenever the map changes. A slow reader may skip intermediate
+    /// snapshots, but always receives the latest one.
     /// </summary>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of immutable snapshots. Once it has started, it continues through outages.</returns>
     public virtual IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>The same of one entry; null: there is none.</summary>
+    /// <summary>
+    /// Returns an entry, and then its new state whenever it changes. A slow reader may skip intermediate states, but always receives the
+    /// latest one.
+    /// </summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of states. A state is <see langword="null"/> if the key does not exist.</returns>
     public virtual IAsyncEnumerable<Entry<TKey, TValue>?> FollowAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// What is there, then every change in order. After an outage longer than the members' memory the client finds the differences itself,
-    /// removals too: there is nothing to start over.
-    /// </summary>
+    /// <summary>Returns each existing entry, and then every change in order.</summary>
+    /// <remarks>
+    /// The watch resumes after an outage. If the members no longer have the changes that it missed, it reports the net differences instead,
+    /// including removals.
+    /// </remarks>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of changes.</returns>
     public virtual IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }
 
-/// <param name="Key">Of the entry that changed.</param>
-/// <param name="Entry">As it is from then on; null: it was removed.</param>
-/// <param name="Existing">It was there when the watch began.</param>
+/// <summary>Describes a change to an entry of a map or tree.</summary>
+/// <param name="Key">The key of the entry.</param>
+/// <param name="Entry">The entry after the change, or <see langword="null"/> if it was removed.</param>
+/// <param name="Existing">Whether the entry already existed when the watch started.</param>
 public sealed record MapChange<TKey, TValue>(TKey Key, Entry<TKey, TValue>? Entry, bool Existing);
 
 public abstract partial class QuorateVariable<T>
 {
-    /// <summary>The value now, and whenever it differs; null: there is none. Steps may be left out, the last never.</summary>
+    /// <summary>
+    /// Returns the current value, and then the new value whenever it changes. A slow reader may skip intermediate values, but always
+    /// receives the latest one.
+    /// </summary>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of states. A state is <see langword="null"/> if the variable has no value.</returns>
     public virtual IAsyncEnumerable<Versioned<T>?> FollowAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }
 
 public abstract partial class QuorateElection
 {
-    /// <summary>Who leads now, then each new leader; null while there is none.</summary>
+    /// <summary>Returns the current leader, and then each new leader.</summary>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of leaders, with <see langword="null"/> while there is none.</returns>
     public virtual IAsyncEnumerable<Holder?> FollowLeaderAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }

@@ -2,78 +2,157 @@ using System.Text;
 
 namespace Quorate;
 
-/// <summary>
-/// Entries sorted by key: strings by their code points, which is the ordinal order but for characters outside the basic plane, anything
-/// else by its value. Points in time come back as UTC, and a DateTime of unspecified kind counts as UTC.
-/// </summary>
+/// <summary>Represents a replicated map whose entries are versioned and sorted by key.</summary>
+/// <remarks>
+/// Strings are sorted by code point, which is ordinal order except outside the Basic Multilingual Plane. Other keys are sorted by value.
+/// Times are read back as UTC, and a <see cref="DateTime"/> of unspecified kind is treated as UTC. A key has at most 4,096 bytes, and an
+/// entry at most 4 MB. See <see cref="QuorateClient"/> for the exceptions that any call can throw.
+/// </remarks>
+/// <typeparam name="TKey">The key type.</typeparam>
+/// <typeparam name="TValue">The value type.</typeparam>
 public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<TKey, TValue>> where TKey : notnull
 {
-    /// <summary>Null: there is none.</summary>
+    /// <summary>Gets the entry with the specified key.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry and its version, or <see langword="null"/> if the key does not exist.</returns>
+    /// <exception cref="QuorateUnreadableException">The stored value cannot be deserialized.</exception>
     public virtual Task<Entry<TKey, TValue>?> GetAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Gets the value with the specified key.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value, or the type's default value if the key does not exist.</returns>
+    /// <exception cref="QuorateUnreadableException">The stored value cannot be deserialized.</exception>
     public virtual async Task<TValue?> GetValueOrDefaultAsync(TKey key, CancellationToken cancellationToken = default) =>
         await GetAsync(key, cancellationToken).ConfigureAwait(false) is { } entry ? entry.Value : default;
 
-    /// <summary>Answers with the new version. An entry that has a time to live keeps it, and it starts anew.</summary>
+    /// <summary>Adds or replaces an entry. If the entry has a time to live, that time restarts.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's new version.</returns>
     public virtual Task<long> SetAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Adds or replaces an entry that expires. It never expires early, but may expire late after a leader change.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's new version.</returns>
     public virtual Task<long> SetAsync(TKey key, TValue value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Null: there is one already.</summary>
+    /// <summary>Adds an entry if the key does not exist.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's version, or <see langword="null"/> if the key already exists.</returns>
     public virtual Task<long?> TryAddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Adds an entry that expires, if the key does not exist.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's version, or <see langword="null"/> if the key already exists.</returns>
     public virtual Task<long?> TryAddAsync(TKey key, TValue value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Null: it has another version, or is gone.</summary>
+    /// <summary>
+    /// Replaces an entry if it has the specified version (compare-and-set). If the entry has a time to live, that time restarts.
+    /// </summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="version">The version that the entry must have.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's new version, or <see langword="null"/> if it has another version or does not exist.</returns>
     public virtual Task<long?> TryUpdateAsync(TKey key, TValue value, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Reads, changes, writes, again until nobody came in between. The change may run several times; null: there is no entry yet.
-    /// </summary>
+    /// <summary>Atomically adds or updates an entry, and retries if another writer changes it concurrently.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="change">
+    /// The function that computes the new value from the current entry, which is <see langword="null"/> if the key does not exist. It may
+    /// run several times.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry that was written.</returns>
     public virtual Task<Entry<TKey, TValue>> UpdateAsync(
         TKey key, Func<Entry<TKey, TValue>?, TValue> change, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Starts its time anew without sending the value; false: it is gone.</summary>
+    /// <summary>Sets or restarts an entry's time to live without sending its value.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if the time to live was set, or <see langword="false"/> if the key does not exist.</returns>
     public virtual Task<bool> ExpireAfterAsync(TKey key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>False: there was none.</summary>
+    /// <summary>Removes the entry with the specified key.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if the entry was removed, or <see langword="false"/> if the key does not exist.</returns>
     public virtual Task<bool> RemoveAsync(TKey key, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>False: it has another version, or is gone.</summary>
+    /// <summary>Removes an entry if it has the specified version.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="version">The version that the entry must have.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>
+    /// <see langword="true"/> if the entry was removed, or <see langword="false"/> if it has another version or does not exist.
+    /// </returns>
     public virtual Task<bool> TryRemoveAsync(TKey key, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>An entry that is there while this process lives, until disposed: after a lost session it comes back by itself.</summary>
+    /// <summary>
+    /// Adds an ephemeral entry, which is removed when this client's session ends. If the session is lost, the client adds the entry again
+    /// after it reconnects.
+    /// </summary>
+    /// <param name="key">
+    /// The key of the entry. Use a different key in each process, because a later write replaces the entry without notice.
+    /// </param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The registration. Dispose it to remove the entry.</returns>
     public virtual Task<IAsyncDisposable> RegisterAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>The view of the part that begins with this key. Through it nothing else is read, written or removed.</summary>
+    /// <summary>Gets a view of the entries from the specified key on. The view cannot read, write or remove other entries.</summary>
+    /// <param name="first">The inclusive lower bound.</param>
     public virtual QuorateMap<TKey, TValue> From(TKey first) => throw new NotSupportedException();
 
-    /// <summary>The view of the part before this key, which is not in it.</summary>
+    /// <summary>Gets a view of the entries before the specified key. The view cannot read, write or remove other entries.</summary>
+    /// <param name="last">The exclusive upper bound.</param>
     public virtual QuorateMap<TKey, TValue> Until(TKey last) => throw new NotSupportedException();
 
-    /// <summary>The view that is read from its last entry backwards.</summary>
+    /// <summary>Gets a view that lists the entries in the opposite order.</summary>
     public virtual QuorateMap<TKey, TValue> Descending() => throw new NotSupportedException();
 
-    /// <summary>In pages, in order. LINQ does the rest: FirstOrDefaultAsync, Take, ToDictionaryAsync.</summary>
+    /// <summary>
+    /// Reads all entries in key order. The result is read in pages and is not a snapshot, but an entry that exists throughout is returned
+    /// exactly once.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="FormatException">A stored key has another type. This is thrown after all readable entries.</exception>
     public virtual IAsyncEnumerable<Entry<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Counts the entries. A large map is counted in pages, so the result is not a snapshot.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<long> CountAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
+/// <summary>Provides extension methods for maps with string keys.</summary>
 public static class QuorateMapExtensions
 {
-    /// <summary>The view of every key that begins so.</summary>
+    /// <summary>Gets a view of the entries whose keys start with a prefix.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="prefix">The case-sensitive prefix.</param>
     public static QuorateMap<string, TValue> StartingWith<TValue>(this QuorateMap<string, TValue> map, string prefix)
     {
         ArgumentNullException.ThrowIfNull(map);
@@ -83,14 +162,14 @@ public static class QuorateMapExtensions
         return Following(prefix) is { } next ? from.Until(next) : from;
     }
 
-    /// <summary>The first string behind all that begin so; null: there is none.</summary>
+    /// <summary>Gets the first string after all strings with this prefix, or null if there is none.</summary>
     private static string? Following(string prefix)
     {
         while (prefix.Length > 0 && Rune.DecodeLastFromUtf16(prefix, out var last, out int length) == System.Buffers.OperationStatus.Done)
         {
             prefix = prefix[..^length];
-            if (last.Value == 0x10ffff) continue; // nothing comes behind it
-            return prefix + new Rune(last.Value == 0xd7ff ? 0xe000 : last.Value + 1); // surrogates are no characters
+            if (last.Value == 0x10ffff) continue; // the last code point has no successor
+            return prefix + new Rune(last.Value == 0xd7ff ? 0xe000 : last.Value + 1); // skip the surrogates
         }
         return null;
     }

@@ -2,25 +2,44 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>A set of small values under each key: the two together may have 4,096 bytes.</summary>
+/// <summary>
+/// Represents a replicated map that holds a set of values under each key. A key and a value together have at most 4,096 bytes. Values are
+/// equal if their serialized bytes are equal.
+/// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultimap<TKey, TValue>> where TKey : notnull
 {
-    /// <summary>False: it was there already.</summary>
+    /// <summary>Adds a value under a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if the value was added, or <see langword="false"/> if the key already has it.</returns>
     public virtual Task<bool> AddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>False: it was not there.</summary>
+    /// <summary>Removes a value from a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if the value was removed, or <see langword="false"/> if the key does not have it.</returns>
     public virtual Task<bool> RemoveAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>False: there was none.</summary>
+    /// <summary>Removes all values of a key. Many values are removed in several steps, which other clients can observe.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if any value was removed; otherwise, <see langword="false"/>.</returns>
     public virtual Task<bool> RemoveAllAsync(TKey key, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Gets the values of a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The values, or an empty list if the key has none.</returns>
     public virtual Task<IReadOnlyList<TValue>> GetAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>In the order of keys.</summary>
+    /// <summary>Reads all pairs in key order. The result is read in pages and is not a snapshot.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }

@@ -2,30 +2,53 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>Values at paths such as "/eu/berlin"; "/" is the root. A parent is there as long as it has children.</summary>
+/// <summary>
+/// Represents a replicated tree of values at paths such as <c>/eu/berlin</c>. The root is <c>/</c>. Parents need not be created: a path
+/// exists as long as it has a value or a child.
+/// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateTree<T> : QuorateData<QuorateTree<T>>
 {
-    /// <summary>Null: there is no value at this path.</summary>
+    /// <summary>Gets the value at a path.</summary>
+    /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value and its version, or <see langword="null"/> if the path has no value.</returns>
     public virtual Task<Versioned<T>?> GetAsync(string path, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Answers with the new version.</summary>
+    /// <summary>Sets the value at a path.</summary>
+    /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value's new version.</returns>
     public virtual Task<long> SetAsync(string path, T value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Null: it has another version, or is gone.</summary>
+    /// <summary>Replaces the value at a path if it has the specified version (compare-and-set).</summary>
+    /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="version">The version that the entry must have.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value's new version, or <see langword="null"/> if it has another version or does not exist.</returns>
     public virtual Task<long?> TryUpdateAsync(string path, T value, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>With all that is below. False: there was nothing.</summary>
+    /// <summary>Removes a path and its descendants. A large subtree is removed in several steps, which other clients can observe.</summary>
+    /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if any value was removed; otherwise, <see langword="false"/>.</returns>
     public virtual Task<bool> RemoveAsync(string path, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>By their whole paths. One that is there only for its own children has no value, and 0 as its version.</summary>
+    /// <summary>Reads the direct children of a path.</summary>
+    /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The children, keyed by their full paths. A child that only has descendants has the default value and version 0.</returns>
     public virtual IAsyncEnumerable<Entry<string, T?>> ReadChildrenAsync(string path, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>The value at this path and all below it: what is there, then every change in order.</summary>
+    /// <summary>Returns each existing value at or below a path, and then every change in order.</summary>
+    /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
     public virtual IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }

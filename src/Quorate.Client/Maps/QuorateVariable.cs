@@ -1,21 +1,34 @@
 namespace Quorate;
 
-/// <summary>One value under a name.</summary>
+/// <summary>Represents a single replicated value with a version.</summary>
 public abstract partial class QuorateVariable<T> : QuorateData<QuorateVariable<T>>
 {
-    /// <summary>Null: it was never set, or deleted.</summary>
+    /// <summary>Gets the value.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value and its version, or <see langword="null"/> if the variable was never set or was deleted.</returns>
     public virtual Task<Versioned<T>?> GetAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Answers with the new version.</summary>
+    /// <summary>Sets the value.</summary>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The new version.</returns>
     public virtual Task<long> SetAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Null: it has another version.</summary>
+    /// <summary>Replaces the value if it has the specified version (compare-and-set).</summary>
+    /// <param name="value">The value to store.</param>
+    /// <param name="version">The version that the variable must have.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The new version, or <see langword="null"/> if the variable has another version or no value.</returns>
     public virtual Task<long?> TryUpdateAsync(T value, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Reads, changes, writes, again until nobody came in between. The change may run several times; null: there is no value yet.
-    /// </summary>
+    /// <summary>Atomically updates the value, and retries if another writer changes it concurrently.</summary>
+    /// <param name="change">
+    /// The function that computes the new value from the current one, which is <see langword="null"/> if there is none. It may run several
+    /// times.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value that was written, and its version.</returns>
     public virtual Task<Versioned<T>> UpdateAsync(Func<Versioned<T>?, T> change, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }

@@ -6,7 +6,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Asks the member that it is connected to, which answers from its own table.</summary>
+/// <summary>Queries the membership table of the connected member.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
 {
@@ -37,12 +37,12 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
         var parsed = Labels.Parse(labels, isChoice: false, out string why) ?? throw new ArgumentException(why, nameof(labels));
         string text = Labels.Text(parsed);
         if (text.Length > byte.MaxValue)
-            throw new ArgumentException($"the labels have {text.Length} characters, and {byte.MaxValue} are the most", nameof(labels));
+            throw new ArgumentException($"The labels have {text.Length} characters. The limit is {byte.MaxValue}.", nameof(labels));
         client.Thread.TryPost(at =>
             at.Core.Presence = (at.Core.Presence ?? ConnectedClient.NewPresence()) with { Labels = text, Load = (byte)load });
     }
 
-    /// <summary>What changed for whoever has heard of the known ones. Another member has another table, and tells of everybody.</summary>
+    /// <summary>Updates the known peers, and returns the changes. After a failover, the new member sends its complete table.</summary>
     internal static IReadOnlyList<PeerLine> Differences(SortedDictionary<ulong, PeerLine> known, PeerNews news)
     {
         var changes = new List<PeerLine>();
@@ -75,14 +75,14 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
         }, line.Name, line.Address, line.Version, line.Labels, line.Load, (int)line.Speaker);
 }
 
-/// <summary>What a member tells of its table.</summary>
-/// <param name="Table">Which one.</param>
-/// <param name="Version">Up to which change.</param>
-/// <param name="IsWhole">Everybody who is there; else only who changed.</param>
-/// <param name="Lines">They.</param>
+/// <summary>An update from a member's membership table.</summary>
+/// <param name="Table">The id of the table.</param>
+/// <param name="Version">The last change that the update includes.</param>
+/// <param name="IsWhole">Whether it lists all live peers, rather than only the changed ones.</param>
+/// <param name="Lines">The peers.</param>
 internal sealed record PeerNews(ulong Table, long Version, bool IsWhole, IReadOnlyList<PeerLine> Lines);
 
-/// <summary>Answered when there is something newer than what was told last.</summary>
+/// <summary>A long poll that is answered when the membership table is newer than the given version.</summary>
 internal sealed class PeersQuestion(ConnectedClient client, ulong table, long version)
     : Question(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Watch)
 {
@@ -110,12 +110,12 @@ internal sealed class PeersQuestion(ConnectedClient client, ulong table, long ve
         {
             string reason = rest.Text();
             _answer.TrySetException(code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(reason)
-                : new QuorateException($"the member does not say who is there: {reason}"));
+                : new QuorateException($"Cannot list the members and clients: {reason}."));
             return;
         }
         (ulong its, long newest, bool whole) = (rest.UInt64(), rest.Int64(), rest.Bool());
         if (PeerLine.ReadAll(ref rest) is { } lines) _answer.TrySetResult(new PeerNews(its, newest, whole, lines));
-        else _answer.TrySetException(new QuorateException("the answer cannot be read: is the member of a later release?"));
+        else _answer.TrySetException(new QuorateException("Cannot parse the member's response. It may run a newer release."));
     }
 
     protected internal override void OnUnavailable(string reason) => _answer.TrySetException(client.Unavailable(reason));

@@ -1,57 +1,90 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Serialization;
 
 namespace Quorate;
 
-/// <summary>
-/// Who is there: the members and all clients of a cluster, as the member that this client is connected to has heard. That is a hint, which
-/// may be wrong for seconds: for lists, dashboards and choosing whom to ask first. What must be true belongs into a lock or an election.
-/// </summary>
+/// <summary>Lists and watches the members and clients of a cluster, as the connected member knows them.</summary>
+/// <remarks>
+/// The information can be wrong for several seconds. Use it for dashboards and routing hints, and use a lock or an election where
+/// correctness matters.
+/// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateMembers
 {
-    /// <summary>Everybody who is there now: members first, then clients by their names.</summary>
+    /// <summary>Lists the peers that are alive: members first, and then clients sorted by name.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<IReadOnlyList<QuoratePeer>> ListAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Everybody who is there, then whoever comes, changes or goes. Steps may be left out, the last never.</summary>
+    /// <summary>
+    /// Returns each peer that is alive, and then each peer that joins, changes or leaves. A slow reader may skip intermediate states, but
+    /// always receives the latest one.
+    /// </summary>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
     public virtual IAsyncEnumerable<QuoratePeer> WatchAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>What others see of this client beside its name. Returns at once; they hear of it soon.</summary>
-    /// <param name="labels">"zone=a" and others, with commas; 255 characters at most.</param>
-    /// <param name="load">0 to 255, in a measure of your own.</param>
+    /// <summary>
+    /// Sets the labels and load that other clients see for this client. The method returns immediately, and the change spreads in the
+    /// background.
+    /// </summary>
+    /// <param name="labels">Comma-separated labels, such as <c>zone=a,role=billing</c>; at most 255 characters.</param>
+    /// <param name="load">A load from 0 to 255, in a unit that the application defines.</param>
+    /// <exception cref="ArgumentException">The labels are malformed or too long, or the load is out of range.</exception>
     public virtual void Describe(string labels, int load = 0) => throw new NotSupportedException();
 }
 
-/// <summary>A member, or a client.</summary>
-/// <param name="Id">A member's number; what a client drew when it started.</param>
-/// <param name="IsMember">Else a client.</param>
-/// <param name="State">What is believed of it.</param>
-/// <param name="Name">A client's <see cref="QuorateClientOptions.ClientName"/>; empty for a member.</param>
-/// <param name="Address">Where clients reach a member; where a client comes from.</param>
-/// <param name="Version">Of Quorate there.</param>
-/// <param name="Labels">What its operator, or its program, says of it: "zone=a".</param>
-/// <param name="Load">Of a member: how busy its process keeps the machine's processors, in percent. Of a client: what it says.</param>
-/// <param name="Member">The member itself, or the one that the client is connected to.</param>
+/// <summary>Describes a member or a client of the cluster.</summary>
+/// <param name="Id">A member's id, or the random id that a client chose when it started.</param>
+/// <param name="IsMember"><see langword="true"/> for a member, or <see langword="false"/> for a client.</param>
+/// <param name="State">The peer's state according to the failure detector.</param>
+/// <param name="Name">A client's <see cref="QuorateClientOptions.ClientName"/>. It is empty for a member.</param>
+/// <param name="Address">The address at which a member accepts clients, or from which a client connects.</param>
+/// <param name="Version">The peer's Quorate version.</param>
+/// <param name="Labels">The peer's labels, such as <c>zone=a</c>.</param>
+/// <param name="Load">A member's processor usage in percent, or the load that a client reported.</param>
+/// <param name="Member">The member's own id, or the id of the member that the client is connected to.</param>
 [Experimental("QUORATE001")]
 public sealed record QuoratePeer(
     string Id, bool IsMember, QuoratePeerState State, string Name, string Address, string Version, string Labels, int Load, int Member)
 {
-    /// <summary>Nothing says that it is gone.</summary>
+    /// <summary>
+    /// Gets whether the peer is considered alive: its state is <see cref="QuoratePeerState.Here"/> or
+    /// <see cref="QuoratePeerState.Silent"/>.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsAlive => IsThere;
+
+    /// <summary>Gets the same value as <see cref="IsAlive"/>, which is the preferred name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool IsThere => State <= QuoratePeerState.Silent;
+
+    /// <summary>Omits <see cref="IsAlive"/>, so that the text is the same as in earlier releases.</summary>
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(CultureInfo.CurrentCulture, $"Id = {Id}, IsMember = {IsMember}, State = {State}, Name = {Name}, ")
+            .Append(CultureInfo.CurrentCulture, $"Address = {Address}, Version = {Version}, Labels = {Labels}, Load = {Load}, ")
+            .Append(CultureInfo.CurrentCulture, $"Member = {Member}, IsThere = {IsThere}");
+        return true;
+    }
 }
 
+/// <summary>Specifies the state of a member or client according to the failure detector.</summary>
 [Experimental("QUORATE001")]
 public enum QuoratePeerState
 {
+    /// <summary>The peer is responding.</summary>
     Here,
 
-    /// <summary>It does not answer, or lost its connection, and has a moment to come back.</summary>
+    /// <summary>The peer is not responding or has lost its connection, and has a short time to come back.</summary>
     Silent,
 
-    /// <summary>It did not come back.</summary>
+    /// <summary>The peer did not come back, and is presumed dead.</summary>
     Gone,
 
-    /// <summary>It said that it ends.</summary>
+    /// <summary>The peer shut down gracefully.</summary>
     Left,
 }

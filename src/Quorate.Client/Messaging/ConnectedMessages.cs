@@ -7,7 +7,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Speaks through the member that the client is connected to.</summary>
+/// <summary>Sends and receives messages through the connected member.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessages
 {
@@ -27,7 +27,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         byte[] message = Arguments(topic, value, w => w.UInt64(whom));
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Send, message)
             .RunAsync(client.Messaging.Words, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
-        if (FailureOf(answer, topic, to, "subscribes to", default) is { } failure) throw failure;
+        if (FailureOf(answer, topic, to, "subscriber", default) is { } failure) throw failure;
     }
 
     public override async Task<TReply> AskAsync<TRequest, TReply>(
@@ -44,13 +44,13 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         });
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Ask, question)
             .RunAsync(client.Messaging.Questions, most + client.OperationTimeout, cancellationToken).ConfigureAwait(false);
-        if (FailureOf(answer, topic, to, "answers to", most) is { } failure) throw failure;
+        if (FailureOf(answer, topic, to, "handler", most) is { } failure) throw failure;
         return client.Values.Read<TReply>(answer.AsSpan(1), RowsOf(topic)).Value;
     }
 
     public override async Task<IAsyncEnumerable<Message<T>>> SubscribeAsync<T>(string topic, CancellationToken cancellationToken = default)
     {
-        client.Own.Of(topic); // looks at the name
+        client.Own.Of(topic); // checks the name
         var subscription = new Subscription(client, topic, TopicRole.Subscriber, Batch);
         try
         {
@@ -88,7 +88,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         var heard = new HeardMessages();
         for (long position = 0; ;)
         {
-            // Without a token whoever reads hears when no member answers for long.
+            // Without a token, the reader gets an exception when no member answers for the session timeout.
             var token = subscribed.CanBeCanceled || cancellationToken.CanBeCanceled ? either.Token : default;
             byte[] answer = await subscription.TakeAsync(isAhead: true, token).ConfigureAwait(false);
             foreach (var message in Read<T>(answer, topic, heard, ref position)) yield return message;
@@ -154,12 +154,12 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         }
         catch (Exception lost) when (lost is QuorateOutcomeUnknownException or QuorateUnavailableException)
         {
-            // Its member tells whoever asked that this client is gone.
-            client.Log.Note(NoteKind.ClientWork, 1, $"a reply to a question of \"{topic}\" may be lost: {lost.Message}");
+            // The member notifies the requester that this client is gone.
+            client.Log.Note(NoteKind.ClientWork, 1, $"a reply to a request on the topic \"{topic}\" may be lost: {lost.Message}");
         }
     }
 
-    /// <summary>What stands before the value, and the value.</summary>
+    /// <summary>Encodes a request's header followed by the value.</summary>
     private byte[] Arguments<T>(string topic, T value, Action<ByteWriter> before)
     {
         byte[] bytes = ValueOf(topic, value);
@@ -174,43 +174,44 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         client.Own.Of(topic); // checks the name
         byte[] bytes = client.Values.BytesOf(value);
         return bytes.Length <= MessageLimits.MostBytes ? bytes : throw new ArgumentException(
-            $"the message has {bytes.Length} bytes, and {MessageLimits.MostBytes} are the most: put it into a map, and send its key",
+            $"The message has {bytes.Length} bytes. The limit is {MessageLimits.MostBytes}. Store it in a map and send its key.",
             nameof(value));
     }
 
     private DataRows RowsOf(string topic) => client.Own.RowsOf(PrimitiveKind.Topic, topic);
 
-    /// <summary>As <see cref="QuoratePeer.Id"/> has it: a member's in decimals, a client's in hexadecimals.</summary>
+    /// <summary>Parses a <see cref="QuoratePeer.Id"/>, which is decimal for a member and hexadecimal for a client.</summary>
     private static ulong NumberOf(string? to)
     {
         if (to is null) return 0;
         if (to.Length <= 3 && byte.TryParse(to, NumberStyles.None, CultureInfo.InvariantCulture, out byte member) && member > 0)
             return member;
         return ulong.TryParse(to, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) && id > byte.MaxValue ? id
-            : throw new ArgumentException($"\"{to}\" is no QuoratePeer.Id", nameof(to));
+            : throw new ArgumentException($"\"{to}\" is not a valid QuoratePeer.Id.", nameof(to));
     }
 
-    private static Exception? FailureOf(byte[] answer, string topic, string? to, string does, TimeSpan patience)
+    private static Exception? FailureOf(byte[] answer, string topic, string? to, string role, TimeSpan patience)
     {
         string where = to is null ? "" : $" at {to}";
         return (MessageEnd)answer[0] switch
         {
             MessageEnd.Taken => null,
-            MessageEnd.Nobody => new QuorateUnavailableException($"nobody{where} {does} \"{topic}\" now, and nobody got the message"),
+            MessageEnd.Nobody => new QuorateUnavailableException(
+                $"The topic \"{topic}\" has no {role}{where}. The message was not delivered."),
             MessageEnd.Crowded => new QuorateUnavailableException(
-                $"whoever{where} {does} \"{topic}\" has too much to read, and the message was dropped"),
+                $"The {role} of the topic \"{topic}\"{where} has a full buffer. The message was dropped."),
             MessageEnd.Gone => new QuorateOutcomeUnknownException(
-                $"whoever had the message of \"{topic}\" is gone, and nobody knows how far he was"),
+                $"The {role} of the topic \"{topic}\" disconnected. It may or may not have processed the message."),
             MessageEnd.Late => new QuorateOutcomeUnknownException(string.Create(CultureInfo.InvariantCulture,
-                $"the message of \"{topic}\" was not answered{(patience > TimeSpan.Zero ? $" for {patience.TotalSeconds:0.###} s" : "")}")),
+                $"The topic \"{topic}\" did not answer{(patience > TimeSpan.Zero ? $" for {patience.TotalSeconds:0.###} s" : "")}.")),
             MessageEnd.Failed => new QuorateException(
-                $"whoever answers to \"{topic}\" failed: {Encoding.UTF8.GetString(answer.AsSpan(1))}"),
-            _ => new QuorateException("the answer cannot be read: is the member of a later release?"),
+                $"The handler of the topic \"{topic}\" failed: {Encoding.UTF8.GetString(answer.AsSpan(1))}"),
+            _ => new QuorateException("Cannot parse the member's response. It may run a newer release."),
         };
     }
 }
 
-/// <summary>A topic whose messages are stored nowhere.</summary>
+/// <summary>Implements a topic whose messages are not stored.</summary>
 [Experimental("QUORATE001")]
 internal sealed class QuickTopic<T>(ConnectedMessages messages, string name) : QuorateTopic<T>
 {
@@ -223,9 +224,9 @@ internal sealed class QuickTopic<T>(ConnectedMessages messages, string name) : Q
         messages.SubscribeAsync<T>(name, cancellationToken);
 
     public override QuorateTopic<T> FencedBy(Fence fence) =>
-        throw new NotSupportedException("no member decides about quick messages, so no fence can hold any up: take an ordered topic");
+        throw new NotSupportedException("A quick topic cannot be fenced, because its messages are not replicated. Use an ordered topic.");
 
-    /// <summary>Nobody reads what is stored, so there is nothing to choose.</summary>
+    /// <summary>Has no effect, because a quick topic has no stored data to read.</summary>
     public override QuorateTopic<T> WithReads(ReadConsistency consistency) => this;
 
     /// <summary>Nothing is stored.</summary>

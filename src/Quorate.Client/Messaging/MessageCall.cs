@@ -4,21 +4,17 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Something that a client says about a topic, and what its member answers. Nothing of it is said twice.</summary>
+/// <summary>A messaging request and its response. It is never sent twice.</summary>
 internal class MessageCall(ConnectedClient client, string topic, MessageOperation operation, byte[] arguments)
     : Question(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)operation)
 {
     private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public string Topic => topic;
-
     public int Bytes => arguments.Length;
 
     public bool IsOver => _answer.Task.IsCompleted;
 
-    public Task<byte[]> Answer => _answer.Task;
-
-    /// <summary>Whose room it takes; null: nobody's.</summary>
+    /// <summary>Gets or sets the window that the call counts against, if any.</summary>
     public MessageWindow? Window { get; set; }
 
     protected internal override bool IsOfLog => false;
@@ -29,7 +25,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     public Task<byte[]> RunAsync(MessageWindow window, TimeSpan? timeout, CancellationToken cancellationToken) => Deadline.RunAsync(
         timeout, token => RunAsync(window, token),
         () => throw (IsSent || client.Thread.Core.IsServed
-            ? new QuorateOutcomeUnknownException($"No answer came in time, so a message to \"{topic}\" may arrive or not.")
+            ? new QuorateOutcomeUnknownException($"The call timed out. The message to \"{topic}\" may or may not be delivered.")
             : client.Own.Of(topic).TimedOut($"the topic \"{topic}\"", timeout!.Value)),
         cancellationToken);
 
@@ -67,14 +63,14 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     protected internal override void OnBroken(string reason)
     {
         Fail(new QuorateOutcomeUnknownException(
-            $"the connection broke before the member answered, and a message to \"{topic}\" arrived or not: {reason}"));
+            $"The connection broke before the member answered: {reason}. The message to \"{topic}\" may or may not be delivered."));
         Window?.Ended(this);
     }
 
     private Exception RefusalOf(AnswerCode code, string reason)
     {
         if (code == AnswerCode.NotAllowed) return new QuorateNotAllowedException(reason);
-        string message = $"the member does not pass messages of \"{topic}\" on: {reason}";
+        string message = $"The member rejected the request for the topic \"{topic}\": {reason}.";
         return code == AnswerCode.Invalid ? new InvalidOperationException(message) : new QuorateException(message);
     }
 
@@ -94,11 +90,11 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 }
 
 /// <summary>
-/// How much a client may have on its way, so that its other calls need not wait behind it. The rest waits here, in the order in which it
-/// was said. For the client's thread only.
+/// Limits the messages that a client has in flight, so that they do not delay its other calls. Further messages wait here in order. Used
+/// only on the client's thread.
 /// </summary>
-/// <param name="mostBytes">Or one message.</param>
-/// <param name="most">Messages.</param>
+/// <param name="mostBytes">The byte limit. A single larger message is still sent.</param>
+/// <param name="most">The message limit.</param>
 internal sealed class MessageWindow(int mostBytes, int most)
 {
     private readonly Queue<MessageCall> _waiting = new();
@@ -120,7 +116,7 @@ internal sealed class MessageWindow(int mostBytes, int most)
         GoOn();
     }
 
-    /// <summary>No member answers: those behind it need not find that out each by itself.</summary>
+    /// <summary>Fails the waiting calls together when no member answers, so that they do not time out one after another.</summary>
     public void Unavailable(MessageCall call, string reason)
     {
         if (!_open.Remove(call)) return;

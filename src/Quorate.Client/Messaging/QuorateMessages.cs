@@ -3,62 +3,79 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate;
 
 /// <summary>
-/// Messages between clients, by topics: quick, stored nowhere, and each delivered at most once. Who is not there does not get them. What
-/// must not be lost belongs into a work queue or a log.
+/// Sends messages between clients by topic. Messages are not stored, and are delivered at most once to clients that are connected. Use a
+/// work queue or a log for messages that must not be lost.
 /// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateMessages
 {
-    /// <summary>To all who subscribe now. Returns when the member has passed it on.</summary>
+    /// <summary>Sends a message to all current subscribers of a topic.</summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="value">The message. It has at most 256 KiB when serialized.</param>
+    /// <param name="cancellationToken">A token that cancels the wait. The message may still be delivered.</param>
+    /// <returns>A task that completes when the connected member has forwarded the message.</returns>
     public virtual Task PublishAsync<T>(string topic, T value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>To one subscriber; all get their turn. Returns when it waits for him.</summary>
-    /// <param name="topic">Where he subscribes.</param>
-    /// <param name="value">The message.</param>
+    /// <summary>Sends a message to one subscriber of a topic. Subscribers are chosen in turn.</summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="value">The message. It has at most 256 KiB when serialized.</param>
     /// <param name="to">
-    /// A <see cref="QuoratePeer.Id"/>: only to this client, or to one that is connected to this member. Null: anybody.
+    /// The <see cref="QuoratePeer.Id"/> of the receiving client, or of a member to choose among its clients, or <see langword="null"/> for
+    /// any client.
     /// </param>
-    /// <param name="cancellationToken">It may arrive all the same.</param>
-    /// <exception cref="QuorateUnavailableException">Nobody is there; nobody got it.</exception>
+    /// <param name="cancellationToken">A token that cancels the wait. The message may still be delivered.</param>
+    /// <returns>A task that completes when the message is queued for the subscriber.</returns>
+    /// <exception cref="QuorateUnavailableException">No subscriber can accept the message. It was not delivered.</exception>
     public virtual Task SendAsync<T>(string topic, T value, string? to = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Asks one who answers, and returns his reply.</summary>
-    /// <param name="topic">Where he answers.</param>
-    /// <param name="request">The question.</param>
-    /// <param name="to">As in <see cref="SendAsync"/>.</param>
-    /// <param name="patience">How long the reply may take; 10 seconds by default.</param>
-    /// <param name="cancellationToken">The question may be answered all the same.</param>
-    /// <exception cref="QuorateUnavailableException">Nobody is there who answers; nobody got it.</exception>
-    /// <exception cref="QuorateOutcomeUnknownException">Whoever had it is gone, or too slow.</exception>
+    /// <summary>Sends a request to one client that runs <see cref="AnswerAsync"/> for a topic, and waits for the reply.</summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="request">The request. It has at most 256 KiB when serialized.</param>
+    /// <param name="to">
+    /// The <see cref="QuoratePeer.Id"/> of the receiving client, or of a member to choose among its clients, or <see langword="null"/> for
+    /// any client.
+    /// </param>
+    /// <param name="patience">The timeout for the reply. The default is 10 seconds.</param>
+    /// <param name="cancellationToken">A token that cancels the wait. The message may still be delivered.</param>
+    /// <returns>The reply.</returns>
+    /// <exception cref="QuorateUnavailableException">No handler can accept the request. It was not delivered.</exception>
+    /// <exception cref="QuorateOutcomeUnknownException">The handler disconnected, or did not reply in time.</exception>
+    /// <exception cref="QuorateException">The handler threw an exception, or its reply was too large.</exception>
     public virtual Task<TReply> AskAsync<TRequest, TReply>(
         string topic, TRequest request, string? to = null, TimeSpan? patience = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Returns when everything that is published from now on will come. To be read once. Who reads slowly misses messages, and the next one
-    /// says how many.
-    /// </summary>
+    /// <summary>Subscribes to a topic. The task completes when the subscription is active.</summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="cancellationToken">A token that ends the subscription.</param>
+    /// <returns>
+    /// A stream of messages that can be enumerated once. A slow reader loses messages, and <see cref="Message{T}.Missed"/> reports how
+    /// many.
+    /// </returns>
     public virtual Task<IAsyncEnumerable<Message<T>>> SubscribeAsync<T>(string topic, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
-    /// Answers questions, one after the other, until it is cancelled. Call it several times to answer several at once. What the handler
-    /// throws is told to whoever asked.
+    /// Handles the requests of <see cref="AskAsync"/> one at a time until it is canceled. Call it several times to handle requests
+    /// concurrently.
     /// </summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="handler">The function that computes a reply. If it throws, the requester receives the exception's message.</param>
+    /// <param name="cancellationToken">A token that stops the handler.</param>
     public virtual Task AnswerAsync<TRequest, TReply>(
         string topic, Func<TRequest, CancellationToken, Task<TReply>> handler, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 }
 
-/// <summary>What a topic promises.</summary>
+/// <summary>Specifies the delivery guarantees of a topic.</summary>
 [Experimental("QUORATE001")]
 public enum TopicKind
 {
-    /// <summary>Every message has its place in one order, and is acknowledged by a majority.</summary>
+    /// <summary>A majority of the members acknowledges each message, and all subscribers receive messages in the same order.</summary>
     Ordered,
 
-    /// <summary>As <see cref="QuorateMessages"/>: no member stores it, and each subscriber gets it at most once.</summary>
+    /// <summary>Messages are not stored, and each subscriber receives them at most once. See <see cref="QuorateMessages"/>.</summary>
     Quick,
 }

@@ -5,29 +5,29 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// What a client listens to. It asks for messages again and again, and each question names the subscription: so another member that the
-/// client goes to knows of it at once.
+/// Long-polls for the messages of a topic. Each poll identifies the subscription, so a new member learns of it immediately after a
+/// failover.
 /// </summary>
-/// <param name="client">Who listens.</param>
-/// <param name="topic">To what.</param>
-/// <param name="role">For messages, or for questions.</param>
-/// <param name="most">Messages at a time.</param>
+/// <param name="client">The client.</param>
+/// <param name="topic">The topic.</param>
+/// <param name="role">Whether it receives messages or requests.</param>
+/// <param name="most">The maximum number of messages per poll.</param>
 internal sealed class Subscription(ConnectedClient client, string topic, TopicRole role, int most) : IDisposable
 {
     private readonly ulong _number = client.Messaging.NextNumber();
     private MessageCall? _call;
     private Task<byte[]>? _next;
 
-    /// <summary>Returns when every member knows of it.</summary>
+    /// <summary>Completes when every member knows the subscription.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         await Ask(begins: true, cancellationToken).ConfigureAwait(false);
         _next = Ask(begins: false, cancellationToken);
     }
 
-    /// <summary>The next messages, as <see cref="MessageOperation.Take"/> has them.</summary>
-    /// <param name="isAhead">Asks for more at once, while the caller looks at these.</param>
-    /// <param name="cancellationToken">Of the caller.</param>
+    /// <summary>Returns the next messages, encoded as for <see cref="MessageOperation.Take"/>.</summary>
+    /// <param name="isAhead">Whether to poll again while the caller processes them.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
     public async Task<byte[]> TakeAsync(bool isAhead, CancellationToken cancellationToken)
     {
         _next ??= Ask(begins: false, cancellationToken);
@@ -58,14 +58,14 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
         return w.Written.ToArray();
     }
 
-    /// <summary>May be asked at another member again.</summary>
+    /// <summary>A poll for messages, which may be repeated at another member.</summary>
     private sealed class TakeCall(ConnectedClient client, string topic, byte[] arguments)
         : MessageCall(client, topic, MessageOperation.Take, arguments)
     {
         protected internal override bool IsOnce => false;
     }
 
-    /// <summary>Nobody waits for its answer: a member that does not hear it sees the connection end.</summary>
+    /// <summary>Ends a subscription without waiting for the answer. A member that misses it sees the connection close.</summary>
     private sealed class Farewell : Question
     {
         private readonly ulong _number;
@@ -86,17 +86,17 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     }
 }
 
-/// <summary>What a client has on its way to others.</summary>
+/// <summary>Holds a client's message windows and subscription numbers.</summary>
 internal sealed class Messaging
 {
     private long _number;
 
-    /// <summary>Messages, and replies: the member takes them soon.</summary>
+    /// <summary>Gets the window for messages and replies, which the member acknowledges promptly.</summary>
     public MessageWindow Words { get; } = new(MessageLimits.AheadBytes, int.MaxValue);
 
-    /// <summary>Questions, which wait for their replies.</summary>
+    /// <summary>Gets the window for requests, which stay open until their replies arrive.</summary>
     public MessageWindow Questions { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQuestions);
 
-    /// <summary>For a subscription.</summary>
+    /// <summary>Allocates a subscription number.</summary>
     public ulong NextNumber() => (ulong)Interlocked.Increment(ref _number);
 }

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>One row, which whoever waits follows.</summary>
+/// <summary>Implements a countdown as one row that waiters follow.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, long initialCount) : QuorateCountdown
 {
@@ -57,13 +57,13 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
     }
 }
 
-/// <summary>What somebody who waits for a countdown has seen of it.</summary>
+/// <summary>Tracks a countdown's row for one waiter.</summary>
 internal sealed class CountdownSight(long initialCount)
 {
     private CountdownRow _row = new(initialCount, 0);
     private long? _zeroBefore;
 
-    /// <summary>True: it is zero, or was since this began.</summary>
+    /// <summary>Applies changes. Returns true if the count is zero, or has been zero since the wait began.</summary>
     public bool HasEnded(ByteWriter news)
     {
         for (var r = new ByteReader(news.Written); !r.AtEnd;)

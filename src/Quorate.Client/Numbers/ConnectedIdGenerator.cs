@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Quorate.Client;
 
 /// <summary>
-/// A counter of which a client takes whole blocks, and the next one before the present one ends. Blocks grow until one lasts for a second
-/// or so, and shrink again: few ids are left out where few are needed, and a busy client rarely asks.
+/// Reserves blocks of ids from a counter, and fetches the next block before the current one runs out. The block size adapts to last about a
+/// second, so an idle client wastes few ids and a busy one rarely waits.
 /// </summary>
 internal sealed class ConnectedIdGenerator : QuorateIdGenerator
 {
@@ -59,7 +59,7 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
 
     private async Task FetchAheadAsync()
     {
-        // What goes wrong here goes wrong again for the caller who finds no id left, and is thrown there.
+        // Ignore failures here. The caller that runs out of ids fetches again, and receives the exception.
         await _fetching.RunAsync(_rows, default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate) _isAhead = false;
     }
@@ -89,6 +89,7 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
         if (_spare.Generation != generation) _spare = default;
     }
 
+    /// <summary>A reserved range of ids.</summary>
     private struct Block
     {
         public long Next, Last;

@@ -2,18 +2,28 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>A number that falls to zero. Whoever waits for that goes on then, and nobody waits any more until it is reset.</summary>
+/// <summary>
+/// Represents a distributed countdown. When it reaches zero, all waiters continue, and later callers do not wait until it is reset.
+/// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateCountdown : QuorateData<QuorateCountdown>
 {
-    /// <summary>Answers with how many are left. Zero stays zero. Each signal counts exactly once, whatever the network did.</summary>
+    /// <summary>
+    /// Decrements the count, unless it is already zero. Each signal counts exactly once, even if the client has to resend it.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The remaining count.</returns>
     public virtual Task<long> SignalAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// Returns when it is zero, or was while this call waited. It asks nobody again and again, and goes on through lost sessions.
+    /// Waits until the count reaches zero, even if it is reset immediately afterward. The call does not poll, and continues if the session
+    /// is lost.
     /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task WaitAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>So many are left from now on. Who waits goes on waiting; with 0 all go on.</summary>
+    /// <summary>Sets the remaining count. Current waiters keep waiting, unless the new count is zero.</summary>
+    /// <param name="count">The new count. It must not be negative.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task ResetAsync(long count, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

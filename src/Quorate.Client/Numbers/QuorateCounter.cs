@@ -1,23 +1,42 @@
 namespace Quorate;
 
-/// <summary>Begins at 0. Each addition counts exactly once, whatever the network did.</summary>
+/// <summary>
+/// Represents a replicated 64-bit counter that starts at 0. Each addition counts exactly once, even if the client has to resend it.
+/// </summary>
 public abstract class QuorateCounter : QuorateData<QuorateCounter>
 {
+    /// <summary>Gets the counter's value.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<long> GetAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Sets the counter's value.</summary>
+    /// <param name="value">The new value.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task SetAsync(long value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Answers with the value after it.</summary>
+    /// <summary>Atomically adds 1 to the counter.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value after the addition.</returns>
     public virtual Task<long> IncrementAsync(CancellationToken cancellationToken = default) => AddAsync(1, cancellationToken);
 
-    /// <summary>Answers with the value after it.</summary>
+    /// <summary>Atomically adds to the counter.</summary>
+    /// <param name="amount">The amount to add, which may be negative.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value after the addition.</returns>
+    /// <exception cref="InvalidOperationException">The sum would not fit in 64 bits. The counter is unchanged.</exception>
     public virtual Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
+/// <summary>
+/// Generates 64-bit ids that are unique across the cluster. The client reserves ids in blocks, so most calls need no round trip.
+/// </summary>
 public abstract class QuorateIdGenerator
 {
+    /// <summary>Gets the name of the generator.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>Never the same twice; rising within one client, with holes. Mostly without a round trip.</summary>
+    /// <summary>Gets the next id. Ids increase within one client, but have gaps and are not ordered across clients.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>A positive id.</returns>
     public virtual Task<long> NextAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>An arrival is a place in a line, granted when the barrier opens.</summary>
+/// <summary>Implements a barrier over a wait queue.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedBarrier(PartitionClient client, string name, int participants) : QuorateBarrier
 {
@@ -16,17 +16,17 @@ internal sealed class ConnectedBarrier(PartitionClient client, string name, int 
             Hand = static arrived => new SharedGrant(arrived), IsOnce = true, IsPatient = cancellationToken.CanBeCanceled,
         };
         var gone = await place.EnterAsync("barrier.signal_and_wait", cancellationToken).ConfigureAwait(false);
-        _ = gone!.DisposeAsync().AsTask(); // the members forget the arrival: nobody needs to wait for that, and it never throws
+        _ = gone!.DisposeAsync().AsTask(); // removes the arrival; this never throws, and the caller need not wait for it
         return place.Token;
     }
 }
 
-/// <summary>An arrival: it is granted when the barrier opens.</summary>
+/// <summary>An arrival at a barrier. It is granted when the barrier opens.</summary>
 internal sealed class BarrierPlace(PartitionClient client, string name, int participants) : HeldPlace(client, PrimitiveKind.Barrier, name)
 {
     protected internal override void WriteJoining(ByteWriter into, string client) => into.Int32(participants);
 
     protected override Exception LostWaiting(string reason) => new QuorateLostException(
         $"{SessionLost(reason)} while this client waited at the barrier \"{Text}\": " +
-        "the others may have gone on with it, or wait for it");
+        "the other participants may have been released, or may still be waiting.");
 }

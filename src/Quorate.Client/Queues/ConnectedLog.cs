@@ -6,8 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// A row for each record. A reader follows one row only, which has the last position, and reads the records in pages: so it keeps nothing
-/// of those that it has seen, and a slow one holds nobody up.
+/// Implements a log with one row per record. A reader follows only the row with the last position and reads records in pages, so it retains
+/// nothing that it has read, and a slow reader delays no other client.
 /// </summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : QuorateLog<T>
@@ -21,7 +21,7 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
 
     public override QuorateLog<T> WithReads(ReadConsistency consistency) => new ConnectedLog<T>(client, rows.WithReads(consistency));
 
-    /// <summary>Positions go on from where they were.</summary>
+    /// <summary>Removes all records. Positions continue from the last one.</summary>
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([1], [2], "delete", cancellationToken);
 
@@ -41,7 +41,7 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         long from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var view = rows.InThisCluster().WithoutTimeout();
-        var pages = view.WithReads(ReadConsistency.Session); // never older than the position that was heard of
+        var pages = view.WithReads(ReadConsistency.Session); // never older than the last notified position
         using var follow = await view.FollowAsync(s_last, cancellationToken).ConfigureAwait(false);
         var records = new List<Message<T>>();
         for (long next = Math.Max(from, 1); ;)
@@ -52,7 +52,7 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
                 records.Clear();
                 var rest = new KeyRange(KeyOf(next), [2], false);
                 await RowPages.ReadPageAsync(pages, rest, true, PageRows, "read", Read, records, cancellationToken).ConfigureAwait(false);
-                if (records.Count == 0) break; // trimmed: what comes next says how many that were
+                if (records.Count == 0) break; // trimmed; the next record reports how many were missed
                 foreach (var record in records)
                 {
                     yield return record with { Missed = record.Position - next };
@@ -85,7 +85,7 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
     }
 }
 
-/// <summary>One row, which each message takes over. Who follows it hears of every one.</summary>
+/// <summary>Implements an ordered topic as one row that each message overwrites. Subscribers follow the row's changes.</summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) : QuorateTopic<T>
 {
@@ -107,7 +107,7 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
         try
         {
             var messages = new List<Message<T>>();
-            Read(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), messages); // it is heard from here on
+            Read(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), messages); // the subscription is active from here on
             long last = await LastAsync(cancellationToken).ConfigureAwait(false);
             return ReadAsync(follow, messages, messages.Count > 0 ? messages[0].Position : last + 1, cancellationToken);
         }
@@ -128,7 +128,7 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
         {
             foreach (var message in messages)
             {
-                // One that was published while this began may come, and may be the last one counted.
+                // A message that was published during the subscription may arrive although it was already counted.
                 yield return message with { Missed = Math.Max(0, message.Position - next) };
                 next = message.Position + 1;
             }
@@ -166,6 +166,7 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     }
 }
 
+/// <summary>Appends and decodes the records of logs and topics.</summary>
 [Experimental("QUORATE001")]
 internal static class Records
 {
@@ -180,9 +181,10 @@ internal static class Records
         return position;
     }
 
-    /// <param name="rows">Whose.</param>
-    /// <param name="position">Its.</param>
-    /// <param name="record">The time, and the value behind it.</param>
+    /// <summary>Decodes a record.</summary>
+    /// <param name="rows">The log or topic.</param>
+    /// <param name="position">The record's position.</param>
+    /// <param name="record">The time, followed by the value.</param>
     public static Message<T> Read<T>(DataRows rows, long position, ReadOnlySpan<byte> record)
     {
         var time = DateTimeOffset.FromUnixTimeMilliseconds(new ByteReader(record).Int64());

@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// A work queue whose items are completed before their takers get them. So an item that was on its way to somebody who is gone goes to the
-/// next one, and nobody gets one that another has.
+/// Implements a queue as a work queue whose items are completed before the consumer receives them. An item in transit to a failed consumer
+/// goes to the next one, and no item is received twice.
 /// </summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, int capacity) : QuorateQueue<T>
@@ -36,7 +36,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
     {
         byte[] value = rows.Values.BytesOf(item);
         if (value.Length > MostBytes)
-            throw new ArgumentException($"an item has {value.Length} bytes, and {MostBytes} are the most", nameof(item));
+            throw new ArgumentException($"The item has {value.Length} bytes. The limit is {MostBytes}.", nameof(item));
         await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
         var place = new RoomPlace(client, rows, capacity, value)
         {
@@ -56,7 +56,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
             await using var given = item.ConfigureAwait(false);
             try
             {
-                // Not cancelled: once that is sent nobody else may get it.
+                // The completion is not cancelable: once it is sent, no other consumer can get the item.
                 var value = item.Read();
                 await (value.Error is null ? item.CompleteAsync(CancellationToken.None)
                     : item.RetryAsync(s_unreadableDelay, CancellationToken.None)).ConfigureAwait(false);
@@ -64,22 +64,22 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
             }
             catch (QuorateLostException)
             {
-                cancellationToken.ThrowIfCancellationRequested(); // else the next one: somebody has this
+                cancellationToken.ThrowIfCancellationRequested(); // another consumer has this item, so take the next one
             }
         }
     }
 }
 
-/// <summary>A place among those who wait for room, with the item that they bring.</summary>
+/// <summary>A producer that waits for capacity in a queue, with its item.</summary>
 internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capacity, byte[] value) : HeldPlace(client, rows.Kind, rows.Name)
 {
-    /// <summary>Whether the item had been added when the place was left; null if the members did not say.</summary>
+    /// <summary>Whether the item had been added when the waiter left, or null if that is unknown.</summary>
     private bool? _wasAdded;
 
     /// <summary>Why the place is leaving. The caller receives it only if the item was not added meanwhile.</summary>
     private Exception? _refusal;
 
-    /// <summary>Its row has to be removed.</summary>
+    /// <summary>Gets whether the producer had to wait, so that it has a row that must be removed.</summary>
     public bool HasWaited { get; private set; }
 
     protected internal override byte Joining => (byte)QueueOperation.Put;
@@ -116,11 +116,11 @@ internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capac
         base.OnLeft();
         if ((_refusal ?? (IsFenceOver ? rows.FenceLost() : null)) is not { } reason) return;
         EndWait(_wasAdded == true ? null : _wasAdded == false ? reason : new QuorateOutcomeUnknownException(
-            $"an item stopped waiting for room in the queue \"{Text}\": it was added once or not at all. Look before you repeat it",
+            $"The wait for capacity in the queue \"{Text}\" ended. The item was added once or not at all; check before you retry.",
             reason));
     }
 
     protected override Exception LostWaiting(string reason) => new QuorateOutcomeUnknownException(
-        $"{SessionLost(reason)} while an item waited for room in the queue \"{Text}\": it was added once or not at all. " +
-        "Look before you repeat it");
+        $"{SessionLost(reason)} while an item waited for capacity in the queue \"{Text}\". It was added once or not at all; "
+            + "check before you retry.");
 }

@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Working on items, and saying how that ended.</summary>
+/// <summary>Runs workers, and completes or retries their items.</summary>
 internal sealed partial class ConnectedWorkQueue<T>
 {
     private const int LongestPauseMillis = 10_000;
@@ -28,7 +28,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     }
 
     /// <summary>
-    /// Done once, however often it is asked for. When a session ended before the answer came the item's name still counts in the next one.
+    /// Completes an item idempotently. If the session ends before the answer, the item's id and token remain valid in the next one.
     /// </summary>
     public async Task CompleteAsync(ItemPlace place, CancellationToken cancellationToken)
     {
@@ -53,8 +53,8 @@ internal sealed partial class ConnectedWorkQueue<T>
         await place.GiveBack().ConfigureAwait(false);
         if (!wasSent) throw Lost(place);
         throw new QuorateOutcomeUnknownException(
-            $"item {place.Id} of {rows} is gone or somebody else's. An earlier attempt to complete it was never answered: " +
-            "it may have done that");
+            $"Item {place.Id} of {rows} was removed or taken by another worker. An earlier request to complete it was not answered, "
+                + "and may have succeeded.");
     }
 
     /// <summary>Repeats a completion whose answer was lost. If it cannot be sent, the outcome of the first one stays unknown.</summary>
@@ -89,7 +89,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         }
         catch
         {
-            await stopping.CancelAsync().ConfigureAwait(false); // the others too: their caller hears of it when all have ended
+            await stopping.CancelAsync().ConfigureAwait(false); // stops the other workers too
             throw;
         }
     }
@@ -104,7 +104,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         throw rows.FenceLost();
     }
 
-    /// <summary>The next item, however long it takes until there is one, or until the members can give one out.</summary>
+    /// <summary>Waits for the next item, and retries while the cluster cannot hand one out.</summary>
     private async Task<HeldItem<T>> TakeNextAsync(CancellationToken stopping)
     {
         for (int pause = 100; ; pause = Math.Min(pause * 2, LongestPauseMillis))
@@ -115,7 +115,7 @@ internal sealed partial class ConnectedWorkQueue<T>
             }
             catch (QuorateUnavailableException full)
             {
-                client.WorkWaits($"a worker of {rows} gets no item", full);
+                client.WorkWaits($"a worker of {rows} cannot take an item", full);
                 await Task.Delay(pause, stopping).ConfigureAwait(false);
             }
         }
@@ -150,7 +150,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         }
     }
 
-    /// <summary>Its worker gives it up without completing it. Nobody else would say that this was the last attempt.</summary>
+    /// <summary>Logs that an item becomes a dead letter, if this was its last attempt. The members do not report that.</summary>
     public void NoteGivenUp(ItemPlace place)
     {
         if (part == QueuePart.DeadLetters || place.Attempt < options.MaxAttempts) return;
@@ -158,5 +158,5 @@ internal sealed partial class ConnectedWorkQueue<T>
     }
 
     private QuorateLostException Lost(ItemPlace place) => new(
-        $"item {place.Id} of {rows} is not held any more: its time or its session was over, and it is tried again, or somebody removed it");
+        $"Item {place.Id} of {rows} is no longer held. Either it was removed, or MaxDuration or the session expired and it is retried.");
 }

@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>A work queue, or its dead letters. Beside this part is how items are worked on.</summary>
+/// <summary>Implements a work queue or its dead-letter queue.</summary>
 internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, DataRows rows, QueuePart part, WorkQueueOptions options)
     : QuorateWorkQueue<T>
 {
@@ -11,7 +11,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     public override string Name => rows.Name;
 
-    /// <summary>A dead letter that fails stays one.</summary>
+    /// <summary>Gets the dead-letter queue. A dead letter that fails again stays there.</summary>
     public override QuorateWorkQueue<T> DeadLetters =>
         part == QueuePart.DeadLetters ? this : new ConnectedWorkQueue<T>(client, rows, QueuePart.DeadLetters, options);
 
@@ -91,11 +91,13 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             {
                 client.Note(1, gone.Message);
             }
-            await item.PutBackAsync().ConfigureAwait(false); // somebody removed it, or it took too long: the next one
+            await item.PutBackAsync().ConfigureAwait(false); // the item was removed or expired, so take the next one
         }
     }
 
-    /// <summary>What is left to do before a worker gets the item. False: it is gone.</summary>
+    /// <summary>
+    /// Extends a late grant and fetches a large value before the worker gets the item. Returns false if the item is gone.
+    /// </summary>
     private async ValueTask<bool> PrepareAsync(ItemPlace place, CancellationToken cancellationToken)
     {
         if (place.IsLate)
@@ -127,7 +129,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         return kept;
     }
 
-    /// <summary>A command about an item that was taken. False: it is held under this token no more.</summary>
+    /// <summary>Sends a command for a taken item. Returns false if this token no longer holds it.</summary>
     private async Task<bool> AskAsync(
         ItemPlace place, QueueOperation operation, string told, CancellationToken cancellationToken, long? delayMillis = null)
     {
@@ -145,19 +147,20 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         rows.RunAsync(call, (DataOperation)operation, told, cancellationToken);
 }
 
+/// <summary>Validates the delays and options of work queues.</summary>
 internal static class Queues
 {
     public static long Delay(TimeSpan delay, string name) => delay >= TimeSpan.Zero ? (long)Math.Ceiling(delay.TotalMilliseconds)
-        : throw new ArgumentOutOfRangeException(name, delay, "a delay is not negative");
+        : throw new ArgumentOutOfRangeException(name, delay, "The delay must not be negative.");
 
-    /// <summary>A copy whose values can be used.</summary>
+    /// <summary>Returns a validated copy of the options.</summary>
     public static WorkQueueOptions Checked(WorkQueueOptions? options)
     {
         options ??= new WorkQueueOptions();
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.MaxAttempts);
         Delay(options.RetryDelay, nameof(options.RetryDelay));
         if (options.MaxDuration <= TimeSpan.Zero && options.MaxDuration != Timeout.InfiniteTimeSpan)
-            throw new ArgumentOutOfRangeException(nameof(options), options.MaxDuration, "MaxDuration is longer than nothing, or infinite");
+            throw new ArgumentOutOfRangeException(nameof(options), options.MaxDuration, "MaxDuration must be positive or infinite.");
         return new() { MaxAttempts = options.MaxAttempts, RetryDelay = options.RetryDelay, MaxDuration = options.MaxDuration };
     }
 }

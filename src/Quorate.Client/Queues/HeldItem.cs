@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate.Client;
 
-/// <summary>An item as its worker has it.</summary>
+/// <summary>A work item that this client has taken.</summary>
 internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemPlace place) : WorkItem<T>
 {
     ~HeldItem() => place.FailForgotten();
@@ -31,7 +31,7 @@ internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemPlace place) 
         await place.Fail().ConfigureAwait(false);
     }
 
-    /// <summary>As if nobody had taken it.</summary>
+    /// <summary>Returns the item to the queue without counting an attempt.</summary>
     [SuppressMessage("Usage", "CA1816", Justification = "It takes the place of disposing.")]
     public Task PutBackAsync()
     {

@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>A taker's place in a work queue, and the item that it got.</summary>
+/// <summary>A worker that waits at a work queue, and the item that it was granted.</summary>
 internal sealed class ItemPlace(PartitionClient client, DataRows rows, TakeTerms terms)
     : HeldPlace(client, rows.Kind, rows.Name)
 {
@@ -11,22 +11,20 @@ internal sealed class ItemPlace(PartitionClient client, DataRows rows, TakeTerms
     public long Id { get; private set; }
     public int Attempt { get; private set; }
 
-    /// <summary>Null while it has to be asked for, because it is large.</summary>
+    /// <summary>Gets or sets the item's value. It is null until a large value has been fetched.</summary>
     public ByteWriter? Value { get; set; }
 
-    /// <summary>It was completed, or given back.</summary>
+    /// <summary>Gets or sets whether the item was completed or returned for a retry.</summary>
     public bool IsDone { get; set; }
 
-    /// <summary>A completion was sent, and nobody heard what became of it.</summary>
+    /// <summary>Gets or sets whether a completion was sent, and may have succeeded without an answer.</summary>
     public bool MayBeCompleted { get; set; }
 
-    /// <summary>
-    /// How long members leave an item: longer than its worker believes to have it, so that hearing of it may take a while.
-    /// </summary>
+    /// <summary>Gets how long the members reserve an item. It exceeds the worker's own limit, to allow for a delayed grant.</summary>
     public static long LifeOf(TimeSpan maxDuration) =>
         maxDuration == Timeout.InfiniteTimeSpan ? 0 : (long)(maxDuration.TotalMilliseconds * 1.125) + 1000;
 
-    /// <summary>The work on it failed, if it was not completed.</summary>
+    /// <summary>Releases the item as a failed attempt, unless it was completed.</summary>
     public Task Fail()
     {
         _hasFailed = true;

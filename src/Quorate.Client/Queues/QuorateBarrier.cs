@@ -2,15 +2,18 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>Where several wait for each other, and go on together.</summary>
+/// <summary>Represents a reusable distributed barrier at which a number of participants wait for each other.</summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateBarrier
 {
+    /// <summary>Gets the name of the barrier.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>
-    /// Returns when so many wait at once; who gives up is not counted. Answers with the number of the phase: the same for all that go on
-    /// together, and greater than any before. Throws <see cref="QuorateLostException"/> when the session is lost meanwhile.
-    /// </summary>
+    /// <summary>Arrives at the barrier, and waits until all participants are waiting.</summary>
+    /// <param name="cancellationToken">A token that cancels the wait. A canceled caller no longer counts as waiting.</param>
+    /// <returns>
+    /// The phase number. It is the same for all participants that are released together, and greater than any earlier one.
+    /// </returns>
+    /// <exception cref="QuorateLostException">The session was lost during the wait.</exception>
     public virtual Task<long> SignalAndWaitAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

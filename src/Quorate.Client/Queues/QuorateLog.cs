@@ -5,10 +5,11 @@ using Quorate.Client;
 
 namespace Quorate;
 
-/// <param name="Value">What was published or appended.</param>
-/// <param name="Position">1 at first, and one more each time.</param>
-/// <param name="Time">By the members' clock, for people.</param>
-/// <param name="Missed">How many before this one came too late for you.</param>
+/// <summary>Represents a message of a topic or a record of a log.</summary>
+/// <param name="Value">The value that was published or appended.</param>
+/// <param name="Position">The sequence number, starting at 1.</param>
+/// <param name="Time">The time of the message by the cluster's clock. It is informational only.</param>
+/// <param name="Missed">The number of messages that this reader missed immediately before this one.</param>
 [Experimental("QUORATE001")]
 public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, long Missed)
 {
@@ -20,8 +21,15 @@ public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, lon
         init => Decoded = new(value);
     }
 
+    /// <summary>Gets the sequence number, starting at 1. For a quick topic, it counts from the start of the subscription.</summary>
     public long Position { get; init; } = Position;
+
+    /// <summary>Gets the time of the message by the cluster's clock. It is informational only.</summary>
     public DateTimeOffset Time { get; init; } = Time;
+
+    /// <summary>
+    /// Gets the number of messages that this reader missed immediately before this one, because they were trimmed or dropped.
+    /// </summary>
     public long Missed { get; init; } = Missed;
     internal Decoded<T> Decoded { get; init; } = new(Value);
 
@@ -35,37 +43,55 @@ public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, lon
     }
 }
 
-/// <summary>For whoever listens now.</summary>
+/// <summary>Represents a publish-subscribe topic that delivers messages to its current subscribers.</summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateTopic<T> : QuorateData<QuorateTopic<T>>
 {
+    /// <summary>Publishes a message to all current subscribers.</summary>
+    /// <param name="value">The message.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task PublishAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Returns when everything that is published from now on will come. To be read once. Who reads slowly, or is cut off for long, misses
-    /// messages, and the next one says how many.
-    /// </summary>
+    /// <summary>Subscribes to the topic. The task completes when the subscription is active.</summary>
+    /// <param name="cancellationToken">A token that ends the subscription.</param>
+    /// <returns>
+    /// A stream of messages that can be enumerated once. A reader that is slow or disconnected for long loses messages, and
+    /// <see cref="Message{T}.Missed"/> reports how many.
+    /// </returns>
     public virtual Task<IAsyncEnumerable<Message<T>>> SubscribeAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }
 
-/// <summary>Kept, in one order, until trimmed.</summary>
+/// <summary>
+/// Represents a replicated append-only log. Records have consecutive positions from 1, and are kept until they are trimmed.
+/// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
 {
-    /// <summary>Answers with its position.</summary>
+    /// <summary>Appends a record.</summary>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The record's position.</returns>
     public virtual Task<long> AppendAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>From this position on, then whatever is appended.</summary>
+    /// <summary>Reads the records from a position on, and then waits for new ones.</summary>
+    /// <param name="from">The position of the first record to read.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of records. <see cref="Message{T}.Missed"/> reports records that were trimmed.</returns>
+    /// <exception cref="QuorateClusterReplacedException">The cluster was replaced, so positions are no longer valid.</exception>
     public virtual IAsyncEnumerable<Message<T>> ReadAsync(long from, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
-    /// Where a group of readers stands: read it, go on behind it, and commit under the group's lock. It is the counter "LOG/READERS",
-    /// with the fence and the read consistency of this view.
+    /// Gets a counter in which a consumer group can store the last position that it processed. Update it while holding a lock for the
+    /// group.
     /// </summary>
+    /// <param name="readers">The name of the consumer group.</param>
+    /// <returns>The counter <c>LOG/READERS</c>, with the fence and the read consistency of this view.</returns>
     public virtual QuorateCounter GetPosition(string readers) => throw new NotSupportedException();
 
-    /// <summary>Removes what stands before this position.</summary>
+    /// <summary>Removes the records before a position.</summary>
+    /// <param name="before">The position of the first record to keep.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task TrimAsync(long before, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

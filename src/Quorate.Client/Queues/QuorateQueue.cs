@@ -3,18 +3,27 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate;
 
 /// <summary>
-/// First in, first out; what was taken is gone, whatever becomes of the taker. For work that must be done take a work queue.
+/// Represents a bounded first-in, first-out queue. A dequeued item is gone even if its consumer then crashes, so use
+/// <see cref="QuorateWorkQueue{T}"/> for work that must be completed.
 /// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateQueue<T> : QuorateData<QuorateQueue<T>>
 {
-    /// <summary>
-    /// Waits while it is full. Throws <see cref="QuorateOutcomeUnknownException"/> when the session is lost meanwhile.
-    /// </summary>
+    /// <summary>Adds an item, and waits while the queue is full.</summary>
+    /// <param name="item">The item to add.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="QuorateOutcomeUnknownException">
+    /// The session was lost during the wait, so the item was added once or not at all.
+    /// </exception>
     public virtual Task EnqueueAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Waits while it is empty. Cancelled, it has taken nothing.</summary>
+    /// <summary>Removes the oldest item, and waits while the queue is empty.</summary>
+    /// <param name="cancellationToken">A token that cancels the wait. A canceled call removes nothing.</param>
+    /// <returns>The item.</returns>
+    /// <exception cref="QuorateUnreadableException">The item cannot be deserialized. It stays in the queue.</exception>
     public virtual Task<T> DequeueAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Counts the items in the queue.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<long> CountAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

@@ -1,69 +1,104 @@
 namespace Quorate;
 
-/// <summary>Each item is worked on until somebody completes it: by one at a time, again after a failure or a crash.</summary>
+/// <summary>
+/// Represents a work queue with at-least-once delivery. Each item goes to one worker at a time, and is delivered again after a failure or
+/// crash until a worker completes it.
+/// </summary>
 public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
 {
+    /// <summary>Adds an item to the queue.</summary>
+    /// <param name="value">The item's value.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task AddAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>It can be taken after the delay.</summary>
+    /// <summary>Adds an item that becomes available to workers after a delay.</summary>
+    /// <param name="value">The item's value.</param>
+    /// <param name="delay">The delay. It must not be negative.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task AddAsync(T value, TimeSpan delay, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
-    /// Works until you cancel, on so many items at a time. Work that returns is completed; work that throws is logged, and tried again
-    /// later. Work that ends after its token was canceled, by returning or by throwing, is not completed unless it has called
-    /// <see cref="WorkItem{T}.CompleteAsync"/>. If the caller canceled it, that counts as no attempt.
+    /// Processes items until the caller cancels. An item is completed when its work returns. If the work throws, the exception is logged
+    /// and the item is retried later.
     /// </summary>
+    /// <remarks>
+    /// Work that ends after its token was canceled is not completed, whether it returns or throws, unless it has called
+    /// <see cref="WorkItem{T}.CompleteAsync"/>. If the caller canceled it, the attempt does not count. Outages do not end this call.
+    /// </remarks>
+    /// <param name="parallelism">The maximum number of items to process concurrently.</param>
+    /// <param name="work">The function that processes an item. Its token is canceled when the item is lost or the caller cancels.</param>
+    /// <param name="cancellationToken">A token that stops all workers.</param>
     public virtual Task RunAsync(
         int parallelism, Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Waits for an item, in the order of asking. Cancelled means that nothing was taken.</summary>
+    /// <summary>Waits for the next item. Waiting workers are served in order.</summary>
+    /// <param name="cancellationToken">A token that cancels the wait. A canceled call takes nothing.</param>
+    /// <returns>The item. Call <see cref="WorkItem{T}.CompleteAsync"/> when the work is done, and always dispose it.</returns>
     public virtual Task<WorkItem<T>> TakeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Items that are not completed: those that wait, also for their next attempt, and those that are worked on.</summary>
+    /// <summary>
+    /// Counts the items that are not completed, including those that are delayed or being processed, but not dead letters.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<long> CountAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// Items that failed too often. They can be looked at, taken and completed as any others;
-    /// <see cref="WorkItem{T}.RetryAsync"/> puts one back into its queue, where its attempts begin anew.
+    /// Gets the queue of items that have used up their attempts. They can be counted, taken and completed like other items.
+    /// <see cref="WorkItem{T}.RetryAsync"/> moves one back to the main queue and resets its attempts.
     /// </summary>
     public virtual QuorateWorkQueue<T> DeadLetters => throw new NotSupportedException();
 }
 
-/// <summary>Disposed without being completed, it is tried again.</summary>
+/// <summary>
+/// Represents an item that this client has taken from a work queue. Disposing it without completing it counts as a failed attempt.
+/// </summary>
 public abstract class WorkItem<T> : Grant
 {
-    /// <summary>The same at every attempt: a key for whoever must not do it twice.</summary>
+    /// <summary>Gets the item's id. It is the same in every attempt, so it can serve as an idempotency key.</summary>
     public virtual long Id => throw new NotSupportedException();
 
-    /// <summary>What cannot be read throws here, and so fails as the work does.</summary>
+    /// <summary>Gets the item's value.</summary>
+    /// <exception cref="QuorateUnreadableException">The value cannot be deserialized.</exception>
     public virtual T Value => throw new NotSupportedException();
 
-    /// <summary>1 at first.</summary>
+    /// <summary>Gets the number of this attempt, starting at 1.</summary>
     public virtual int Attempt => throw new NotSupportedException();
 
     /// <summary>
-    /// Throws <see cref="QuorateLostException"/> when it is somebody else's by now: one completion counts. Work that was done while the
-    /// item was lost still counts if nobody else began it.
+    /// Completes the item, which removes it from the queue. This also succeeds after the item was lost, unless another worker has taken it.
     /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="QuorateLostException">Another worker has taken the item, or it was removed.</exception>
+    /// <exception cref="QuorateOutcomeUnknownException">
+    /// An earlier request to complete the item was not answered, and may have succeeded.
+    /// </exception>
     public virtual Task CompleteAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>It is tried again after the delay, unless this was its last attempt.</summary>
+    /// <summary>Returns the item to the queue. If this was its last attempt, it becomes a dead letter.</summary>
+    /// <param name="delay">The time before the next attempt.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="QuorateLostException">The item is no longer held.</exception>
     public virtual Task RetryAsync(TimeSpan delay, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
 /// <summary>
-/// What holds for the items that are taken with them. Settable, as the options pattern binds them; copied by GetWorkQueue.
+/// Configures how items that are taken from a work queue are retried. <see cref="QuorateGroup.GetWorkQueue"/> copies the options.
 /// </summary>
 public sealed class WorkQueueOptions
 {
-    /// <summary>An item that failed so often goes to the dead letters.</summary>
+    /// <summary>Gets or sets the number of failed attempts after which an item becomes a dead letter. The default is 5.</summary>
     public int MaxAttempts { get; set; } = 5;
 
-    /// <summary>Before the second attempt; twice as long before each further one, up to a day.</summary>
+    /// <summary>
+    /// Gets or sets the delay before the second attempt. It doubles for each further attempt, up to one day. The default is 5 seconds.
+    /// </summary>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>A worker that is alive but stuck loses its item after so long. Timeout.InfiniteTimeSpan: never.</summary>
+    /// <summary>
+    /// Gets or sets how long a worker may hold an item before it loses it, or <see cref="Timeout.InfiniteTimeSpan"/> for no limit. The
+    /// default is one hour.
+    /// </summary>
     public TimeSpan MaxDuration { get; set; } = TimeSpan.FromHours(1);
 }

@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// One operation on data, from the caller's thread to the client's and back. Callers use it in turn, so that an operation allocates no more
-/// than the task that its caller gets. One that ended otherwise than by an answer is not used again: the core may still know it.
+/// Carries one data operation from the caller's thread to the client's thread and back. Calls are pooled, so an operation allocates only
+/// its task. A call that ended without an answer is not reused, because the core may still refer to it.
 /// </summary>
 internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 {
@@ -37,13 +37,13 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _ask = Ask;
     }
 
-    /// <summary>Where it is asked. Null: it is not known yet where its name lives.</summary>
+    /// <summary>Gets the partition's session, or null while the call is being routed.</summary>
     public ClientThread? At { get; private set; }
 
-    /// <summary>What is sent, and sent again after a lost connection.</summary>
+    /// <summary>Gets the request's arguments, which are sent again after a reconnect.</summary>
     public ByteWriter Arguments { get; } = new();
 
-    /// <summary>Keys and values on their way into the arguments; then what the answer says behind its code.</summary>
+    /// <summary>Gets the scratch buffer for keys and values. After the answer, it holds the response payload.</summary>
     public ByteWriter Bytes { get; } = new();
 
     /// <summary>Gets or sets the <see cref="Call.Generation"/>. It begins as that of the view.</summary>
@@ -55,10 +55,10 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>The views that a transaction's command works on; null for any other call.</summary>
     public IReadOnlyList<DataRows>? Parts { get; set; }
 
-    /// <summary>As <see cref="Command.Version"/>.</summary>
+    /// <summary>Gets the write's <see cref="Command.Version"/>.</summary>
     public long Version => _write.Version;
 
-    /// <summary>Another caller has it.</summary>
+    /// <summary>Resets this pooled call for reuse.</summary>
     public void Begin(DataRows rows)
     {
         _rows = rows;
@@ -69,18 +69,20 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         Bytes.Clear();
     }
 
-    /// <summary>Its only change.</summary>
+    /// <summary>Writes the arguments for a single change.</summary>
     public void Change(in DataChange change)
     {
         Arguments.Int32(1);
         change.Write(Arguments);
     }
 
-    /// <summary>True: done. False: the condition does not hold, or there is no such row. All else is thrown.</summary>
+    /// <summary>
+    /// Sends the call. The result is false if the condition does not hold or the row does not exist. Other failures throw.
+    /// </summary>
     public ValueTask<bool> Start(DataOperation operation, string told, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "a transaction has" : "a key and its value have");
+        RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
         if (_rows.FailsFast) _client.Guard.ThrowIfDown(_rows, Timeout!.Value);
         _telling = Telemetry.IsHeard ? Telemetry.Begin(_rows.Told(told), _rows.Name, _client) : null;
         bool isRead = _isReading = Reads(operation), isWaitedFor = _isWaitedFor = Blocking.IsOn;
@@ -96,7 +98,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         return answer;
     }
 
-    /// <summary>After an answer, when its caller has read it.</summary>
+    /// <summary>Returns the call to the pool. Call it only after the answer has been read.</summary>
     public void Recycle()
     {
         _answer.Reset();
@@ -109,7 +111,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     bool IValueTaskSource<bool>.GetResult(short token)
     {
-        _cancelling.Dispose(); // waits for a cancelling that is under way
+        _cancelling.Dispose(); // waits for a running cancellation callback
         _fenceEnding.Dispose();
         _expiring.Dispose();
         _deadline?.Dispose();
@@ -181,7 +183,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         if (!at.Core.IsServed && _rows is { IsFenceOver: true } rows && (_isReading || _write.Number == 0)) Abandon(rows.FenceLost());
     }
 
-    /// <summary>An answer, its time-out and the caller's cancelling may meet: only the first counts.</summary>
+    /// <summary>Claims the call's result. The answer, the timeout and cancellation can race, and only the first one counts.</summary>
     private bool TrySettle() => Interlocked.Exchange(ref _isSettled, 1) == 0;
 
     private void Hear(AnswerCode code, ref ByteReader rest)
@@ -201,7 +203,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>In the thread pool.</summary>
     void IThreadPoolWorkItem.Execute() => GoOn();
 
-    /// <summary>Once it is settled.</summary>
+    /// <summary>Resumes the caller of a settled call.</summary>
     private void GoOn()
     {
         if (_failure is { } failure) _answer.SetException(failure);
@@ -232,8 +234,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     }
 
     private QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason) => new(
-        $"a change to {_rows} happened once or not at all, and nobody can say which: {FormattableString.Invariant(reason)}. " +
-        "Look before you repeat it");
+        $"The outcome of a write to {_rows} is unknown: {FormattableString.Invariant(reason)}. "
+            + "It took effect once or not at all; check before you retry.");
 
     private void Abandon(Exception reason)
     {
@@ -249,6 +251,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
+    /// <summary>The command that a data call sends for a write.</summary>
     private sealed class WriteCommand(DataCall call) : Command(default, [], 0)
     {
         /// <summary>A write that was sent may still happen; one that was not never does.</summary>
@@ -276,6 +279,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
             call.Fail(call.OutcomeUnknown($"{(reason.Length > 0 ? reason : "no answer came")}"));
     }
 
+    /// <summary>The query that a data call sends for a read.</summary>
     private sealed class ReadQuestion(DataCall call) : Question(default, [], 0)
     {
         public ReadQuestion Aim(DataRows rows, DataOperation operation)
@@ -293,7 +297,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     }
 }
 
-/// <summary>Calls that wait for their next caller.</summary>
+/// <summary>The pool of reusable data calls.</summary>
 internal sealed class DataCalls(PartitionClient client)
 {
     private readonly Lock _gate = new();

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>The rows of one primitive, as one of its views sees them.</summary>
+/// <summary>A view of one primitive's rows: its name, fence, read consistency and timeout.</summary>
 internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, string name)
 {
     public PrimitiveKind Kind => kind;
@@ -27,7 +27,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 
     public override string ToString() => $"the {kind} \"{name}\"";
 
-    /// <summary>An operation as traces have it.</summary>
+    /// <summary>Gets an operation's name in traces and metrics.</summary>
     public string Told(string operation) => $"{kind switch
     {
         PrimitiveKind.Map => "map",
@@ -50,7 +50,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }}.{operation}";
 
     public DataRows WithReads(ReadConsistency consistency) => Enum.IsDefined(consistency) ? With(view => view.Reads = consistency)
-        : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "there are Linearizable and Session");
+        : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "Use Linearizable or Session.");
 
     /// <summary>Gets a view for the calls inside a wait or a stream, to which the operation timeout does not apply.</summary>
     public DataRows WithoutTimeout() => Timeout is null ? this : With(static view => view.Timeout = null);
@@ -73,7 +73,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         ArgumentException.ThrowIfNullOrEmpty(fence.Name, nameof(fence));
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(fence.Token, nameof(fence));
         if (Fence is not null && !Fence.IsOf(fence))
-            throw new InvalidOperationException($"this view of {this} has a fence already, and another one would take its place");
+            throw new InvalidOperationException($"This view of {this} is already fenced by another lock. A view has only one fence.");
         return With(view => view.Fence = client.Fences.Get(fence, client.Generation));
     }
 
@@ -102,7 +102,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public Task CheckFenceAsync(CancellationToken cancellationToken) =>
         RowPages.CountAsync(this, KeyRange.None, "fence", cancellationToken);
 
-    /// <summary>What arguments begin with.</summary>
+    /// <summary>Writes the view's fence, which precedes the other arguments.</summary>
     public void WriteFence(ByteWriter into)
     {
         if (Fence is { } fence) fence.Mark.Write(into);
@@ -117,7 +117,9 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         return call;
     }
 
-    /// <summary>As <see cref="DataCall.Start"/>. The first one behind a fence waits until that stands (primitives.md §4).</summary>
+    /// <summary>
+    /// Starts a call like <see cref="DataCall.Start"/>, after registering the view's fence if necessary (primitives.md §4).
+    /// </summary>
     public ValueTask<bool> RunAsync(DataCall call, DataOperation operation, string told, CancellationToken cancellationToken)
     {
         if (Fence is not { } fence) return call.Start(operation, told, cancellationToken);
@@ -144,9 +146,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public ValueTask<bool> ChangeAsync(DataCall call, string told, CancellationToken cancellationToken) =>
         RunAsync(call, DataOperation.Change, told, cancellationToken);
 
-    /// <summary>
-    /// The version at which this call's change of one row happened, and the call is used again.
-    /// </summary>
+    /// <summary>Recycles a call, and returns the version of its write.</summary>
     public static long End(DataCall call)
     {
         long version = call.Version;
@@ -181,7 +181,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         $"Cannot read the key 0x{Convert.ToHexString(key[..Math.Min(key.Length, 64)])} of {this}: {cause.Message}. "
         + "It was written with another key type.", cause);
 
-    /// <summary>Removes these rows, however many there are, and says how many.</summary>
+    /// <summary>Removes a range of rows in as many steps as needed, and returns their number.</summary>
     public async Task<long> RemoveAsync(byte[] first, byte[] last, string told, CancellationToken cancellationToken)
     {
         for (long all = 0; ; )
@@ -200,14 +200,14 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     {
         AnswerCode.Fenced => FenceLost(),
         AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
-        AnswerCode.Locked => new QuorateUnavailableException($"{this}: {reason}"),
+        AnswerCode.Locked => new QuorateUnavailableException($"Cannot access {this}: {reason}"),
         AnswerCode.NoRoom => RoomErrors.Of(reason),
         AnswerCode.Invalid when kind == PrimitiveKind.Groups => new InvalidOperationException(reason),
-        AnswerCode.Invalid => new InvalidOperationException($"the members refuse what was asked of {this}: {reason}"),
-        _ => new QuorateException($"the members answer {code} for {this}, which this release does not know: {reason}"),
+        AnswerCode.Invalid => new InvalidOperationException($"The cluster rejected the request for {this}: {reason}"),
+        _ => new QuorateException($"The cluster returned the unexpected code {code} for {this}: {reason}"),
     };
 
-    public QuorateException Unreadable() => new($"the members' answer for {this} cannot be read: are they of a later release?");
+    public QuorateException Unreadable() => new($"Cannot parse the response for {this}. The member may run a newer release.");
 
     private DataRows With(Action<DataRows> change)
     {

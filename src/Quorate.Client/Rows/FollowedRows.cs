@@ -4,8 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// What a follow hears, on its way from the client's thread to whoever reads it. Who reads slowly has a credit of bytes; past it the follow
-/// pauses, and goes on later without a gap: nobody else waits, and memory stays bounded (primitives.md §6).
+/// Buffers the changes of a follow between the client's thread and the reader. When a slow reader exceeds its byte credit, the follow
+/// pauses and later resumes without a gap, so memory is bounded and other calls are not delayed (primitives.md §6).
 /// </summary>
 internal sealed class FollowedRows : IDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class FollowedRows : IDisposable
     private DataRows? _fenced, _limited;
     private CancellationTokenRegistration _fenceEnding;
 
-    /// <summary>Where it follows. Null: it is not known yet where its name lives.</summary>
+    /// <summary>The partition's session, or null while the follow is being routed.</summary>
     private volatile ClientThread? _at;
 
     private volatile bool _isDisposed;
@@ -31,12 +31,12 @@ internal sealed class FollowedRows : IDisposable
         hearing.Rows = this;
     }
 
-    /// <summary>Begins at once. Whoever can cancel waits for members however long they are away.</summary>
+    /// <summary>Starts a follow. With a cancellation token, it waits through outages of any length.</summary>
     public static FollowedRows Begin(
         PartitionClient client, PrimitiveKind kind, byte[] name, KeyRange range, CancellationToken cancellationToken, bool isListed = true)
     {
         if (range.IsEmpty) range = KeyRange.None;
-        RequestSize.Check(range.First.Length + range.End.Length, "the keys that bound a follow or watch have");
+        RequestSize.Check(range.First.Length + range.End.Length, "The keys that bound the watched range have");
         var hearing = new Hearing(kind, name, range) { IsPatient = cancellationToken.CanBeCanceled, IsListed = isListed };
         var rows = new FollowedRows(client, hearing);
         if (!client.TryPost(hearing, rows.Begin)) rows.End(client.Closed());
@@ -54,7 +54,7 @@ internal sealed class FollowedRows : IDisposable
     /// <summary>Ends the follow when the cluster of a view is replaced. Otherwise it reports every row of the new cluster.</summary>
     public void LimitTo(DataRows view) => _limited = view;
 
-    /// <summary>What was heard since the last call, one <see cref="RowNews"/> after the other; it holds until the next one.</summary>
+    /// <summary>Returns the <see cref="RowNews"/> received since the last call. The buffer is valid until the next call.</summary>
     public async ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -114,7 +114,7 @@ internal sealed class FollowedRows : IDisposable
         if (_at?.TryPost(work) == false) End(_client.Closed());
     }
 
-    /// <summary>What was heard before it is read first.</summary>
+    /// <summary>Ends the follow with an error, which the reader gets after the buffered changes.</summary>
     private void End(Exception reason)
     {
         lock (_gate) _end ??= reason;
@@ -134,7 +134,7 @@ internal sealed class FollowedRows : IDisposable
         if (isFull) _at!.Core.Pause(_hearing);
     }
 
-    /// <summary>On the client's thread.</summary>
+    /// <summary>Receives the follow's callbacks on the client's thread.</summary>
     private sealed class Hearing(PrimitiveKind kind, byte[] name, KeyRange range) : Follow(kind, name, range.First, range.End)
     {
         public FollowedRows Rows { get; set; } = null!;
@@ -150,7 +150,7 @@ internal sealed class FollowedRows : IDisposable
         protected internal override void OnMissed(long version) => Rows.Hear(new RowNews { Kind = RowNewsKind.Missed, Version = version });
 
         protected internal override void OnRefused(string reason) =>
-            Rows.End(new InvalidOperationException($"the members refuse to tell of changes: {reason}"));
+            Rows.End(new InvalidOperationException($"The cluster rejected the watch: {reason}"));
 
         protected internal override void OnNotAllowed(string reason) => Rows.End(new QuorateNotAllowedException(reason));
 
@@ -158,18 +158,20 @@ internal sealed class FollowedRows : IDisposable
     }
 }
 
+/// <summary>The kind of a buffered follow event.</summary>
 internal enum RowNewsKind : byte
 {
     There,
     Gone,
 
-    /// <summary>What was told so far is what was there at this version.</summary>
+    /// <summary>The events so far form a complete snapshot at this version.</summary>
     Whole,
 
-    /// <summary>Changes up to this version were left out, of rows that cannot be listed.</summary>
+    /// <summary>Changes up to this version were skipped, and the rows cannot be listed.</summary>
     Missed,
 }
 
+/// <summary>One event of a follow, as stored in its buffer.</summary>
 internal readonly ref struct RowNews
 {
     public RowNewsKind Kind { get; init; }

@@ -4,35 +4,56 @@ using Quorate.Client;
 
 namespace Quorate;
 
-/// <summary>What reads show.</summary>
+/// <summary>Specifies how current the result of a read must be.</summary>
 public enum ReadConsistency
 {
-    /// <summary>What was acknowledged to anybody before you asked is seen.</summary>
+    /// <summary>A read sees every write that was acknowledged to any client before the read started.</summary>
     Linearizable,
 
-    /// <summary>Answered by the member that you are connected to: your own writes are seen, and time never goes back.</summary>
+    /// <summary>
+    /// The connected member answers without contacting the leader. A read may be stale, but sees this client's own writes and never returns
+    /// older data than an earlier read.
+    /// </summary>
     Session,
 }
 
-/// <summary>What all primitives that hold data can do. A view is the same thing seen otherwise, and costs nothing.</summary>
+/// <summary>
+/// Provides the operations that all data primitives share. A view refers to the same data with different settings, and creating one does
+/// not contact the cluster.
+/// </summary>
+/// <typeparam name="TSelf">The type of the primitive.</typeparam>
 public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
 {
+    /// <summary>Gets the name of the primitive.</summary>
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>
-    /// Gets a view whose operations throw <see cref="QuorateLostException"/> once the grant is no longer held, or once a later holder of
-    /// that lock or election has used its own fence in the partition of this data, even for a read. The lock may be in any group. A fence
-    /// that is constructed from a name and a token has no grant, so only the members check it. A view can be fenced by one lock only.
+    /// Gets a view whose operations carry a fencing token, and throw <see cref="QuorateLostException"/> once the grant has been lost or
+    /// superseded.
     /// </summary>
+    /// <remarks>
+    /// The members reject the view once a later holder has used its own fence in this data's partition, even for a read. If the fence comes
+    /// from a grant of this process, the client also rejects it as soon as that grant ends. The lock may be in any group.
+    /// </remarks>
+    /// <param name="fence">The fence. An <see cref="ExclusiveGrant"/> converts to it implicitly.</param>
+    /// <exception cref="InvalidOperationException">This view is already fenced by another lock.</exception>
     public virtual TSelf FencedBy(Fence fence) => throw new NotSupportedException();
 
+    /// <summary>Gets a view whose reads have the specified consistency.</summary>
+    /// <param name="consistency">The read consistency.</param>
     public virtual TSelf WithReads(ReadConsistency consistency) => throw new NotSupportedException();
 
-    /// <summary>Removes all that it holds; through the view of a part only that.</summary>
+    /// <summary>
+    /// Deletes all data of the primitive, or of the key range of this view. A large amount of data is deleted in several steps, which other
+    /// clients can observe.
+    /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task DeleteAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
-/// <summary>Versions only grow and are never used twice, also not after an entry was removed and made anew.</summary>
+/// <summary>Represents a value and its version.</summary>
+/// <param name="Value">The value.</param>
+/// <param name="Version">The version.</param>
 public record Versioned<T>(T Value, long Version)
 {
     /// <summary>Gets the value.</summary>
@@ -43,6 +64,7 @@ public record Versioned<T>(T Value, long Version)
         init => Decoded = new(value);
     }
 
+    /// <summary>Gets the version. Versions only increase and are never reused, even if an entry is removed and added again.</summary>
     public long Version { get; init; } = Version;
 
     internal Decoded<T> Decoded { get; init; } = new(Value);
@@ -50,6 +72,8 @@ public record Versioned<T>(T Value, long Version)
     /// <summary>Gets the value, or returns <see langword="false"/> if it cannot be read as this type.</summary>
     public bool TryGetValue([MaybeNullWhen(false)] out T value) => Decoded.TryGet(out value);
 
+    /// <summary>Appends the members for <see cref="ToString"/>, without throwing for an unreadable value.</summary>
+    /// <param name="builder">The builder to append to.</param>
     protected virtual bool PrintMembers(StringBuilder builder)
     {
         builder.Append("Value = ").Append(Decoded.ToString()).Append(", Version = ").Append(Version);
@@ -57,4 +81,8 @@ public record Versioned<T>(T Value, long Version)
     }
 }
 
+/// <summary>Represents an entry of a map or tree.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value.</param>
+/// <param name="Version">The version.</param>
 public sealed record Entry<TKey, TValue>(TKey Key, TValue Value, long Version) : Versioned<TValue>(Value, Version);

@@ -3,14 +3,14 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>An entry that goes with its process, and whoever made it.</summary>
+/// <summary>An ephemeral entry, and the handle that its caller disposes to remove it.</summary>
 internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFamily family, byte[] key, byte[] value)
     : Registration(rows.Kind, rows.NameBytes), IAsyncDisposable
 {
     private readonly TaskCompletionSource _made = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _gone = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Where it is registered. Null: it is not known yet where its name lives.</summary>
+    /// <summary>The partition's session, or null while the call is being routed.</summary>
     private volatile ClientThread? _at;
 
     private volatile bool _isDisposed;
@@ -24,7 +24,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         cancellationToken.ThrowIfCancellationRequested();
         var arguments = new ByteWriter();
         WriteMaking(arguments);
-        RequestSize.Check(arguments.Length, "a key and its value have");
+        RequestSize.Check(arguments.Length, "The key and value have");
         IsPatient = cancellationToken.CanBeCanceled;
         if (!client.TryPost(this, Begin)) _made.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(
@@ -33,7 +33,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         return this;
     }
 
-    /// <summary>As a grant is given back: it waits for no member that is away.</summary>
+    /// <summary>Removes the entry. Like releasing a grant, it does not wait for an unreachable cluster.</summary>
     public async ValueTask DisposeAsync()
     {
         _isDisposed = true;
@@ -65,17 +65,17 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     {
         var refusal = rows.Refusal(code, reason);
         if (_made.TrySetException(refusal)) return;
-        client.EntryLost($"an entry of {rows} could not be made again, and is over: {refusal.Message}");
+        client.EntryLost($"a registered entry of {rows} could not be restored, and its registration has ended: {refusal.Message}");
     }
 
     protected internal override void OnDelayed(string reason) =>
-        client.EntryLost($"an entry of {rows} went with its session, and is made again when the members' disks have room: {reason}");
+        client.EntryLost($"a registered entry of {rows} expired with its session, and is restored when the members have space: {reason}");
 
     protected internal override void OnGone()
     {
         if (TryBeginAgain()) return;
-        if (_at!.Core.IsClosed && !_made.TrySetException(client.Closed()) && _at.Core.IsDeleted) // else its caller hears otherwise why
-            client.EntryLost($"an entry of {rows} is gone with its group");
+        if (_at!.Core.IsClosed && !_made.TrySetException(client.Closed()) && _at.Core.IsDeleted) // otherwise the caller gets the error
+            client.EntryLost($"a registered entry of {rows} was deleted with its group");
         _gone.TrySetResult();
     }
 
@@ -83,7 +83,8 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     {
         if (TryBeginAgain()) return;
         var failure = WasSent && _at is { Core.IsClosed: false } ? OutcomeUnknown(reason) : client.Unavailable(_at, reason);
-        if (!_made.TrySetException(failure) && WasThere) client.EntryLost($"an entry of {rows} could not be made again: {failure.Message}");
+        if (!_made.TrySetException(failure) && WasThere)
+            client.EntryLost($"a registered entry of {rows} could not be restored: {failure.Message}");
         _gone.TrySetResult();
     }
 

@@ -4,11 +4,11 @@ namespace Quorate.Client;
 internal static class RequestSize
 {
     /// <param name="bytes">The size of the arguments.</param>
-    /// <param name="subject">The start of the error message, such as "a transaction has".</param>
+    /// <param name="subject">The start of the error message, such as "The transaction has".</param>
     /// <exception cref="ArgumentException">The arguments do not fit into a request.</exception>
     public static void Check(int bytes, string subject)
     {
         if (bytes > Limits.LargestRequestBytes)
-            throw new ArgumentException($"{subject} {bytes} bytes, and {Limits.LargestRequestBytes} are the most");
+            throw new ArgumentException($"{subject} {bytes} bytes. The limit is {Limits.LargestRequestBytes}.");
     }
 }

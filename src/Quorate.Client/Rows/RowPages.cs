@@ -3,13 +3,13 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Makes an item of a row.</summary>
+/// <summary>Decodes a row.</summary>
 internal delegate T RowReader<T>(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value);
 
 /// <summary>Reads many rows, a page at a time.</summary>
 internal static class RowPages
 {
-    /// <summary>Whoever wants only the first entry gets a small page, whoever goes on gets larger ones.</summary>
+    /// <summary>Pages start small and grow, so that reading only the first entry is cheap.</summary>
     private const int FirstRows = 32, MostRows = 2048;
 
     public static async IAsyncEnumerable<T> ReadAsync<T>(
@@ -27,7 +27,7 @@ internal static class RowPages
         }
     }
 
-    /// <summary>Returns what is left to read; null: nothing.</summary>
+    /// <summary>Reads one page, and returns the remaining range or null.</summary>
     public static async Task<KeyRange?> ReadPageAsync<T>(
         DataRows rows, KeyRange range, bool withValues, int most, string told, RowReader<T> read, List<T> into,
         CancellationToken cancellationToken)

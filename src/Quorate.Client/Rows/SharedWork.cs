@@ -1,12 +1,12 @@
 namespace Quorate.Client;
 
 /// <summary>
-/// Something that several callers need once, and that does no harm when it is done twice. Each waits as long as it may: whoever can cancel
-/// goes on through an outage, and its cancelling does not end the others' waiting.
+/// Runs an idempotent operation once for all concurrent callers. Each caller waits within its own limits: one with a token waits through
+/// outages, and its cancellation does not affect the others.
 /// </summary>
 internal sealed class SharedWork(Func<Task> work)
 {
-    /// <summary>Between two attempts: full disks are answered at once.</summary>
+    /// <summary>The pause between attempts, which is needed because full disks are reported immediately.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();

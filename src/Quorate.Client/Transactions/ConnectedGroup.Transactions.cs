@@ -23,7 +23,7 @@ internal sealed partial class ConnectedGroup
                 }
                 catch (Exception) when (transaction.HasReadSeveral && !cancellationToken.IsCancellationRequested)
                 {
-                    // What it has read may never have stood so together, and it may have failed by that alone.
+                    // The reads may be inconsistent with each other, which alone could have caused the exception.
                     if (await transaction.EndAsync(writes: false, cancellationToken).ConfigureAwait(false)) throw;
                     continue;
                 }

@@ -2,12 +2,12 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>How a transaction ends: everything that was read is looked at again, and everything written, at one moment.</summary>
+/// <summary>Commits the transaction: validates all reads and applies all writes atomically.</summary>
 internal sealed partial class ConnectedTransaction
 {
     private readonly List<TransactionShare> _shares = [];
 
-    /// <summary>Several rows were read, one after the other: it may be that they never stood so together.</summary>
+    /// <summary>Gets whether several rows were read, which may then be inconsistent with each other.</summary>
     public bool HasReadSeveral
     {
         get
@@ -56,7 +56,7 @@ internal sealed partial class ConnectedTransaction
         }
         TransactionName? name = writes && _name is { IsCompletedSuccessfully: true } named ? await named.ConfigureAwait(false) : null;
         if (name is null && reads < 2 && _shares.Sum(static s => s.Parts.Count) == reads)
-            return AnswerCode.Done; // one row did stand as it was read
+            return AnswerCode.Done; // a single read needs no validation
         foreach (var share in _shares)
             foreach (var rows in share.Parts) await rows.StandAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<TransactionShare> shares = name is null && _shares.Count == 1 ? _shares

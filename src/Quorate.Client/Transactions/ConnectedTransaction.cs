@@ -4,8 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Gathers what the work reads and writes. Reads are asked for one by one; the members judge at the end whether all of them are still so
-/// (primitives.md §10). May be used by several tasks of the work at once.
+/// Collects the reads and writes of one run of a transaction. Reads are sent individually, and the members validate them at the commit
+/// (primitives.md §10). The work may use it from several tasks concurrently.
 /// </summary>
 [Experimental("QUORATE001")]
 internal sealed partial class ConnectedTransaction(ConnectedClient client, Contention contention) : QuorateTransaction
@@ -44,7 +44,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         QuorateMap<TKey, TValue> map, TKey key, CancellationToken cancellationToken = default)
     {
         var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
-        if (mine.FindKey(key) is not { } bytes) return null; // the view is of a part without it
+        if (mine.FindKey(key) is not { } bytes) return null; // outside the view's range
         var (version, value) = await ReadAsync(mine.Rows, bytes, cancellationToken).ConfigureAwait(false);
         return value is null ? null : new(key, client.Values.Read<TValue, TKey>(value, mine.Rows, "key", key).Value, version);
     }
@@ -69,7 +69,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     {
         var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
         byte[] bytes = mine.FindKey(key)
-            ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"this view of {mine.Rows} is of a part without that key");
+            ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"The key is outside the range of this view of {mine.Rows}.");
         byte[] written = client.Values.BytesOf(value);
         Change(mine.Rows, bytes, row => row.Set(mine.Rows, written, mine.Family));
     }
@@ -113,7 +113,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         {
             ThrowIfOver();
             if (_items.Exists(i => i.Queue.Name == rows.Name && i.Queue.Client == rows.Client))
-                throw new InvalidOperationException($"{rows} takes one item a transaction: put both into one, or take two queues");
+                throw new InvalidOperationException($"A transaction can add only one item to {rows}. Combine the items.");
             _items.Add((rows, item));
         }
     }
@@ -135,7 +135,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         return (variable as ConnectedVariable<T>)?.Map ?? throw Strange(variable);
     }
 
-    /// <summary>A primitive of this client, in whatever group.</summary>
+    /// <summary>Casts a primitive to its implementation, and checks that it belongs to this client.</summary>
     private TMine Mine<TMine>(object primitive, Func<TMine, DataRows> rowsOf) where TMine : class
     {
         ArgumentNullException.ThrowIfNull(primitive);
@@ -143,7 +143,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     }
 
     private static ArgumentException Strange(object primitive) =>
-        new($"this {primitive.GetType().Name} is not of the client whose transaction this is: take it from that one");
+        new($"This {primitive.GetType().Name} belongs to another client. Get it from the client that runs the transaction.");
 
     private async ValueTask<(long Version, byte[]? Value)> ReadAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
     {
@@ -215,6 +215,6 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     private void ThrowIfOver()
     {
-        if (_isOver) throw new InvalidOperationException("this transaction is over: use it only until its work returns");
+        if (_isOver) throw new InvalidOperationException("The transaction has ended. Use it only until its work returns.");
     }
 }

@@ -3,60 +3,108 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate;
 
 /// <summary>
-/// What one <see cref="QuorateGroup.TransactAsync{T}"/> reads and writes. Writes are buffered and return no task; reads show them,
-/// with version 0. The fence of every view that it reads or writes through is checked.
+/// Reads and writes data in one run of <see cref="QuorateGroup.TransactAsync{T}"/>. Writes are buffered until the commit, and later reads
+/// return them with version 0.
 /// </summary>
+/// <remarks>
+/// All primitives must come from the client that runs the transaction, but may be in any group. The fence of every view that is used is
+/// checked. The transaction cannot be used after its work has returned.
+/// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateTransaction
 {
     /// <summary>
-    /// Names this run of the work: whoever has written that down can ask <see cref="QuorateClient.GetOutcomeAsync"/> what became of
-    /// it, also in another process. The next run has another id. It costs a write of its own.
+    /// Gets an id for this run of the work. Store it so that any process can call <see cref="QuorateClient.GetOutcomeAsync"/> after a
+    /// failure. Each run has its own id, which costs one additional write.
     /// </summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<string> GetIdAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Reads an entry of a map.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry, or <see langword="null"/> if the key does not exist.</returns>
     public virtual Task<Entry<TKey, TValue>?> GetAsync<TKey, TValue>(
         QuorateMap<TKey, TValue> map, TKey key, CancellationToken cancellationToken = default) where TKey : notnull =>
         throw new NotSupportedException();
 
+    /// <summary>Reads a variable.</summary>
+    /// <param name="variable">The variable.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value, or <see langword="null"/> if the variable has none.</returns>
     public virtual Task<Versioned<T>?> GetAsync<T>(QuorateVariable<T> variable, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Reads a counter, including this transaction's additions.</summary>
+    /// <param name="counter">The counter.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="InvalidOperationException">The sum does not fit in 64 bits.</exception>
     public virtual Task<long> GetAsync(QuorateCounter counter, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Determines whether a set contains an item.</summary>
+    /// <param name="set">The set.</param>
+    /// <param name="item">The item.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<bool> ContainsAsync<T>(QuorateSet<T> set, T item, CancellationToken cancellationToken = default)
         where T : notnull => throw new NotSupportedException();
 
+    /// <summary>Adds or replaces an entry of a map when the transaction commits.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
     public virtual void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value) where TKey : notnull =>
         throw new NotSupportedException();
 
+    /// <summary>Sets a variable when the transaction commits.</summary>
+    /// <param name="variable">The variable.</param>
+    /// <param name="value">The value to store.</param>
     public virtual void Set<T>(QuorateVariable<T> variable, T value) => throw new NotSupportedException();
 
+    /// <summary>Removes an entry of a map, if it exists, when the transaction commits.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
     public virtual void Remove<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key) where TKey : notnull =>
         throw new NotSupportedException();
 
+    /// <summary>Removes an item from a set when the transaction commits.</summary>
+    /// <param name="set">The set.</param>
+    /// <param name="item">The item.</param>
     public virtual void Remove<T>(QuorateSet<T> set, T item) where T : notnull => throw new NotSupportedException();
 
+    /// <summary>Adds an item to a set when the transaction commits.</summary>
+    /// <param name="set">The set.</param>
+    /// <param name="item">The item.</param>
     public virtual void Add<T>(QuorateSet<T> set, T item) where T : notnull => throw new NotSupportedException();
 
-    /// <summary>Others that add to it meanwhile do not make the work run again, unless the transaction has read it.</summary>
+    /// <summary>
+    /// Adds to a counter when the transaction commits. Concurrent additions cause no conflict, unless the transaction has read the counter.
+    /// </summary>
+    /// <param name="counter">The counter.</param>
+    /// <param name="amount">The amount to add, which may be negative.</param>
+    /// <exception cref="OverflowException">The sum of this transaction's additions does not fit in 64 bits.</exception>
     public virtual void Add(QuorateCounter counter, long amount) => throw new NotSupportedException();
 
-    /// <summary>A job that exists if and only if the rest happened. One for each queue.</summary>
+    /// <summary>Adds an item to a work queue if and only if the transaction commits.</summary>
+    /// <param name="queue">The work queue.</param>
+    /// <param name="value">The item's value.</param>
+    /// <exception cref="InvalidOperationException">The transaction has already added an item to this queue.</exception>
     public virtual void Add<T>(QuorateWorkQueue<T> queue, T value) => throw new NotSupportedException();
 }
 
-/// <summary>What became of a transaction.</summary>
+/// <summary>Specifies the outcome of a transaction.</summary>
 [Experimental("QUORATE001")]
 public enum TransactionOutcome
 {
-    /// <summary>It did not happen, and never will.</summary>
+    /// <summary>The transaction did not commit, and never will.</summary>
     Never,
 
-    /// <summary>All of it.</summary>
+    /// <summary>The transaction committed.</summary>
     Happened,
 
-    /// <summary>It is over for more than ten minutes, and nobody knows any more. Look at what it would have written.</summary>
+    /// <summary>
+    /// The transaction ended more than ten minutes ago, and its outcome is no longer recorded. Check the data that it would have written.
+    /// </summary>
     Forgotten,
 }

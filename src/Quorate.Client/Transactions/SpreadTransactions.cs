@@ -3,18 +3,18 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Transactions of this client that span partitions (transactions.md §2): each partition prepares, the root decides, and each finishes.
-/// Whatever this client does not bring to its end, the members do.
+/// Coordinates this client's transactions that span partitions (transactions.md §2): each partition prepares, the root decides, and each
+/// partition finishes. The members complete any transaction that the client abandons.
 /// </summary>
 internal sealed class SpreadTransactions(ConnectedClient client)
 {
-    /// <summary>After so many attempts that met others it takes the partitions one by one, and waits for its turn in each.</summary>
+    /// <summary>The number of conflicts after which partitions are prepared one at a time, waiting for a turn in each.</summary>
     private const int Attempts = 4;
 
     /// <summary>The number of transactions that one Settle command names. It stays well within the members' row budget.</summary>
     private const int MostSettled = 1_000;
 
-    /// <summary>The members know a decision for longer than that (SpaceLimits.OutcomeMillis).</summary>
+    /// <summary>How long to ask for a lost decision. The members keep it for longer (OutcomeMillis).</summary>
     private static readonly TimeSpan s_known = TimeSpan.FromMinutes(5);
 
     /// <summary>How long disposing waits for finishes. After that the members are about to take them over anyway.</summary>
@@ -28,11 +28,11 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     private bool _isSettling;
 
     /// <summary>Makes one attempt to commit.</summary>
-    /// <param name="shares">Each of another partition.</param>
-    /// <param name="name">By which somebody may ask for it; null: nobody will who has heard the answer.</param>
+    /// <param name="shares">One share for each partition.</param>
+    /// <param name="name">The id that the application requested, if any.</param>
     /// <param name="generation">The generation of the cluster in which the work ran. No other one decides the transaction.</param>
     /// <param name="contention">What earlier attempts have met.</param>
-    /// <param name="cancellationToken">The caller's.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
     /// <returns>Done, No if a row has changed since it was read, or Busy if the attempt failed for another passing reason.</returns>
     public async Task<AnswerCode> RunAsync(
         IReadOnlyList<TransactionShare> shares, TransactionName? name, int generation, Contention contention,
@@ -64,9 +64,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
             .ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// For a transaction that somebody will ask about. Its name is of now, however long ago this client heard of the root.
-    /// </summary>
+    /// <summary>Creates an id whose outcome can be queried later. It contacts the root, so that the id carries a current version.</summary>
     public async Task<TransactionName> NameAsync()
     {
         Task<long> session;
@@ -77,7 +75,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     private TransactionName Next(long session) =>
         new(new(session, Interlocked.Increment(ref _number)), Interlocked.Read(ref _newest));
 
-    /// <summary>The session with the root that decides: before it is known to the members nothing is prepared.</summary>
+    /// <summary>Gets the root session that decides. The members must know it before anything is prepared.</summary>
     private Task<long> BeginAsync(CancellationToken cancellationToken)
     {
         lock (_gate)
@@ -112,7 +110,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         }
     }
 
-    /// <summary>All that is decided from now on has a higher version.</summary>
+    /// <summary>Records the root's version, which every later decision exceeds, and recycles the call.</summary>
     private void Heard(DataCall call)
     {
         lock (_gate) _newest = Math.Max(_newest, call.Version);
@@ -133,7 +131,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         return codes.Contains(AnswerCode.No) ? AnswerCode.No : codes.Contains(AnswerCode.Busy) ? AnswerCode.Busy : AnswerCode.Done;
     }
 
-    /// <summary>All who wait do so in one order, and so never for each other.</summary>
+    /// <summary>Prepares the partitions in ascending order, so that waiting transactions cannot deadlock.</summary>
     private static async Task<AnswerCode> PrepareInTurnAsync(TransactionShare[] shares, TransactionId id, long ticket,
         CancellationToken cancellationToken)
     {
@@ -158,7 +156,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         return code;
     }
 
-    /// <summary>Once it is asked for there is no way back: a caller who gives up does not hear how it ended.</summary>
+    /// <summary>Requests the decision, which cannot be withdrawn. A caller that cancels does not learn the outcome.</summary>
     private async Task<AnswerCode> DecideAsync(
         TransactionShare? inRoot, TransactionShare[] others, TransactionName name, long ticket, int generation, bool isAsked)
     {
@@ -198,11 +196,13 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         var code = isOver || inRoot is null ? isDone ? AnswerCode.Done : AnswerCode.Busy : inRoot.Judge(isDone, call.Bytes.Written);
         Heard(call);
         if (isOver)
-            lock (_gate) _session = null; // it may be another one by now
+            lock (_gate) _session = null; // the client may have a new session by now
         return code;
     }
 
-    /// <summary>The session was lost behind the question. No other one can decide any more, so the answer stays what it is.</summary>
+    /// <summary>
+    /// Queries the outcome after the session was lost during the decision. No other session can decide, so the answer is final.
+    /// </summary>
     private async Task<AnswerCode> AskLostAsync(TransactionName name, int generation)
     {
         lock (_gate) _session = null;
@@ -220,14 +220,14 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     }
 
     private static QuorateOutcomeUnknownException Unknown(TransactionName name, Exception? cause = null) => new(
-        $"the transaction {name} happened whole or not at all, and no member could say which. Ask GetOutcomeAsync before you repeat it",
+        $"The transaction {name} took effect completely or not at all, but its outcome is unknown. Call GetOutcomeAsync before you retry.",
         cause)
     {
         TransactionId = name.ToString(),
     };
 
     /// <summary>
-    /// Whether it happened; null: it is too long ago. The answer is a decision: what is undecided never happens from then on.
+    /// Returns whether the transaction committed, or null if that is no longer recorded. It aborts an undecided transaction.
     /// </summary>
     public async Task<bool?> AskAsync(TransactionName name, int generation, CancellationToken cancellationToken)
     {
@@ -246,12 +246,12 @@ internal sealed class SpreadTransactions(ConnectedClient client)
             }
             catch (QuorateOutcomeUnknownException)
             {
-                // Whoever asks twice hears the same.
+                // The request is idempotent, so repeat it.
             }
         }
     }
 
-    /// <summary>What its caller asks next in these partitions comes behind it.</summary>
+    /// <summary>Sends the outcome to the partitions. The caller's next requests there are ordered after it.</summary>
     private void FinishAll(TransactionShare[] shares, TransactionId id, bool happens)
     {
         var finishing = Task.WhenAll(shares.Select(s => FinishAsync(s, id, happens)).ToArray());
@@ -295,10 +295,12 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         return isDone;
     }
 
-    /// <summary>Everybody has finished: the root may forget it. Many are said at once while one word is under way.</summary>
+    /// <summary>
+    /// Lets the root forget a transaction that all partitions have finished. Ids are batched while a request is in flight.
+    /// </summary>
     private async Task SettleAsync(Task<bool[]> finishing, TransactionId id)
     {
-        if ((await finishing.ConfigureAwait(false)).Contains(false)) return; // members finish that one, and say so
+        if ((await finishing.ConfigureAwait(false)).Contains(false)) return; // the members finish and settle this one
         lock (_gate)
         {
             _over.Add(id);
@@ -334,7 +336,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         }
     }
 
-    /// <summary>Nobody waits for it. What fails here the members bring to its end (transactions.md §4).</summary>
+    /// <summary>Observes the exception of a background task. The members complete whatever fails here (transactions.md §4).</summary>
     internal static void Observe(Task task) => task.ContinueWith(
         static failed => _ = failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 }

@@ -2,17 +2,17 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-// What a transaction needs to know of each primitive that can take part.
+// The parts of each primitive that transactions use.
 
 internal sealed partial class ConnectedMap<TKey, TValue>
 {
     public DataRows Rows => rows;
 
-    /// <summary>As <see cref="TryUpdateAsync(TKey, TValue, long, CancellationToken)"/>, with a time to live.</summary>
+    /// <summary>Replaces an entry if it has this version, and sets its time to live.</summary>
     public Task<long?> TryUpdateAsync(TKey key, TValue value, long version, TimeSpan timeToLive) =>
         TrySetAsync(key, value, DataCondition.HasVersion, version, Lives.Millis(timeToLive), "update", CancellationToken.None);
 
-    /// <summary>Null: this view has no such entry.</summary>
+    /// <summary>Encodes a key, or returns null if it is outside this view's range.</summary>
     public byte[]? FindKey(TKey key) => KeyOf(key) is var bytes && range.Has(bytes) ? bytes : null;
 }
 
@@ -42,5 +42,5 @@ internal sealed partial class ConnectedSet<T>
 internal sealed partial class ConnectedWorkQueue<T>
 {
     public DataRows Rows => part == QueuePart.Items ? rows
-        : throw new InvalidOperationException($"a transaction adds nothing to the dead letters of {rows}");
+        : throw new InvalidOperationException($"A transaction cannot add to the dead letters of {rows}.");
 }

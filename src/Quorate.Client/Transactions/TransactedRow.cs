@@ -5,13 +5,13 @@ namespace Quorate.Client;
 /// <summary>Identifies a row among those of one client. The key is in hexadecimal.</summary>
 internal readonly record struct RowName(PartitionClient At, PrimitiveKind Kind, string Name, string Key);
 
-/// <summary>A row as one transaction has read it, and as it will leave it.</summary>
+/// <summary>The state of one row in a transaction: what was read, and what will be written.</summary>
 internal sealed class TransactedRow(byte[] key)
 {
-    /// <summary>The view through which it was read; null: it was not.</summary>
+    /// <summary>Gets the view through which the row was read, or null if it was not read.</summary>
     public DataRows? ReadBy { get; private set; }
 
-    /// <summary>What was read; 0: there was none.</summary>
+    /// <summary>Gets the version that was read, or 0 if the row did not exist.</summary>
     public long ReadVersion { get; private set; }
 
     public DataRows? WrittenBy { get; private set; }
@@ -19,23 +19,23 @@ internal sealed class TransactedRow(byte[] key)
     /// <summary>Gets a view through which the row was read or written, or null if its read did not complete.</summary>
     public DataRows? UsedBy => ReadBy ?? WrittenBy;
 
-    /// <summary>As it stands in this transaction; null: there is none.</summary>
+    /// <summary>Gets the value within this transaction, or null if the row does not exist.</summary>
     public byte[]? Value { get; private set; }
 
-    /// <summary>Its version, or 0 when it is this transaction's own.</summary>
+    /// <summary>Gets the version, or 0 if this transaction has written the row.</summary>
     public long Version => WrittenBy is null ? ReadVersion : 0;
 
-    /// <summary>What was added to a number since it was read, or without reading it.</summary>
+    /// <summary>Gets the sum of this transaction's additions to a counter.</summary>
     public long Added { get; private set; }
 
     private DataAction Action { get; set; }
 
     private KeyFamily Family { get; set; }
 
-    /// <summary>Nobody has to be asked how it stands. What is only added to is not known by that.</summary>
+    /// <summary>Gets whether the value is known without a read. An addition alone does not make it known.</summary>
     public bool IsKnown => ReadBy is not null || (WrittenBy is not null && Action != DataAction.Add);
 
-    /// <summary>Of two that read it at once the first counts.</summary>
+    /// <summary>Records a read. Of two concurrent reads, the first one counts.</summary>
     public void Read(DataRows by, long version, byte[]? value)
     {
         if (!IsKnown) (ReadBy, ReadVersion, Value) = (by, version, value);
@@ -65,7 +65,7 @@ internal sealed class TransactedRow(byte[] key)
     private static bool Overflows(long number, long amount) =>
         amount > 0 ? number > long.MaxValue - amount : number < long.MinValue - amount;
 
-    /// <summary>It must be as it was read.</summary>
+    /// <summary>Gets the check that the row is unchanged since it was read.</summary>
     public DataChange Check => new()
     {
         Action = DataAction.Check, Condition = ReadVersion == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion, Version = ReadVersion,

@@ -2,22 +2,20 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>What a transaction does in one partition.</summary>
+/// <summary>The parts of a transaction that belong to one partition.</summary>
 internal sealed class TransactionShare(PartitionClient client)
 {
     public PartitionClient Client => client;
 
-    /// <summary>Whose part each is.</summary>
+    /// <summary>Gets the view of each part.</summary>
     public List<DataRows> Parts { get; } = [];
 
     public ByteWriter Arguments { get; } = new();
 
-    /// <summary>Its number; 0: the root.</summary>
+    /// <summary>Gets the partition's number, which is 0 for the root.</summary>
     public int Partition => client.At!.Partition;
 
-    /// <summary>
-    /// Names of two slots may live in one partition. Which one that is only the root knows, and a transaction may be the first to ask.
-    /// </summary>
+    /// <summary>Merges the shares of slots that are in the same partition. It may first have to ask the root for their routes.</summary>
     public static async Task<IReadOnlyList<TransactionShare>> JoinAsync(
         IReadOnlyList<TransactionShare> shares, CancellationToken cancellationToken)
     {
@@ -78,8 +76,7 @@ internal sealed class TransactionShare(PartitionClient client)
     }
 
     /// <summary>
-    /// How the members judged it: Done; No when something has changed since it was read; Busy when another transaction has it in hand. All
-    /// else is thrown.
+    /// Returns Done, No if a row has changed since it was read, or Busy if another transaction has locked it. Other results throw.
     /// </summary>
     public AnswerCode Judge(bool isDone, ReadOnlySpan<byte> answer)
     {

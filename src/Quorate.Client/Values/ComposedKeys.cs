@@ -25,6 +25,7 @@ internal sealed class BoxedKeys<T>(KeyFormat format) : KeyFormat<T>(format.Famil
     }
 }
 
+/// <summary>Encodes enum keys as their underlying integers.</summary>
 internal sealed class EnumKeys(Type type, KeyFormat numbers) : KeyFormat
 {
     public override KeyFamily Family => numbers.Family;
@@ -35,6 +36,7 @@ internal sealed class EnumKeys(Type type, KeyFormat numbers) : KeyFormat
     public override object ReadBoxed(ref ReadOnlySpan<byte> keys, bool isLast) => Enum.ToObject(type, numbers.ReadBoxed(ref keys, isLast));
 }
 
+/// <summary>Encodes tuple keys as the concatenation of their elements.</summary>
 internal sealed class TupleKeys(Type type, KeyFormat[] elements, KeyFamily family) : KeyFormat
 {
     private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;

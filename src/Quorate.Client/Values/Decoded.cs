@@ -53,6 +53,7 @@ internal sealed class DecodedList<T>(List<Decoded<T>> items) : IReadOnlyList<T>
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }
 
+/// <summary>Extension methods for streams of decoded items.</summary>
 internal static class DecodedStreams
 {
     /// <summary>Returns the readable items of a listing, and then throws the error of the first unreadable one.</summary>

@@ -6,7 +6,7 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Keys as bytes whose order is that of the values, since members know of bytes only. What is stored so stays readable for ever:
+/// Encodes keys as bytes that sort like their values, because members compare only bytes. This stored format must never change:
 /// <list type="bullet">
 /// <item>A string is its UTF-8.</item>
 /// <item>An integer is a byte, 128 plus or minus the count of bytes that follow, then as few bytes as hold it, the highest first; of a
@@ -15,7 +15,7 @@ namespace Quorate.Client;
 /// ticks of 100 ns since then. A DateTime of unspecified kind counts as UTC.</item>
 /// <item>A tuple is its elements, one after the other.</item>
 /// <item>A Guid is its 16 bytes in the order in which it is written.</item>
-/// <item>In front of something else a string ends with 00 01, and a 00 of its own is 00 FF.</item>
+/// <item>A string that other elements follow ends with 00 01, and a 00 within it is escaped as 00 FF.</item>
 /// </list>
 /// </summary>
 internal abstract class KeyFormat
@@ -68,13 +68,14 @@ internal abstract class KeyFormat<T>(KeyFamily family) : KeyFormat
     /// <summary>Throws a <see cref="FormatException"/> when the bytes are no such key.</summary>
     public abstract T Read(ReadOnlySpan<byte> key);
 
-    /// <summary>In front of something else: still in order, and its end can be found.</summary>
+    /// <summary>Writes a key that other elements follow, so that the order is preserved and its end can be found.</summary>
     public virtual void WriteFirst(T key, ByteWriter into) => Write(key, into);
 
     /// <param name="length">Where the rest begins.</param>
     public abstract T ReadFirst(ReadOnlySpan<byte> keys, out int length);
 }
 
+/// <summary>Provides the key format for each supported type.</summary>
 internal static class KeyFormats
 {
     private static readonly Dictionary<Type, KeyFormat> s_all = new()
@@ -95,7 +96,7 @@ internal static class KeyFormats
 
     public static KeyFormat<T> Of<T>() => Cached<T>.Format ?? throw new NotSupportedException(
         $"{typeof(T)} cannot be a key, because the members could not sort it. Keys are strings, integers of up to 64 bits, enums, Guid, " +
-        "DateOnly, DateTime, DateTimeOffset, and tuples of up to seven of these");
+        "DateOnly, DateTime, DateTimeOffset, and tuples of up to seven of these.");
 
     /// <summary>Gets the format that reads every key with such a part.</summary>
     public static KeyFormat Of(KeyPart part) => part switch
@@ -105,7 +106,7 @@ internal static class KeyFormats
         KeyPart.Guid => Of<Guid>(),
         KeyPart.Date => Of<DateOnly>(),
         KeyPart.Time => Of<DateTimeOffset>(),
-        _ => throw new FormatException("the map's keys have a type of a later release"),
+        _ => throw new FormatException("The map's keys have a type that requires a newer release."),
     };
 
     private static KeyFormat? Find(Type type) => s_all.GetValueOrDefault(type)

@@ -1,6 +1,6 @@
 namespace Quorate.Client;
 
-/// <summary>The part of a primitive's rows that a view has. No last key: up to the end.</summary>
+/// <summary>The range of rows that a view covers. The last key is exclusive, and null means no upper bound.</summary>
 internal sealed record KeyRange(byte[] First, byte[]? Last, bool IsBackwards)
 {
     public static readonly KeyRange All = new([], null, false);
@@ -10,7 +10,7 @@ internal sealed record KeyRange(byte[] First, byte[]? Last, bool IsBackwards)
 
     public bool IsEmpty => Last is not null && Last.AsSpan().SequenceCompareTo(First) <= 0;
 
-    /// <summary>As members read it.</summary>
+    /// <summary>Gets the upper bound in its wire form, where an empty key means no bound.</summary>
     public byte[] End => Last ?? [];
 
     public bool Has(ReadOnlySpan<byte> key) => key.SequenceCompareTo(First) >= 0 && (Last is null || key.SequenceCompareTo(Last) < 0);
@@ -19,11 +19,11 @@ internal sealed record KeyRange(byte[] First, byte[]? Last, bool IsBackwards)
 
     public KeyRange Until(byte[] last) => Last is null || last.AsSpan().SequenceCompareTo(Last) < 0 ? this with { Last = last } : this;
 
-    /// <summary>What is left to read when this row was the last that came.</summary>
+    /// <summary>Gets the range that remains to be read after this key.</summary>
     public KeyRange Behind(ReadOnlySpan<byte> key) =>
         IsBackwards ? this with { Last = key.ToArray() } : this with { First = [.. key, 0] }; // no key lies between the two
 
-    /// <summary>All keys that begin so.</summary>
+    /// <summary>Gets the range of all keys with a prefix.</summary>
     public static KeyRange Under(ReadOnlySpan<byte> prefix)
     {
         int length = prefix.Length;

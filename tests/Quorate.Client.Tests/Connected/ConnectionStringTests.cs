@@ -38,17 +38,17 @@ public class ConnectionStringTests
         Assert.Throws<QuorateConfigurationException>(() => Apply(text)).Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("a;tlsKey=k.pem", "tlsKey is given without tlsCertificate")]
-    [InlineData("a;tlsPassword=p", "tlsPassword is given without tlsCertificate")]
-    [InlineData("", "names no member")]
-    [InlineData(" , ", "names no member")]
-    [InlineData("a:0", "\"a:0\" in the connection string is no HOST:PORT")]
-    [InlineData("a:99999", "no HOST:PORT")]
-    [InlineData("http://a:1", "no HOST:PORT")]
-    [InlineData("a b", "no HOST:PORT")]
-    [InlineData("a;timeout=3", "no option \"timeout\": there are clientName, sessionTimeout")]
+    [InlineData("a;tlsKey=k.pem", "tlsKey is set without tlsCertificate")]
+    [InlineData("a;tlsPassword=p", "tlsPassword is set without tlsCertificate")]
+    [InlineData("", "has no member address")]
+    [InlineData(" , ", "has no member address")]
+    [InlineData("a:0", "\"a:0\" in the connection string is not in the form HOST:PORT")]
+    [InlineData("a:99999", "not in the form HOST:PORT")]
+    [InlineData("http://a:1", "not in the form HOST:PORT")]
+    [InlineData("a b", "not in the form HOST:PORT")]
+    [InlineData("a;timeout=3", "option \"timeout\" is unknown. The options are clientName, sessionTimeout")]
     [InlineData("a;sessionTimeout=soon", "not a duration such as 500ms")]
-    [InlineData("a;sessionTimeout=-00:00:10", "between a second and a day")]
+    [InlineData("a;sessionTimeout=-00:00:10", "from 1 ms to 1 day")]
     public void What_is_wrong_is_said_in_one_line(string text, string said)
     {
         var wrong = Assert.Throws<QuorateConfigurationException>(() => Apply(text));

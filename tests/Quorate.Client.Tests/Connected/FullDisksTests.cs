@@ -12,7 +12,7 @@ public class FullDisksTests(OneMember member) : IClassFixture<OneMember>
         await using var client = QuorateClient.Create(disks.Address);
         using var stopping = new CancellationTokenSource();
         var full = await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetLock("full").AcquireAsync(stopping.Token));
-        Assert.Contains("the members' disks are full", full.Message, StringComparison.Ordinal);
+        Assert.Contains("The members' disks are full", full.Message, StringComparison.Ordinal);
 
         var leading = client.GetElection("full").RunAsync((_, _) => Task.CompletedTask, stopping.Token);
         var queue = client.GetWorkQueue<int>("full");

@@ -29,7 +29,7 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
         await using QuorateClient asker = member.Connect(), one = member.Connect();
         using CancellationTokenSource stop = new(s_long), answering = new();
         var nobody = await Assert.ThrowsAsync<QuorateUnavailableException>(() => asker.Messages.AskAsync<int, int>("half", 4));
-        Assert.Contains("nobody answers to \"half\"", nobody.Message, StringComparison.Ordinal);
+        Assert.Contains("The topic \"half\" has no handler", nobody.Message, StringComparison.Ordinal);
         var work = one.Messages.AnswerAsync<int, int>("half", async (number, cancelled) =>
         {
             if (number < 0) await Task.Delay(Timeout.Infinite, cancelled);
@@ -49,7 +49,7 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var one = member.Connect();
         var large = await Assert.ThrowsAsync<ArgumentException>(() => one.Messages.PublishAsync("news", new byte[256 * 1024 + 1]));
-        Assert.Contains("the message has 262145 bytes, and 262144 are the most", large.Message, StringComparison.Ordinal);
+        Assert.Contains("The message has 262145 bytes. The limit is 262144", large.Message, StringComparison.Ordinal);
         await one.Messages.PublishAsync("news", new byte[256 * 1024]);
         await Assert.ThrowsAsync<ArgumentException>(() => one.Messages.SendAsync("news", 1, to: "nobody's id"));
         Assert.Throws<NotSupportedException>(() => one.GetTopic<int>("news", TopicKind.Quick).FencedBy(new Fence("lock", 1)));

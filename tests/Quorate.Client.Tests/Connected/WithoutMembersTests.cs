@@ -29,7 +29,7 @@ public class WithoutMembersTests
         await using var client = QuorateClient.Create($"{nobody.Address};sessionTimeout=00:00:00.3");
         var unavailable = await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetLock("build").AcquireAsync());
         Assert.True(unavailable.IsTransient);
-        string said = $"no member answered for 0.3 s; tried {nobody.Address}. Last: {nobody.Address}: Connection refused. Check";
+        string said = $"No member answered for 0.3 s; tried {nobody.Address}. Last error: {nobody.Address}: Connection refused. Check";
         Assert.Contains(said, unavailable.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.ConnectAsync());
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetLock("build").TryAcquireAsync(TimeSpan.Zero));

@@ -22,7 +22,7 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(2, await next.GetValueOrDefaultAsync("a"));
 
         var refused = await Assert.ThrowsAsync<QuorateLostException>(() => late.SetAsync("a", 3));
-        Assert.Contains("nothing was done with the Map \"reports\": it is fenced by a grant of the Lock \"report\"", refused.Message,
+        Assert.Contains("Cannot use the Map \"reports\": it is fenced by a grant of the Lock \"report\"", refused.Message,
             StringComparison.Ordinal);
         await Assert.ThrowsAsync<QuorateLostException>(() => late.GetAsync("a"));
         await Assert.ThrowsAsync<QuorateLostException>(() => late.CountAsync());

@@ -61,7 +61,7 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
         Assert.Null(await part.GetAsync(4));
         Assert.False(await part.RemoveAsync(4));
         var outside = await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => part.TryAddAsync(4, 1));
-        Assert.Contains("of a part that the key does not belong to", outside.Message, StringComparison.Ordinal);
+        Assert.Contains("is outside the range of this view", outside.Message, StringComparison.Ordinal);
         await part.DeleteAsync();
         Assert.Equal((0, 993), (await part.CountAsync(), await map.CountAsync()));
         Assert.NotNull(await map.GetAsync(4));
@@ -103,7 +103,7 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
         await Assert.ThrowsAsync<ArgumentException>(() => map.TryAddAsync(99, new byte[5_000_000]));
         var longest = client.GetMap<string, int>("large keys");
         var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => longest.TryAddAsync(new string('x', 5000), 1));
-        Assert.Contains("the members refuse what was asked of the Map \"large keys\": ", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("The cluster rejected the request for the Map \"large keys\": ", refused.Message, StringComparison.Ordinal);
         Assert.Equal(10, await map.CountAsync());
     }
 

@@ -22,6 +22,33 @@ public sealed class GossipClientTests
     }
 
     [Fact]
+    public async Task Old_and_new_names_give_the_same_results()
+    {
+        await using var cluster = await QuorateInMemoryCluster.StartAsync();
+        await using var client = cluster.Connect(10);
+        await client.Groups.CreateAsync("presence", new QuorateGroupOptions { Protocol = "gossip" });
+        var gossip = client.GetGossip("presence");
+        var (map, set, register) = (gossip.GetMap<string, int>("m"), gossip.GetSet<int>("s"), gossip.GetRegister<int>("r"));
+        var (counter, flag) = (gossip.GetCounter("c"), gossip.GetFlag("f"));
+        await Task.WhenAll(map.PutAsync("k", 1), set.AddAsync(2), register.PutAsync(3), counter.AddAsync(4), flag.EnableAsync());
+
+        Assert.Equal((1, 1), ((await map.SeeAsync("k"))!.Newest, (await map.GetAsync("k"))!.Newest));
+        Assert.Equal(("k", "k"), ((await map.SeeAllAsync().SingleAsync()).Key, (await map.ReadAllAsync().SingleAsync()).Key));
+        Assert.Equal((true, true), (await set.SeesAsync(2), await set.ContainsAsync(2)));
+        Assert.Equal((2, 2), (await set.SeeAllAsync().SingleAsync(), await set.ReadAllAsync().SingleAsync()));
+        Assert.Equal((3, 3), ((await register.SeeAsync())!.Newest, (await register.GetAsync())!.Newest));
+        Assert.Equal((4L, 4L), (await counter.SeeAsync(), await counter.GetAsync()));
+        Assert.Equal((true, true), (await flag.SeeAsync(), await flag.GetAsync()));
+        await flag.DisableAsync();
+        Assert.Equal((false, false), (await flag.SeeAsync(), await flag.GetAsync()));
+        foreach (var state in Enum.GetValues<QuoratePeerState>())
+        {
+            var peer = new QuoratePeer("1", true, state, "", "", "", "", 0, 1);
+            Assert.Equal(peer.IsThere, peer.IsAlive);
+        }
+    }
+
+    [Fact]
     public async Task A_gossip_connection_uses_the_callers_TLS_options()
     {
         using var authority = new Authority();

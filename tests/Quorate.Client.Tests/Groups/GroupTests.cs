@@ -104,7 +104,7 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
             if (spansGroups) transaction.Add(client.GetCounter("too-large"), 1);
             return Task.FromResult(true);
         }));
-        Assert.StartsWith("a transaction has ", large.Message, StringComparison.Ordinal);
+        Assert.StartsWith("The transaction has ", large.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         cluster.Put("shop", 7);
         await using var client = cluster.Connect();
         var missing = await Assert.ThrowsAnyAsync<QuorateException>(() => client.GetGroup("shpo").GetCounter("a").IncrementAsync());
-        Assert.Contains("there is no group \"shpo\": \"quorate groups create shpo\" makes it", missing.Message, StringComparison.Ordinal);
+        Assert.Contains("does not exist. Create it with \"quorate groups create shpo\"", missing.Message, StringComparison.Ordinal);
         cluster.Put("shpo", 8);
         await client.GetGroup("shpo").GetCounter("made-later").IncrementAsync();
     }
@@ -168,9 +168,9 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         var late = await Assert.ThrowsAsync<QuorateUnavailableException>(() => young.AcquireAsync());
 
         // On a busy machine the root can miss a ping of so short a session, and then its silence is rightly named as the cause.
-        for (int again = 0; again < 10 && late.Message.StartsWith("no member answered", StringComparison.Ordinal); again++)
+        for (int again = 0; again < 10 && late.Message.StartsWith("No member answered", StringComparison.Ordinal); again++)
             late = await Assert.ThrowsAsync<QuorateUnavailableException>(() => young.AcquireAsync());
-        Assert.Contains("\"young\" is still being made: a member is away", late.Message, StringComparison.Ordinal);
+        Assert.Contains("\"young\" is still being created: a member is away", late.Message, StringComparison.Ordinal);
         cluster.IsSilent = true;
         var silent = client.GetGroup("other").GetCounter("a").IncrementAsync();
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => silent.WaitAsync(s_long));

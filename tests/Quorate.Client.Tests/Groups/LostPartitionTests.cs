@@ -109,7 +109,7 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         {
             cluster.Delete();
             var gone = await Assert.ThrowsAnyAsync<QuorateException>(() => waiting);
-            Assert.Contains("there is no group \"cache\"", gone.Message, StringComparison.Ordinal);
+            Assert.Contains("The group \"cache\" does not exist", gone.Message, StringComparison.Ordinal);
         }
         else if (how == "canceled")
         {

@@ -26,9 +26,9 @@ public class ClientServiceTests
     }
 
     [Theory]
-    [InlineData(null, "has no \"ConnectionStrings:quorate\". Give it the addresses")]
+    [InlineData(null, "has no \"ConnectionStrings:quorate\". Set it to member addresses")]
     [InlineData("127.0.0.1:99999", "\"ConnectionStrings:quorate\" cannot be used: \"127.0.0.1:99999\"")]
-    [InlineData("127.0.0.1;tineout=3", "has no option \"tineout\"")]
+    [InlineData("127.0.0.1;tineout=3", "option \"tineout\" is unknown")]
     public async Task A_host_refuses_to_start_without_an_address_that_can_be_used(string? given, string said)
     {
         using var host = Hosts.With(given).Build();
@@ -52,7 +52,7 @@ public class ClientServiceTests
         Assert.False(grant.IsHeld); // what it held is lost by then, and not before
         var entry = (await health.CheckHealthAsync()).Entries["quorate"];
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);
-        Assert.Contains("no member answered for ", entry.Description, StringComparison.Ordinal);
+        Assert.Contains("No member answered for ", entry.Description, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -58,7 +58,7 @@ public sealed class EmbeddedHostTests : IDisposable
         await client.DisposeAsync();
 
         Assert.Contains(log.Lines, line => line.Event == 2007);
-        Assert.DoesNotContain(log.Lines, line => line.Text.Contains("its time-out passed", StringComparison.Ordinal));
+        Assert.DoesNotContain(log.Lines, line => line.Text.Contains("the session timeout elapsed", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -136,6 +136,6 @@ public class LeaderServiceTests
         Assert.Contains("services.AddQuorateClient()", none.Message, StringComparison.Ordinal);
         using var scope = host.Services.CreateScope();
         var outside = Assert.Throws<InvalidOperationException>(scope.ServiceProvider.GetRequiredService<Leadership>);
-        Assert.Contains("what AddLeaderService made", outside.Message, StringComparison.Ordinal);
+        Assert.Contains("the scope of AddLeaderService", outside.Message, StringComparison.Ordinal);
     }
 }

@@ -91,7 +91,7 @@ public sealed class MembershipTests
         await client.Groups.CreateAsync("notes", new QuorateGroupOptions { Protocol = "gossip" });
         var written = client.GetGossip("notes").GetMap<string, byte[]>("large");
         for (int i = 0; i < Entries; i++) await written.PutAsync($"k{i}", new byte[1_000_000]);
-        (await first.SendAsync("GET /api/maps/large?group=notes")).Expect(400, "is of protocol gossip");
+        (await first.SendAsync("GET /api/maps/large?group=notes")).Expect(400, "uses the gossip protocol");
 
         using var second = await Procedures.AddLearnerAsync(first);
         await second.PromoteAsync();

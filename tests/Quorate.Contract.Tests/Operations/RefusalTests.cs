@@ -33,7 +33,7 @@ public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(share
     [InlineData("groups set presence --replicas 2", "every member holds all of a gossip group")]
     [InlineData("groups set unknown --replicas 2", "there is no such group")]
     [InlineData("groups promote orders --partition 1 --member 1 --yes", "raft chooses its leaders by itself")]
-    [InlineData("map get m k --group unknown --timeout 80", "there is no group")]
+    [InlineData("map get m k --group unknown --timeout 80", "does not exist")]
     public Task A_change_that_cannot_succeed_is_refused(string line, string reason) =>
         AssertUnchangedAsync(() => Cluster.Command(line).Expect(1, reason));
 
