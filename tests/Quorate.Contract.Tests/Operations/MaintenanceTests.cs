@@ -84,6 +84,6 @@ public sealed class MaintenanceTests
     {
         await using var client = QuorateClient.Create(member.Address);
         var rooms = client.GetGossip(Gossip).GetMap<string, string>("rooms");
-        await Wait.UntilAsync(async () => (await rooms.GetAsync("kitchen"))?.Newest == "Ada");
+        await Wait.UntilAsync(async () => (await rooms.SeeAsync("kitchen"))?.Newest == "Ada");
     }
 }
