@@ -16,7 +16,7 @@ internal static class LostQuorum
         if (partition.Copy is not { } copy) return "this member has no copy of it";
         if (survivor.Groups!.MayLack(partition) || partition.Row.Present.Find(survivor.Self) is null)
             return "this member has no vote in it, so its copy may be incomplete";
-        // Either may be the newer one: the catalogue learns of changes late, and this copy may have fallen behind.
+        // Either may be the newer one: the catalog learns of changes late, and this copy may have fallen behind.
         var excluded = IsInForce(copy, partition) ? ReplicaId.None : survivor.Self;
         if (HasQuorum(copy.Latest, survivor.Configuration, excluded) || HasQuorum(partition.Row.Present, survivor.Configuration))
             return "a quorum of its voters still has data, as far as this member knows";
@@ -58,8 +58,8 @@ internal static class LostQuorum
     public static string? WhyNot(GroupRow group) => group switch
     {
         { Protocol: GroupRow.Gossip } => "a gossip group has no partitions",
-        { Protocol: GroupRow.PrimaryBackup } => "with primary-backup, choose a copy with `quorate groups promote` while the member is "
-            + "running",
+        { Protocol: GroupRow.PrimaryBackup } =>
+            "with primary-backup, choose a copy with `quorate groups promote` while the member is running",
         { IsForgetful: true } => $"partitions of storage level {group.Storage} restart automatically",
         _ => null,
     };

@@ -37,7 +37,7 @@ internal sealed class NewCluster : IDisposable
         _store = MemberStore.BeginSuccessor(disk, survivor.Storage, seed, notes);
         Configuration = WithOnlyVoter(survivor.Configuration, survivor.Self, _store.Identity.Directory);
         Take(survivor.Root, _store, Configuration, new EpochJump(_usedEpoch, RecoveryEpochs.RootJump + (uint)Drawn));
-        // An empty catalogue needs the new epochs too: the first group may have been created after this copy was taken.
+        // An empty catalog needs the new epochs too: the first group may have been created after this copy was taken.
         if (survivor.Groups is { } groups) TakeGroups(groups);
         var formed = new FormedList(1, Configuration, survivor.Protocol);
         _store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);

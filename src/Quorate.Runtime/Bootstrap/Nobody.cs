@@ -11,10 +11,10 @@ internal sealed class Nobody : INetwork, IMeshHandler, ISeed, IApplySink
     public static Mesh MeshOf(IdentityFile identity) =>
         new(Instance, NoNotes.Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId), Instance);
 
-    public Connection Connect(string address, IConnectionOwner owner) => throw new NetworkException("the network is not available during "
-        + "offline recovery");
-    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new NetworkException("the network is not "
-        + "available during offline recovery");
+    public Connection Connect(string address, IConnectionOwner owner) => throw new NetworkException(
+        "the network is not available during offline recovery");
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new NetworkException(
+        "the network is not available during offline recovery");
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) { }
     public void OnLinkDown(ReplicaId peer) { }
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body) => true;

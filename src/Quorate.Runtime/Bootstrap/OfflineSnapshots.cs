@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Bootstrap;
 
-/// <summary>Writes the states of recovered replicas as snapshots, one after the other. The caller pumps the stores.</summary>
+/// <summary>Writes the states of recovered replicas as snapshots, one at a time. The caller polls the stores.</summary>
 internal sealed class OfflineSnapshots
 {
     private const int SliceBytes = 1024 * 1024;

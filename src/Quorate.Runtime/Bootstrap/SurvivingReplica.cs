@@ -58,7 +58,7 @@ internal sealed class SurvivingReplica
     public ulong BeginAnew(ClusterConfiguration configuration, EpochJump jump, int drawn)
     {
         ulong term = jump.TermAfter(_begun, HighestTerm);
-        Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // where the new configuration stands
+        Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
         Sessions.Adopt(configuration);
 #if MUTANTS
         if (Mutants.On(Mutant.NewClusterCountsOn)) return term;
@@ -73,8 +73,9 @@ internal sealed class SurvivingReplica
     private void Restore(ClusterConfiguration formed)
     {
         Sessions.Begin(formed);
-        if (_log.BaseLost) throw new StorageRefusal($"{DamageOf()}: the rest of the log is unusable without it. Restore that file from a "
-            + "backup, or try the directory of another member");
+        if (_log.BaseLost)
+            throw new StorageRefusal($"{DamageOf()}: the rest of the log is unusable without it. Restore that file from a backup, or try "
+                + "the directory of another member");
         var body = _store.Snapshots.Newest(Number);
         if (!body.Snapshot.IsNone) RestoreSnapshot(body);
         long last = _log.Map.Last;
@@ -84,8 +85,8 @@ internal sealed class SurvivingReplica
     }
 
     private string DamageOf() =>
-        _store.Damage.FirstOrDefault(d => d.Partition == Number)?.ToString() ?? $"{PartitionLog.NameOf(Number)} has lost the start of its "
-            + "log";
+        _store.Damage.FirstOrDefault(d => d.Partition == Number)?.ToString() ?? $"{PartitionLog.NameOf(Number)} "
+            + "has lost the start of its log";
 
     private void RestoreSnapshot(in BodyHandle body)
     {

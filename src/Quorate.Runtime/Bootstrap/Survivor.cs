@@ -94,13 +94,13 @@ internal sealed class Survivor : IDisposable
         var disked = level == StorageLevel.Mapped ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Disk);
         var mapped = level == StorageLevel.Disk ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Mapped);
         if (disked is not null && mapped is not null)
-            throw new StorageRefusal($"{dataDirectory} holds data of both storage levels, disk and mapped: specify --storage disk or "
-                + "--storage mapped");
+            throw new StorageRefusal(
+                $"{dataDirectory} holds data of both storage levels, disk and mapped: specify --storage disk or --storage mapped");
         if ((disked ?? mapped) is not { } identity)
             throw new StorageRefusal($"{dataDirectory} contains no member data (storage level memory does not write any)");
         if (FormedList.Decode(identity.Formation.Span) is not { } list || !identity.Formed)
-            throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to "
-                + "recover");
+            throw new StorageRefusal(
+                $"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to recover");
         if (mapped is not null && identity.BootId != disk.BootId)
             throw new StorageRefusal($"{dataDirectory} uses storage level mapped, and the machine has restarted since it was written: an "
                 + "unknown amount of unsynced data is lost");
@@ -119,8 +119,8 @@ internal sealed class Survivor : IDisposable
     private static string? WhyNot(string protocol) => protocol switch
     {
         "pbft" => "with the protocol pbft, the data of a single member is not trusted. Replace lost members with `quorate members "
-            + "approve`. If less than a quorum remains, create new keys for all members (`quorate keys new`) and copy the tree from a "
-            + "backup",
+            + "approve`. If less than a quorum remains, create new keys for all members (`quorate keys new`) and "
+            + "copy the tree from a backup",
         Registers.RegisterMember.Protocol => "with the protocol caspaxos a member knows only its own votes, not which values were "
             + "decided. Restart the other members, or start with empty directories and write the registers again",
         _ => null,

@@ -66,7 +66,7 @@ internal sealed partial class CertifiedHost
         return KeyedGroup.RefusalOf(present.With(with).Members.Length);
     }
 
-    /// <summary>An approval was applied, whoever's it is.</summary>
+    /// <summary>Answers the operator if the applied approval is this member's.</summary>
     private void OnApproval(ulong origin, Approval approval, ApprovalOutcome outcome)
     {
         if (origin != _self.Directory) return;

@@ -40,7 +40,7 @@ internal sealed partial class CertifiedHost
     private void OnAsked(AskedWork work)
     {
         work.From.Verified(work.Count);
-        if (work.Holding.Count < work.Count) work.From.HangUp(); // whoever signs badly costs a verification each time (AA §4.1)
+        if (work.Holding.Count < work.Count) work.From.HangUp(); // each invalid signature costs a verification (AA §4.1)
         var fresh = new List<Envelope>();
         foreach (var request in work.Holding)
         {
@@ -51,7 +51,8 @@ internal sealed partial class CertifiedHost
             {
                 if (_core.State.Queues.ExecutedIn(envelope.Id) is > 0 and var slot && slot <= _sessions.AppliedIndex)
                 {
-                    Answer(work.From, request.InFull, envelope.Origin, asked.Sequence, DirectSessions.NoSession(slot)); // nothing is kept of those that have none, and what was executed is not ordered again soon
+                    // no result is kept without a session, and an executed request is not ordered again soon
+                    Answer(work.From, request.InFull, envelope.Origin, asked.Sequence, DirectSessions.NoSession(slot));
                     continue;
                 }
                 fresh.Add(envelope);

@@ -20,21 +20,21 @@ internal sealed partial class CertifiedHost
     private Stored _writing, _stored;
     private bool _finished;
 
-    /// <summary>A snapshot file, and where its parts stand in it.</summary>
+    /// <summary>A snapshot file and the offsets of its parts.</summary>
     private readonly record struct Stored(SnapshotIdentity Identity, Digest[] Parts, List<(long At, int Length)> Places, BodyHandle Body);
 
     private protected override bool SnapshotWantsTurn => _writer is { } w && !_state.IsWritten && w.Unwritten < Limits.SnapshotUnwrittenBytes;
 
     public override bool SnapshotUnderWay => _writer is not null || _incoming is not null;
 
-    public override void AskSnapshot(Action<string> answer) => answer("snapshots cannot be requested in this group: all members take them "
-        + "at the same positions, when the log has grown enough");
+    public override void AskSnapshot(Action<string> answer) => answer(
+        "snapshots cannot be requested in this group: all members take them at the same positions, when the log has grown enough");
 
     // ---- Own ones
 
     private void BeginSnapshot()
     {
-        if (_finished || _incoming is { IsWritten: true }) return; // one is on its way to its name; the next position comes
+        if (_finished || _incoming is { IsWritten: true }) return; // a snapshot is being stored; wait for the next position
         GiveUpWriting();
         _writing = new Stored(_state.Snapshot, _state.SnapshotParts, [], default);
         _writingBehind = LastTicket;
@@ -59,7 +59,7 @@ internal sealed partial class CertifiedHost
             Append(_writer, part, _writing.Places);
             bytes += part.Length;
         }
-        if (_core.Certified.Index > _writing.Identity.Index) GiveUpWriting(); // nobody could take it from here any more
+        if (_core.Certified.Index > _writing.Identity.Index) GiveUpWriting(); // a newer snapshot is certified
         else if (_state.IsWritten && _core.Certified == _writing.Identity && _writingBehind <= Durable)
         {
             _finished = true;
@@ -117,8 +117,9 @@ internal sealed partial class CertifiedHost
             places.Add((reader.Position - part.Length, part.Length));
         }
         var configuration = places.Count == CertifiedState.PartCount ? _state.EndRestore(body.Snapshot) : null;
-        if (configuration is null) throw new InvariantException("SnapshotRestores", $"the snapshot at slot {body.Snapshot.Index} does not "
-            + "restore to the certified state");
+        if (configuration is null)
+            throw new InvariantException("SnapshotRestores",
+                $"the snapshot at slot {body.Snapshot.Index} does not restore to the certified state");
         _stored = new Stored(body.Snapshot, _state.SnapshotParts, places, body);
         _news.Enqueue(new SnapshotParts(body.Snapshot.Index, _state.SnapshotParts));
         return configuration;
@@ -128,7 +129,8 @@ internal sealed partial class CertifiedHost
 
     private protected override bool SendBody(ReplicaId to, BodyMessage message)
     {
-        if (message is not StatePart part || part.Body.Snapshot != _stored.Identity || (uint)part.Part >= _stored.Places.Count || !_mesh.IsUp(to)) return false; // who asked asks another one
+        // the requester tries another member
+        if (message is not StatePart part || part.Body.Snapshot != _stored.Identity || (uint)part.Part >= _stored.Places.Count || !_mesh.IsUp(to)) return false;
         var (at, length) = _stored.Places[part.Part];
         if (_store.Snapshots.BeginRead(_stored.Body, at, length) is not { } read) return false;
         var header = new ByteWriter(64);

@@ -20,7 +20,7 @@ internal sealed partial class CertifiedHost
         public Action<BodyHandle>? WhenStored { get; set; }
     }
 
-    /// <summary>The core knows of which parts a snapshot is made: those that stand here already need not travel.</summary>
+    /// <summary>Finds the parts of a snapshot that match the local state and need not be fetched.</summary>
     private void LookUp(StateList list)
     {
         var identity = new SnapshotIdentity(list.Slot, 1, StateList.RootOf(list.Parts).A);
@@ -65,7 +65,8 @@ internal sealed partial class CertifiedHost
 
     private void TakePart(Sender from, StatePart m, byte[] bytes)
     {
-        if (_incoming is not { } file || file.Identity.Index != m.Slot) return; // a second copy, of what is a file by now or could not be one: the core would take it for held, and nothing holds it
+        // a duplicate after the transfer ended; the core must not count it as held
+        if (_incoming is not { } file || file.Identity.Index != m.Slot) return;
         var digest = _state.DigestOf(m.Part, bytes);
         if ((uint)m.Part < file.List.Length && file.List[m.Part] == digest)
         {

@@ -44,7 +44,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     {
         (_core, _sessions, _door, _domain, _group) = (core, sessions, door, group.Domain(0), group);
         _self = new Sender(sessions.Self, store.Identity.Directory);
-        store.Journal.Partition(Partition).AppendsMayWait = true; // a quorum holds what is decided before it stands in the log
+        store.Journal.Partition(Partition).AppendsMayWait = true; // a quorum already holds each decision before it is logged
         _state = new CertifiedState(sessions, core.Options) { Approved = OnApproval, Ordered = OnOrdered, Answered = Answer };
     }
 
@@ -54,7 +54,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// <summary>Signatures are made and verified beside the main loop: each turn may have some.</summary>
     public override bool Waits => true;
 
-    /// <summary>Who votes is the core's own record, and the first list where there is none yet.</summary>
+    /// <summary>Passes only the initial configuration, because the core keeps its own record of the voters.</summary>
     private protected override Recovered Known(Recovered recovered) => recovered with { Configurations = [recovered.Configurations[0]] };
 
     public override void Start(Instant now, ReplicaId self, ulong seed, ClusterConfiguration formed)
@@ -64,7 +64,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         base.Start(now, self, seed, formed);
         if (Links is not null) _sessions.Direct = connection => new DirectConnection(this, connection);
         foreach (var e in _core.State.Electorates) Know(e.Configuration);
-        int voters = (Begun ? _core.Configuration : _group.Latest).VoterCount; // a core that is held knows nobody yet
+        int voters = (Begun ? _core.Configuration : _group.Latest).VoterCount; // a held core has no configuration yet
         _notes.Note(NoteKind.Started, 1, $"up to {Byzantine.Faults(voters)} of {voters} members may be Byzantine; a ZooKeeper client "
             + "trusts the member that it is connected to");
     }
@@ -95,7 +95,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
             SealWhenDue();
         }
         base.Pump(now);
-        // What was signed or verified on the strand, and own words, are done with in this very turn.
+        // Finish inline signature work and messages to this member within the same turn.
         for (int i = 0; i < MaxRounds && Begun && TakeFinished(now); i++) base.Pump(now);
     }
 
@@ -108,7 +108,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
 
     private protected override void Hear(in Sender from, ProtocolMessage message)
     {
-        if (message is Status status) Receive(from, new Heard(status)); // who is there must not wait for the signatures of a burst
+        if (message is Status status) Receive(from, new Heard(status)); // liveness must not wait for signature verification
         if (!_core.Needs(message) || (message is Request request && !MayBring(from, request))) return;
         ref int waiting = ref _unverified[from.Id.Value];
         if (waiting >= MaxUnverified || (message is Decisions decisions && !MayCatchUp(from, decisions))) return;
@@ -144,7 +144,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         return brought.Bytes <= Math.Max(bytes, 4L * _core.Options.MaxBatchBytes);
     }
 
-    /// <summary>What the core says to itself comes back to it, signed like everything that others are shown.</summary>
+    /// <summary>Signs and sends a message. Messages to this member are signed too, and passed back to the core.</summary>
     private protected override bool Send(ReplicaId to, ProtocolMessage message)
     {
 #if MUTANTS
@@ -193,7 +193,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         _large.Drop(peer);
     }
 
-    /// <summary>Signed while the disk syncs: the signature is nobody's before the ticket is durable.</summary>
+    /// <summary>Signs a message while the disk syncs. It is not sent before its ticket is durable.</summary>
     private protected override void MakeReady(ProtocolMessage message)
     {
         if (!Claims.IsSealed(message)) Signing(message);
@@ -208,7 +208,9 @@ internal sealed partial class CertifiedHost : ReplicaHost
         return work;
     }
 
-    /// <summary>Commands are gathered for an envelope (<see cref="SealWhenDue"/>); what else is proposed goes to the core at once.</summary>
+    /// <summary>
+    /// Collects commands for an envelope (<see cref="SealWhenDue"/>), and passes other proposals to the core immediately.
+    /// </summary>
     private protected override void ProposeThese(List<Proposal> proposals)
     {
         int kept = 0;
@@ -250,7 +252,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (origin == _self.Directory) _sealed.TryDequeue(out _);
     }
 
-    /// <summary>False when nothing was.</summary>
+    /// <summary>Processes completed signature work and pending local messages. Returns false if there were none.</summary>
     private bool TakeFinished(Instant now)
     {
         Enter(now);

@@ -11,7 +11,7 @@ namespace Quorate.Runtime.Certified;
 /// </summary>
 internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
 {
-    /// <summary>In front of the machine's parts: who votes and what rules, the sessions, and the direct clients among them.</summary>
+    /// <summary>The parts that precede those of the state machine: membership, sessions and direct clients.</summary>
     private const int OwnParts = 3;
     public const int PartCount = OwnParts + StateTree.Parts;
 
@@ -33,13 +33,13 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     /// <summary>The digests of the state at <see cref="Snapshot"/>.</summary>
     public Digest[] SnapshotParts { get; private set; } = [];
 
-    /// <summary>Told what came of each approval; nothing of it enters the state.</summary>
+    /// <summary>Gets the callback for the outcome of each approval. It does not affect the state.</summary>
     public required Action<ulong, Approval, ApprovalOutcome> Approved { get; init; }
 
-    /// <summary>Told whose each applied envelope of requests was.</summary>
+    /// <summary>Gets the callback that receives the origin of each applied request envelope.</summary>
     public required Action<ulong> Ordered { get; init; }
 
-    /// <summary>Told what a direct client is to be answered: which, to which of its operations, what.</summary>
+    /// <summary>Gets the callback that receives a direct client's id, sequence number and reply.</summary>
     public required Action<ulong, long, byte[]> Answered { get; init; }
 
     public void Begin(ClusterConfiguration formed) => _table = new MembershipTable(Voters.Formed(formed), options.CheckpointEvery, options.Window);

@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Certified;
 /// <summary>A connection that carries the signed requests of one or more direct clients.</summary>
 internal sealed class DirectConnection(CertifiedHost host, Connection connection) : IConnectionOwner, IDisposable
 {
-    /// <summary>Requests whose signatures are being looked at; past that nothing more is read.</summary>
+    /// <summary>The number of unverified requests at which reading pauses.</summary>
     private const int MaxUnverified = 1024;
 
     /// <summary>The bytes that unordered reads may examine per turn. A request of 40 bytes can cost the event loop a megabyte.</summary>
@@ -80,7 +80,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
         connection.Flush();
     }
 
-    /// <summary>So many were looked at.</summary>
+    /// <summary>Records that this many requests were verified.</summary>
     public void Verified(int count)
     {
         _unverified -= count;

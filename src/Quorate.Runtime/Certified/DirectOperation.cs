@@ -6,10 +6,10 @@ internal enum DirectKind : byte
     /// <summary>A slot that was decided lately, and the milliseconds of silence that end the session.</summary>
     Open = 1,
 
-    /// <summary>An operation of the machine's own format, without who asks.</summary>
+    /// <summary>A write in the state machine's format, without the caller's identity.</summary>
     Write = 2,
 
-    /// <summary>A question to the machine.</summary>
+    /// <summary>A query to the state machine.</summary>
     Read = 3,
 
     /// <summary>Keeps the session alive.</summary>

@@ -57,7 +57,7 @@ internal sealed class DirectSessions
         return result;
     }
 
-    /// <summary>What was answered in that slot to whoever had none.</summary>
+    /// <summary>Creates the reply for a client that had no session in that slot.</summary>
     public static byte[] NoSession(long slot) => DirectAnswer.End(DirectAnswer.Begin(), session: false, slot);
 
     /// <summary>
@@ -71,7 +71,7 @@ internal sealed class DirectSessions
         var question = asked.Operation.Span[1..];
         var answer = DirectAnswer.Begin();
         machine.Answer(known.Key, question, answer);
-        return DirectAnswer.End(answer, session: true, machine.ChangedBy(question)); // the same at members that stand a little apart
+        return DirectAnswer.End(answer, session: true, machine.ChangedBy(question)); // equal at members with slightly different positions
     }
 
     /// <summary>

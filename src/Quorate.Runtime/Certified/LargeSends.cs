@@ -36,7 +36,7 @@ internal sealed class LargeSends
         return true;
     }
 
-    /// <summary>The oldest message to a member that has room.</summary>
+    /// <summary>Takes the oldest message whose receiver is no longer congested.</summary>
     public bool TryTake(Func<ReplicaId, bool> isBusy, out ReplicaId to, out ProtocolMessage message)
     {
         for (int i = 0; i < _waiting.Count; i++)

@@ -92,7 +92,7 @@ internal sealed class StateTree : IBucketWatcher
         into.PatchInt32(countAt, count);
     }
 
-    /// <summary>How many buckets hold something stands first.</summary>
+    /// <summary>Reserves the count of nonempty buckets that starts a part.</summary>
     private static int Begin(ByteWriter into)
     {
         into.Int32(0);

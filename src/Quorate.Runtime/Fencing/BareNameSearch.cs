@@ -3,8 +3,9 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Fencing;
 
 /// <summary>
-/// Finds the lock that a fence without a group stands for (primitives.md §4): the first one of that name that is held with the token, in
-/// the default group, the data's group, and then all others. It asks one at a time, so a made-up token causes no burst of questions.
+/// Finds the lock for a fence that names no group (primitives.md §4): the first lock of that name that is held with the token, searching
+/// the default group, the data's group, and then all others. It queries one group at a time, so an invalid token causes no burst of
+/// queries.
 /// </summary>
 /// <param name="lookups">Answers the questions.</param>
 /// <param name="wanted">The lookup of the bare name, which receives the result.</param>

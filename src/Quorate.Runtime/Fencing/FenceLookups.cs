@@ -7,11 +7,11 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Fencing;
 
 /// <summary>
-/// Obtains the floor of a lock from the lock's partition, and answers the same question for other members (primitives.md §4). Any replica
-/// that serves may answer, after a read index. Frames may be lost, so a question is repeated until its deadline.
+/// Obtains the floor of a lock from the lock's partition, and answers such queries for other members (primitives.md §4). Any serving
+/// replica may answer after a read index. Frames may be lost, so a query is repeated until its deadline.
 /// <code>
-/// Byte 1; UInt64 run of the asker; Int64 id; Int32 partition; Byte kind; Sized name of the lock
-/// Byte 2; UInt64 run of the asker; Int64 id; FenceFloor
+/// Query: Byte 1; UInt64 run of the requester; Int64 id; Int32 partition; Byte kind; Sized name of the lock
+/// Answer: Byte 2; UInt64 run of the requester; Int64 id; FenceFloor
 /// </code>
 /// </summary>
 internal sealed class FenceLookups(Member member, Partition root, GroupHost groups)

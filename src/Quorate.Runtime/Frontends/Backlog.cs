@@ -15,9 +15,7 @@ internal sealed class Backlog(ServingLimits options)
     /// <summary>Long lists are checked less often. Checking one client costs about a tenth of its share of the interval.</summary>
     private const int MicrosEach = 1, ManyClients = 1000;
 
-    /// <summary>
-    /// The share of what is free that one connection may fill: connections that do not read leave room for those that do.
-    /// </summary>
+    /// <summary>One connection may fill this fraction of the free capacity, so that stalled clients leave some for the others.</summary>
     private const int Share = 8;
 
     private readonly List<PacedConnection> _clients = [];

@@ -109,7 +109,7 @@ internal sealed class ClientShares
             if (_fresh.Dequeue() is { Client.IsFresh: true } waiting) _fresh.Enqueue(waiting);
     }
 
-    /// <summary>The stream's window or the log has room again.</summary>
+    /// <summary>Resumes the clients that wait for capacity in the write window or the log.</summary>
     internal void WindowOpened()
     {
         if (_awaitingWindow.Count == 0) return;

@@ -297,7 +297,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         _shares.AwaitWindow(this);
     }
 
-    /// <summary>The stream's window or the log has room again.</summary>
+    /// <summary>Resumes the connection, because the write window or the log has capacity again.</summary>
     internal void Resume() => Release(Hold.Window);
 
     // ---- Unread output
@@ -320,8 +320,8 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         if (_left > 0 && now - ReadAt > Patience)
         {
             long seconds = (now - ReadAt) / 1_000_000;
-            string detail = string.Create(CultureInfo.InvariantCulture, $": nothing was read for {seconds} s, and {_left:N0} bytes are "
-                + $"pending");
+            string detail = string.Create(CultureInfo.InvariantCulture,
+                $": nothing was read for {seconds} s, and {_left:N0} bytes are pending");
             HangUp(2, ClosingReasons.Unread, detail);
         }
         else if (events > _shares.Limits.MaxUnsentBytes)

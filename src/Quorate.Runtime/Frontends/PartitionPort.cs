@@ -48,11 +48,11 @@ internal sealed class PartitionPort(Member member) : IFace
             if (member.Groups?.Find(number) is not { } partition)
             {
                 if (member.Groups?.IsOver(number) == true)
-                    TurnAway(connection, Verdict.Deleted, $"partition {number} no longer exists: its group was deleted, or its data was "
-                        + "lost");
+                    TurnAway(connection, Verdict.Deleted,
+                        $"partition {number} no longer exists: its group was deleted, or its data was lost");
                 else TurnAway(connection, Verdict.NotServing, member.Groups?.FindClosed(number) is null
-                    ? $"this member does not hold partition {number}" : $"partition {number} is closed at this member; see the member's "
-                        + "log for the reason");
+                    ? $"this member does not hold partition {number}"
+                    : $"partition {number} is closed at this member; see the member's log for the reason");
                 return bytes.Length;
             }
             if (partition.Within(connection, static (p, c) => p.Face.Accept(c), null) is not { } owner)

@@ -38,7 +38,7 @@ internal abstract class SessionConnection
     /// <summary>The session that is attached here, or 0.</summary>
     public long Session { get; internal set; }
 
-    /// <summary>The negotiated time-out of the attached session.</summary>
+    /// <summary>The negotiated timeout of the attached session.</summary>
     public int TimeoutMillis { get; internal set; }
 
     /// <summary>An Attach or open is under way.</summary>
@@ -47,7 +47,7 @@ internal abstract class SessionConnection
     /// <summary>Numbered requests of this connection that are not applied here yet.</summary>
     public int Unapplied { get; internal set; }
 
-    /// <summary>The session's password, in groups where members may lie and the log holds only locks of it (pbft.md §17 H4).</summary>
+    /// <summary>The session's password in a Byzantine group, whose log holds only hashes derived from it (pbft.md §17 H4).</summary>
     internal UInt128 Secret;
 
     /// <summary>
@@ -90,7 +90,7 @@ internal abstract class SessionConnection
     /// <summary>The position that <see cref="ISessions.Sync"/> asked for is applied.</summary>
     public abstract void OnSynced(long token);
 
-    /// <summary>The leader has heard of this session since <see cref="ISessions.Ping"/> was called.</summary>
+    /// <summary>Called when the leader has seen this session since <see cref="ISessions.Ping"/> was called.</summary>
     public virtual void OnKept(long token)
     {
         // Only connections that ping get this call.
@@ -203,7 +203,7 @@ internal interface ISessions
     /// <summary>Begins a new session; OnHandshake follows, or HangUp.</summary>
     void Open(SessionConnection connection, int timeoutMillis);
 
-    /// <summary>Attaches an existing one; OnHandshake follows, or HangUp. With a time-out of 0 it keeps the one that it has.</summary>
+    /// <summary>Attaches an existing one; OnHandshake follows, or HangUp. With a timeout of 0 it keeps the one that it has.</summary>
     void Attach(SessionConnection connection, long session, ReadOnlySpan<byte> password, int timeoutMillis);
 
     /// <summary>Numbers and forwards a write, a request of the state machine's own format; OnApplied follows in order. Call only while WindowOpen.</summary>
@@ -248,7 +248,7 @@ internal interface IFace : IApplySink
     /// <summary>Runs the frontend's timers. It is called in every turn.</summary>
     void Pump(Instant now);
 
-    /// <summary>Monotone micros of its next deadline.</summary>
+    /// <summary>The monotonic time, in microseconds, of its next deadline.</summary>
     long NextWake { get; }
 
     /// <summary>Resumes the connections that were waiting for capacity in the write window.</summary>

@@ -6,10 +6,12 @@ namespace Quorate.Runtime.Frontends;
 /// </summary>
 internal sealed class TurnShare(ServingLimits options)
 {
-    /// <summary>What a request costs beside its bytes and those of its answer.</summary>
+    /// <summary>The fixed cost of a request, in addition to its bytes and those of its response.</summary>
     public const int RequestBytes = 256;
 
-    /// <summary>Connections that one turn sends to: a change that ten thousand clients watch is told in several turns.</summary>
+    /// <summary>
+    /// The maximum number of connections that one turn sends to. A widely watched change is delivered over several turns.
+    /// </summary>
     public const int Sends = 1024;
 
     private readonly Queue<PacedConnection> _line = new(), _long = new(), _unsent = new();
@@ -28,7 +30,7 @@ internal sealed class TurnShare(ServingLimits options)
 
     public void Line(PacedConnection client) => _line.Enqueue(client);
 
-    /// <summary>Whether a connection's output leaves in this turn; else it is called to send in one of the next.</summary>
+    /// <summary>Determines whether a connection may send in this turn. Otherwise, queues it for a later one.</summary>
     public bool MaySend(PacedConnection client)
     {
         if (_sends < Sends)

@@ -79,10 +79,10 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
         if (wanted.Storage is { } storage && storage != present.Storage)
             differs.Add($"the storage level {present.Storage} instead of {storage}");
         if (wanted.Labels.Count > 0 && !wanted.Labels.SequenceEqual(present.Labels))
-            differs.Add($"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))} instead of "
-                + $"{Labels.Text(wanted.Labels)}");
+            differs.Add(
+                $"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))} instead of {Labels.Text(wanted.Labels)}");
         return differs.Count == 0 ? null
-            : $"groups: {present.Name} exists with {string.Join(", with ", differs)}. The group differs from the settings and is left "
-                + "unchanged";
+            : $"groups: {present.Name} exists with {string.Join(", with ", differs)}. The group differs from the "
+                + "settings and is left unchanged";
     }
 }

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Groups;
 
 /// <summary>
 /// Refuses an operator's request that the present members cannot carry out, before anything is changed (partitions.md §6). It plans with
-/// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalogue refuses them.
+/// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalog refuses them.
 /// </summary>
 internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupPlanner planner, LossWatch losses)
 {
@@ -17,7 +17,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     /// <param name="foreseen">
     /// The groups as the leader foresees them when it checks the command again, because simultaneous commands may not fit together.
     /// </param>
-    /// <returns>The refusal, or <see langword="null"/> if the command may go to the catalogue.</returns>
+    /// <returns>The refusal, or <see langword="null"/> if the command may go to the catalog.</returns>
     public string? WhyNot(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? foreseen = null) => operation switch
     {
         GroupOperation.Create when foreseen is not null && IsConfigured(arguments) => null,

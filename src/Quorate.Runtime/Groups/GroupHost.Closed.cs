@@ -60,8 +60,8 @@ internal sealed partial class GroupHost
         _closed[seat.Partition] = new ClosedPartition(seat.Partition, why, epoch);
         string next = bulkhead is null ? "" : ". Restart this member to reopen the partition from its stored data";
         _doors.Notes.Note(NoteKind.PartitionClosed, 3,
-            $"group {seat.Group}, partition {seat.Partition}: {why}. The partition is closed at this member; other partitions keep "
-                + $"serving{next}");
+            $"group {seat.Group}, partition {seat.Partition}: {why}. The partition is closed at this member; other "
+                + $"partitions keep serving{next}");
         if (bulkhead is not null) _doors.Notes.Note(NoteKind.PartitionClosed, 0, bulkhead.Whole);
         TellClosed();
     }
@@ -72,7 +72,7 @@ internal sealed partial class GroupHost
     private void CloseUnread(Seat seat, string why, Bulkhead? bulkhead)
     {
         string own = $"partition {seat.Partition}: ";
-        if (why.StartsWith(own, StringComparison.Ordinal)) why = why[own.Length..]; // it is said in front of it
+        if (why.StartsWith(own, StringComparison.Ordinal)) why = why[own.Length..]; // the log line adds this prefix itself
         var log = _levels.StoreOf(seat.Partition).Journal.Find(seat.Partition);
         ulong above = seat.Epoch + (log?.Promise.Term ?? 0) + (ulong)(log?.Map.Last ?? 0) + 1;
         Close(seat, why, (uint)Math.Min(above, uint.MaxValue / 2), bulkhead);

@@ -28,7 +28,7 @@ internal sealed partial class GroupHost
     private readonly HashSet<string> _unknown = [];        // groups of storage levels that this release does not know
     private long _seenCatalogue = -1, _seenSaved = -1, _reviewAt = Instant.Never;
 
-    /// <summary>For each partition, the last command that reported on its seat. A report is not repeated while it is pending.</summary>
+    /// <summary>For each partition, the last command that reported on its assignment. A pending report is not repeated.</summary>
     private readonly Dictionary<int, long> _reports = [];
 
     private void Review(Instant now)
@@ -95,7 +95,7 @@ internal sealed partial class GroupHost
         }
     }
 
-    /// <summary>Writes the seat of a replica that joins. Records of an earlier replica of the partition must be cleared first.</summary>
+    /// <summary>Writes the assignment of a joining replica, after the records of an earlier replica have been cleared.</summary>
     private void Join(Instant now, MemberStore store, Seat seat)
     {
         if (store.Seats.Find(seat.Partition) is null) Write(store, seat);
@@ -131,8 +131,8 @@ internal sealed partial class GroupHost
 
     private void NoteUnknown(GroupRow group)
     {
-        if (_unknown.Add(group.Name)) _doors.Notes.Note(NoteKind.MemberOutdated, 3, $"group {group.Name}: it needs the storage level "
-            + $"{group.Storage}, which this release does not support: upgrade this member");
+        if (_unknown.Add(group.Name)) _doors.Notes.Note(NoteKind.MemberOutdated, 3,
+            $"group {group.Name}: it needs the storage level {group.Storage}, which this release does not support: upgrade this member");
     }
 
     private bool IsWritten(int partition)

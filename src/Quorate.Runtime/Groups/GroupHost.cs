@@ -124,7 +124,7 @@ internal sealed partial class GroupHost
     private void CountWindows()
     {
         bool isNew = _member.Sessions.Share is null;
-        if (!isNew && _window.Used == 0) return; // who adds a request adds to it
+        if (!isNew && _window.Used == 0) return; // adding a request updates the count
         _member.Sessions.Share = _window;
         _window.Used = _window.Stalled = 0;
         CountWindow(_member.Sessions);
@@ -153,7 +153,7 @@ internal sealed partial class GroupHost
         _links.Pump();
         for (int round = 0; round < 4 && PumpDue(now); round++)
         {
-            // What one batch made durable may let a partition go on at once, where no disk is waited for.
+            // Without a disk wait, a batch becomes durable at once and may let a partition continue.
         }
         foreach (var partition in _all)
             if (partition.FaceIsDue(now)) partition.Within(now, static (p, now) => p.Face.Pump(now));

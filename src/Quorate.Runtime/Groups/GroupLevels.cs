@@ -55,8 +55,8 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
         }
         catch (Exception no) when (no is DiskException or StorageRefusal)
         {
-            if (!_isRefused) doors.Notes.Note(NoteKind.DiskFailed, 3, $"group {group.Name}: cannot open the store for storage level "
-                + $"mapped: {no.Message}. Retrying");
+            if (!_isRefused) doors.Notes.Note(NoteKind.DiskFailed, 3,
+                $"group {group.Name}: cannot open the store for storage level mapped: {no.Message}. Retrying");
             _isRefused = true;
             return null;
         }

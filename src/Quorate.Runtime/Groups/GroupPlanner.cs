@@ -157,7 +157,7 @@ internal sealed class GroupPlanner(
             return stuck.Length == 0 ? "" : $"{Phrases.Partitions(stuck)} cannot end, because too many replicas are unreachable or have " +
                 $"lost their data. If they do not return, free the name with: quorate groups delete {group.Name} --force";
         }
-        string waits = losses.TroubleOf(group); // of a partition that lies in memory it says more than the others
+        string waits = losses.TroubleOf(group); // the most specific description for a volatile partition
         if (waits.Length == 0) waits = primaries.TroubleOf(now, group);
         if (waits.Length == 0) waits = Standstill.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
         if (waits.Length == 0) waits = Standstill.Of(group, id => !IsHere(id), IsClosed);

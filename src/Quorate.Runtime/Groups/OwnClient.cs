@@ -5,7 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Sends this member's own commands to a partition, usually to the catalogue in the root, by the same path as a client's commands.
+/// Sends this member's own commands to a partition, usually to the catalog in the root, by the same path as a client's commands.
 /// Commands are pipelined in order over one session, which is closed when it has been idle for a while. A command that is in flight when
 /// the session breaks is not sent again: its caller repeats it, so every command must be safe to repeat.
 /// </summary>
@@ -59,7 +59,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     /// <summary>Determines whether the command with this number is queued or waits for its answer. Number 0 is never pending.</summary>
     public bool IsPending(long number) => (_inFlight.TryPeek(out var oldest) || _unsent.TryPeek(out oldest)) && number >= oldest.Number;
 
-    /// <summary>Queues an operation on the catalogue.</summary>
+    /// <summary>Queues an operation on the catalog.</summary>
     /// <param name="operation">The operation.</param>
     /// <param name="arguments">Writes its arguments.</param>
     /// <param name="heard">Receives the answer.</param>
@@ -161,7 +161,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
 
         public override void BeforeApply()
         {
-            // It has no reads in front of a write.
+            // This client never parks reads.
         }
 
         public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
@@ -172,7 +172,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
 
         public override void OnSynced(long token)
         {
-            // It asks for none.
+            // This client never requests a sync.
         }
 
         public override void HangUp(string reason) => client.OnBroken(this);

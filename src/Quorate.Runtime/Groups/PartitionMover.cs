@@ -31,7 +31,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
     {
         var (sessions, standing) = (partition.Sessions, partition.Standing);
         if (!sessions.Leading) return;
-        var present = sessions.Configuration; // applied, and so committed, if none stands behind it
+        var present = sessions.Configuration; // applied, and therefore committed
         bool isCommitted = sessions.ConfigurationIndex == standing.ConfigurationIndex;
         var leader = LeaderOf(partition);
         leader.Office.IsFresh = leader.Word > 0 && client.Answered >= leader.Word;
@@ -72,7 +72,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
         partition.Host!.Ask(ProposalKind.Transfer, null, ReplicaId.None, static (_, _) => { });
     }
 
-    /// <summary>What is known in this term.</summary>
+    /// <summary>Gets the state of this member's leadership in the current term.</summary>
     private Leader LeaderOf(Partition partition)
     {
         ulong term = partition.Standing.Term;

@@ -129,7 +129,9 @@ internal sealed class Placement
         return true;
     }
 
-    /// <summary>The member with the fewest replicas, of those that stand furthest from this partition's others; -1: all are full.</summary>
+    /// <summary>
+    /// Chooses the member that is farthest from the partition's other replicas and holds the fewest, or -1 if all are full.
+    /// </summary>
     private int Next(int[] seats, int levels)
     {
         int best = -1;
@@ -154,11 +156,11 @@ internal sealed class Placement
         return shared;
     }
 
-    // ---- Who leads
+    // ---- Leaders
 
     private int LeaderOf(int partition) => LeaderOf(partition, _seats[partition]);
 
-    /// <summary>As <see cref="Preferred(GroupPartition)"/> will say.</summary>
+    /// <summary>Predicts the result of <see cref="Preferred(GroupPartition)"/>.</summary>
     private int LeaderOf(int partition, int[] seats) => seats[(_first + partition) % seats.Length];
 
     /// <summary>

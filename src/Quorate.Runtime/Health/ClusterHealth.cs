@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Health;
 /// <param name="MayFail">How many members may fail, whichever they are, while everything keeps serving; -1 if something does not.</param>
 /// <param name="WhyNeeded">Why this member must not be stopped now, or an empty string if it is safe to stop.</param>
 /// <param name="WithoutVote">The reachable members that have not regained their vote in the root.</param>
-/// <param name="Groups">All groups, in the order of the catalogue.</param>
+/// <param name="Groups">All groups, in the order of the catalog.</param>
 internal sealed record ClusterHealth(int MayFail, string WhyNeeded, IReadOnlyList<ReplicaId> WithoutVote, IReadOnlyList<GroupHealth> Groups)
 {
     public bool IsSafeToStop => WhyNeeded.Length == 0;

@@ -5,7 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Health;
 
 /// <summary>
-/// Derives the health of any partition from the catalogue, the links and the members' reports (partitions.md §9.2). It changes nothing,
+/// Derives the health of any partition from the catalog, the links and the members' reports (partitions.md §9.2). It changes nothing,
 /// so it may be used at any time in a turn.
 /// </summary>
 internal sealed class ClusterSurvey(Member member)

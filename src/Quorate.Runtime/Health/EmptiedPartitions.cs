@@ -20,7 +20,7 @@ internal sealed class EmptiedPartitions(INotes notes)
     public int[] Of(GroupRow group) =>
         [.. _recent.Where(e => (e.Value.Group, e.Value.Epoch) == (group.Name, group.Epoch)).Select(static e => e.Key)];
 
-    /// <summary>Looks for losses. A lost partition stays in the catalogue for a session timeout, so periodic calls see it.</summary>
+    /// <summary>Looks for losses. A lost partition stays in the catalog for a session timeout, so periodic calls see it.</summary>
     public void Observe(Instant now, IReadOnlyList<GroupRow> groups)
     {
         for (int g = 0; g < groups.Count; g++)

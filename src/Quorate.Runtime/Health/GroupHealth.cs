@@ -5,10 +5,10 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Health;
 
 /// <summary>The redundancy of one group, as one member sees it (partitions.md §9.2).</summary>
-/// <param name="Row">The group's row in the catalogue.</param>
+/// <param name="Row">The group's row in the catalog.</param>
 /// <param name="MayFail">How many members may fail without harm to the group; -1 if a partition does not serve.</param>
 /// <param name="WhyNeeded">Why this member must not be stopped now, or an empty string.</param>
-/// <param name="Trouble">Everything that is wrong with the group, including what the catalogue says, or an empty string.</param>
+/// <param name="Trouble">Everything that is wrong with the group, including what the catalog says, or an empty string.</param>
 internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, string Trouble)
 {
     public static GroupHealth Of(Member member, GroupRow row)
@@ -50,7 +50,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, 
     {
         if (Numbers(partitions, static p => !p.HasLeader) is { Length: > 0 } leaderless)
             yield return $"{Phrases.Partitions(leaderless, "has", "have")} no leader";
-        // The root's leader writes the same sentence into the catalogue.
+        // The root's leader writes the same sentence into the catalog.
         if (Standstill.OfLostQuorums(row, partitions) is var lost && !row.Trouble.Contains(lost, StringComparison.Ordinal))
             yield return lost;
     }

@@ -40,7 +40,7 @@ internal sealed class HealthMonitor
             if (now.Micros < _next) return;
             _next = now.Micros + IntervalMicros;
             UpdateReport(groups);
-            if (_member.Serving) Emptied.Observe(now, groups.Catalogue.Groups); // an old catalogue would show old losses
+            if (_member.Serving) Emptied.Observe(now, groups.Catalogue.Groups); // an old catalog would show old losses
         }
         if (!Readiness.HasCaughtUp && _member.Serving) Readiness.Evaluate(now);
     }

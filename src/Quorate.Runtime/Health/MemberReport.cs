@@ -11,8 +11,8 @@ internal readonly record struct ReplicaReport(
     int Partition, ulong Directory, ReplicaId Leader, bool IsCurrent, long ConfigurationIndex, ClusterConfiguration Configuration);
 
 /// <summary>
-/// What a member tells the others about its groups (partitions.md §9.1): the state of its replicas, and the gossip groups in which it has
-/// caught up. Instances are immutable.
+/// An immutable report about a member's groups (partitions.md §9.1): the state of its replicas, and the gossip groups in which it has
+/// caught up.
 /// </summary>
 internal sealed class MemberReport
 {

@@ -26,7 +26,7 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
     /// <summary>Gets what the member is still waiting for, or an empty string.</summary>
     public string WaitingFor { get; private set; } = "a leader that is supported by a quorum";
 
-    /// <summary>Evaluates the rule. The root must serve, because only then is the catalogue up to date.</summary>
+    /// <summary>Evaluates the rule. The root must serve, because only then is the catalog up to date.</summary>
     public void Evaluate(Instant now)
     {
         if (_servingSince == Instant.Never) (_servingSince, _nextNote) = (now.Micros, now.Micros + NoteMicros);

@@ -167,8 +167,8 @@ internal sealed class CopyWatch
         string line = $"{_store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
             ? "It has lost later votes, so this identity cannot be used again: create a new key in an empty directory, and replace the "
                 + "member with `quorate members approve`"
-            : "The other members continue without it. After a restart, this member starts with an empty directory and copies the data "
-                + "from them");
+            : "The other members continue without it. After a restart, this member starts with an empty directory "
+                + "and copies the data from them");
         _notes.Note(NoteKind.OlderCopy, 3, line);
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
@@ -179,7 +179,7 @@ internal sealed class CopyWatch
         var known = _store.Identity.Seen.Of(from.Id);
         bool same = known is { } k && k.Directory == from.Directory, sameLife = same && known!.Value.Run == fact.Run
             && known.Value.Life == life;
-        var applied = _sessions?.Table.PositionOf(from.Id.Value) ?? default; // what others saw of it while this member was away
+        var applied = _sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
         bool older = _votes && ((applied.Directory == from.Directory && applied.Run > fact.Run)
             || (same && !sameLife && IsBehind(fact, known!.Value)));
 #if MUTANTS

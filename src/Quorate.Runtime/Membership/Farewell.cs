@@ -89,8 +89,8 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
         bool first = _toldIndex == 0;
         _toldIndex = index;
         if (first) notes.Note(NoteKind.Removed, 3, $"this member was removed from the cluster: member {from.Id.Value} reports that the "
-            + $"configuration at index {index} does not list member {sessions.Self.Value}. It no longer serves clients; stop it, or add it "
-            + "again");
+            + $"configuration at index {index} does not list member {sessions.Self.Value}. It no longer serves "
+            + "clients; stop it, or add it again");
         return true;
     }
 }

@@ -26,7 +26,7 @@ internal readonly record struct PeerFact(ulong Life, string Client, ulong Featur
     /// <summary>Partitions of groups that it holds and does not serve, and why.</summary>
     public (int Partition, string Why)[] Closed { get; init; } = [];
 
-    /// <summary>Partitions of groups that it holds and the catalogue does not know.</summary>
+    /// <summary>Partitions of groups that it holds and the catalog does not know.</summary>
     public (int Partition, string Group)[] Unlisted { get; init; } = [];
 
     /// <summary>Gets the state of its replicas, or <see langword="null"/> if it has reported none.</summary>
@@ -48,7 +48,7 @@ internal static class MemberFeatures
     /// <summary>Partition groups: a member without them holds none of their partitions.</summary>
     public const ulong Groups = 2;
 
-    /// <summary>Its data directory says that there are groups, so no release without them opens it any more.</summary>
+    /// <summary>The member's directory format includes groups, so releases without them refuse to open it.</summary>
     public const ulong DirectoryOfGroups = 4;
 
     /// <summary>Groups that name labels: a member without them cannot read their rows.</summary>
@@ -121,7 +121,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     /// <summary>Derives the nonce of a process that starts now.</summary>
     public static ulong LifeOf(Instant now) => (ulong)now.WallMillis * 0x9E3779B97F4A7C15 ^ (ulong)now.Micros;
 
-    /// <summary>Grows whenever a link came up or a member said where its clients connect.</summary>
+    /// <summary>Gets a counter that grows whenever a link comes up or a peer's client address changes.</summary>
     public long Changes { get; private set; }
 
     /// <summary>Gets a peer's latest facts, or <see langword="null"/> if it was never linked or runs release 0.1.0.</summary>
@@ -168,7 +168,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Say();
     }
 
-    /// <summary>Partitions that are held here, and that the catalogue does not know.</summary>
+    /// <summary>Partitions that are held here, and that the catalog does not know.</summary>
     public void SayUnlisted(IEnumerable<(int Partition, string Group)> unlisted)
     {
         _own = _own with { Unlisted = [.. unlisted] };

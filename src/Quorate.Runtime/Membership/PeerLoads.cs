@@ -33,7 +33,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     private readonly PeerLoad?[] _loads = new PeerLoad?[256];
     private readonly long[] _committed = new long[256], _missingSince = new long[256];
 
-    /// <summary>Null for a member that has told nothing yet.</summary>
+    /// <summary>Gets a member's latest load, or <see langword="null"/> if it has not reported any.</summary>
     public PeerLoad? Of(ReplicaId peer) => _loads[peer.Value];
 
     /// <summary>Gets the wall-clock time in milliseconds since which a peer has had no link.</summary>
@@ -46,7 +46,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         _committed[peer.Value] = 0;
     }
 
-    /// <summary>Tells every member that is linked.</summary>
+    /// <summary>Sends the load to all linked peers.</summary>
     public void Tell(in MeasuredLoad measured)
     {
         _loads[sessions.Self.Value] = new PeerLoad(measured, sessions.ConnectionCount, sessions.AppliedIndex, 0, false);

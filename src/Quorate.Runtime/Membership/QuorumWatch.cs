@@ -79,18 +79,18 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INote
         string begin = $"group lost: {gone} came back without data, and only {left} of {sessions.Configuration.VoterCount} voters "
             + $"{(left == 1 ? "has" : "have")} data. This member still holds the data up to entry {Last}: ";
         return begin + (store.Identity.Level == StorageLevel.Memory
-            ? "it is in memory only (storage level memory) and cannot be recovered. To start over, stop all members and then start them "
-                + "again"
-            : $"copy {store.DataDirectory} before you do anything else. If an old disk is available, restore it and start that member; "
-                + $"otherwise {WayOn}");
+            ? "it is in memory only (storage level memory) and cannot be recovered. To start over, stop all "
+                + "members and then start them again"
+            : $"copy {store.DataDirectory} before you do anything else. If an old disk is available, restore it and start that "
+                + $"member; otherwise {WayOn}");
     }
 
     private string TextOfAbsence()
     {
         var away = sessions.Configuration.Members.Where(m => m.Voter && m.Id != sessions.Self && linked[m.Id.Value] == 0).ToList();
         return $"there is no leader: {Named(away, withAddress: true)} cannot be reached, and "
-            + $"{sessions.Configuration.VoterCount - away.Count} of {sessions.Configuration.VoterCount} voters cannot form a quorum. Start "
-            + "the missing members. "
+            + $"{sessions.Configuration.VoterCount - away.Count} of {sessions.Configuration.VoterCount} voters cannot form a quorum. "
+            + "Start the missing members. "
             + (HoldsData && store.Identity.Level != StorageLevel.Memory
             ? $"Only if they are permanently lost: this member holds the data up to entry {Last}; copy {store.DataDirectory}, then {WayOn}"
             : "");

@@ -58,8 +58,8 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, INotes no
         {
             _next = now.Micros + LookMicros;
             if (!_stuck) notes.Note(NoteKind.NoRoom, 3,
-                "new writes are refused: too many disks are full, and the members with free space are not a quorum. Clients can still "
-                    + "read and delete");
+                "new writes are refused: too many disks are full, and the members with free space are not a quorum. "
+                    + "Clients can still read and delete");
             _stuck = true;
             return;
         }

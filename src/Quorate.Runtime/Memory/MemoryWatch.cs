@@ -66,7 +66,7 @@ internal sealed class MemoryWatch(Member member)
         var refusing = need == RoomNeed.Data ? MemoryLevel.Full : MemoryLevel.Exhausted;
         Mutants.Swap(Mutant.MemoryHasNoReserve, ref refusing, MemoryLevel.Full);
         if (Level >= refusing) return member.Options.Self;
-        // Where members may lie, the reports of the faulty ones alone must not stop writes.
+        // In a Byzantine group, the reports of faulty members alone must not stop writes.
         int doubted = member.Options.Group is null ? 0 : (replicas.VoterCount - 1) / 3;
         Mutants.Swap(Mutant.MemoryOfPeersIgnored, ref doubted, int.MaxValue);
         foreach (var replica in replicas.Members)

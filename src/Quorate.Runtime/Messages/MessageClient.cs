@@ -109,7 +109,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
         Bytes += message.Value.Length;
     }
 
-    /// <summary>Room for one more of so many bytes; false: drop the oldest first.</summary>
+    /// <summary>Determines whether a message of this size fits without dropping the oldest one.</summary>
     public bool HasRoomFor(int bytes) => _queue.Count == 0 || (_queue.Count < MostMessages && Bytes + bytes <= MostBytes);
 
     /// <summary>Drops the oldest message and counts the loss.</summary>
@@ -129,7 +129,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
         return message;
     }
 
-    /// <summary>Answers its client's question, when there is one and something to say.</summary>
+    /// <summary>Sends the queued messages if the client has a pending query.</summary>
     /// <param name="messenger">Knows which questions still wait for their replies.</param>
     public void TryTell(Messenger messenger)
     {

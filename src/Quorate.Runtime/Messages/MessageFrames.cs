@@ -8,12 +8,12 @@ namespace Quorate.Runtime.Messages;
 internal enum MessageFrame : byte
 {
     /// <summary>
-    /// Who listens at the sender. Int64 the change's number (0: more of it follows); Bool whether all that was said before is void; Int32
-    /// a count, and so often Byte role, Text topic, Int32 how many listen.
+    /// The sender's listeners: Int64 change number (0 if more frames follow); Bool whether it replaces all earlier topics; Int32 count; and
+    /// for each topic, Byte role, Text name, Int32 number of listeners.
     /// </summary>
     Topics = 1,
 
-    /// <summary>Int64: the sender knows who listens at the receiver, up to this change.</summary>
+    /// <summary>Confirms the receiver's topic changes up to an Int64 change number.</summary>
     Known = 2,
 
     /// <summary>
@@ -22,7 +22,7 @@ internal enum MessageFrame : byte
     /// </summary>
     One = 3,
 
-    /// <summary>What became of it: UInt64 its number; Byte <see cref="MessageEnd"/>; then the reply.</summary>
+    /// <summary>The outcome of a message to one listener: UInt64 its number; Byte <see cref="MessageEnd"/>; then the reply.</summary>
     End = 4,
 
     /// <summary>To all listeners, by broadcast trees (src/Quorate.Protocols/Broadcast).</summary>

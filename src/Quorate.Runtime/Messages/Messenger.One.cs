@@ -255,6 +255,6 @@ internal sealed partial class Messenger
     /// <summary>A question that was given to a listener here.</summary>
     private readonly record struct Asked(ReplicaId From, ulong Number, Listener By, long Until);
 
-    /// <summary>What a member is told of a message that it sent here.</summary>
+    /// <summary>The outcome of a message, to be sent to the member that it came from.</summary>
     private readonly record struct Report(ReplicaId To, ulong Number, MessageEnd End, byte[] Value);
 }

@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Messages;
 /// </summary>
 internal sealed partial class Messenger
 {
-    /// <summary>Bytes of a frame that tells of topics, but for its last one.</summary>
+    /// <summary>The size limit of a topics frame, which its last topic may exceed.</summary>
     private const int TopicsBytes = 64 * 1024;
 
     /// <summary>How long a new subscription waits for a member that does not confirm it.</summary>
@@ -109,7 +109,7 @@ internal sealed partial class Messenger
         return isWanted;
     }
 
-    /// <summary>It gets nothing more.</summary>
+    /// <summary>Removes a listener from its topic.</summary>
     private void Detach(Listener listener)
     {
         listener.IsGone = true;
@@ -123,7 +123,7 @@ internal sealed partial class Messenger
         {
             var unread = listener.Take();
             _queued -= unread.Value.Length;
-            var end = MessageEnd.Nobody; // somebody else may answer it
+            var end = MessageEnd.Nobody; // another listener may answer it
             Mutants.Swap(Mutant.MessageUnseenLost, ref end, MessageEnd.Gone);
             if (unread.Ticket != 0) EndAsked(unread.Ticket, end, default);
         }

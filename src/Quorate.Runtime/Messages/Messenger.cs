@@ -9,10 +9,10 @@ namespace Quorate.Runtime.Messages;
 /// </summary>
 internal sealed partial class Messenger
 {
-    /// <summary>What a client may have waiting here, if it keeps to <see cref="MessageLimits"/>.</summary>
+    /// <summary>The limit of a client's pending bytes. A client that observes <see cref="MessageLimits"/> never reaches it.</summary>
     private const long MostClientBytes = 4L * (MessageLimits.OpenBytes + MessageLimits.MostBytes);
 
-    /// <summary>What waits for all listeners of a member; beyond it a message is lost to those who have others waiting.</summary>
+    /// <summary>The limit of queued bytes for all listeners. Beyond it, listeners with a backlog lose messages.</summary>
     private const long MostQueuedBytes = 256L * 1024 * 1024;
 
     /// <summary>The memory of a message that is being sent, without its value and with the longest topic.</summary>
@@ -97,7 +97,7 @@ internal sealed partial class Messenger
         SendReports();
         GoOnSpreading();
         if (_checks) _tree.CheckInvariants();
-        for (int i = 0; i < _news.Count; i++) Tell(_news[i]); // one that is told may make room for others
+        for (int i = 0; i < _news.Count; i++) Tell(_news[i]); // flushing one listener may add others
         _news.Clear();
     }
 

@@ -5,16 +5,16 @@ internal sealed class OtherMember(ReplicaId id)
 {
     public ReplicaId Id => id;
 
-    /// <summary>It has said who listens there.</summary>
+    /// <summary>Gets or sets a value indicating whether the peer has announced its topics.</summary>
     public bool HasTold { get; set; }
 
-    /// <summary>It is to hear of all topics, and not only of changes.</summary>
+    /// <summary>Gets or sets a value indicating whether the peer needs all topics instead of changes.</summary>
     public bool OwesAll { get; set; } = true;
 
-    /// <summary>Up to which of its changes this member knows who listens there, and has not said so yet; 0: none.</summary>
+    /// <summary>Gets or sets the peer's latest change that this member has yet to confirm, or 0.</summary>
     public long Known { get; set; }
 
-    /// <summary>Up to which change it knows who listens here.</summary>
+    /// <summary>Gets or sets this member's latest change that the peer has confirmed.</summary>
     public long Knows { get; set; }
 
     /// <summary>Since when it reads too slowly; <see cref="Instant.Never"/>: it does not.</summary>

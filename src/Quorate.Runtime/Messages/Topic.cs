@@ -21,7 +21,7 @@ internal sealed class Topic(TopicKey key)
     /// <summary>How many the other members know of.</summary>
     public int Told { get; set; }
 
-    /// <summary>The others are to be told.</summary>
+    /// <summary>Gets or sets a value indicating whether a change has yet to be announced.</summary>
     public bool IsNews { get; set; }
 
     public bool IsEmpty => Here.Count == 0 && _others.Count == 0 && Told == 0 && !IsNews;
@@ -105,7 +105,7 @@ internal sealed class TopicTable
         return topic;
     }
 
-    /// <summary>Forgets it when nobody listens any more.</summary>
+    /// <summary>Removes a topic that has no listeners.</summary>
     public void Tidy(Topic topic)
     {
         if (!topic.IsEmpty) return;
@@ -116,7 +116,7 @@ internal sealed class TopicTable
         _all.RemoveAt(_all.Count - 1);
     }
 
-    /// <summary>Nobody is known to listen at this member any more.</summary>
+    /// <summary>Removes all listeners of a peer.</summary>
     public void Forget(ReplicaId member)
     {
         for (int i = _all.Count - 1; i >= 0; i--)

@@ -64,7 +64,7 @@ internal struct PasswordMask
         {
             case 4:
                 _length = (int)_number;
-                // Not a frame's: a four-letter word, or nonsense that the face closes on.
+                // This is not a frame length: it is a four-letter word, or invalid input that closes the connection.
                 _lost = _length is < 8 or > 64 * 1024 * 1024;
                 break;
             case HeadBytes:
@@ -73,7 +73,7 @@ internal struct PasswordMask
                 _proofAt = _operation == Auth ? HeadBytes + 8 : HeadBytes + 4;
                 break;
             case HeadBytes + 8 when _operation == Auth:
-                _proofAt = _number <= 256 ? _at + (int)_number + 4 : _at; // what is no scheme of ours is blotted out with the rest
+                _proofAt = _number <= 256 ? _at + (int)_number + 4 : _at; // an invalid scheme is masked too
                 break;
         }
     }

@@ -65,7 +65,7 @@ internal enum RecordAsk : byte
     BeginClose,
     Voters,
 
-    /// <summary>What the shell measured, to be told to the other members.</summary>
+    /// <summary>The host's load measurements, to be sent to peers.</summary>
     Load,
     Keep,
 }
@@ -90,6 +90,6 @@ internal enum DiskCall : byte
 }
 
 /// <summary>The exception that is thrown when a record is unreadable or invalid. The message names the file and the offset.</summary>
-#pragma warning disable CA1032 // it is always said with its line
+#pragma warning disable CA1032 // it always needs a message
 internal sealed class RecordException(string message, Exception? inner = null) : Exception(message, inner);
 #pragma warning restore CA1032

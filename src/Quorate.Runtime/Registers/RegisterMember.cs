@@ -28,7 +28,7 @@ public sealed class RegisterMember : IMemberKind
 
     internal RegisterState Registers { get; } = new();
 
-    /// <summary>The members that count; what the command line lists before formation.</summary>
+    /// <summary>Gets the current configuration, or the listed members before bootstrap.</summary>
     internal ClusterConfiguration Configuration => _host is { Begun: true } host ? host.Core.Configuration : _member!.Listed;
 
     /// <summary>Gets the core's state for reading, or <see langword="null"/> until its records are loaded.</summary>
@@ -143,13 +143,13 @@ public sealed class RegisterMember : IMemberKind
             var words = new List<string>();
             if (group.Change is { } change) words.Add(change.Decides ? "the next configuration is being decided"
                 : string.Create(CultureInfo.InvariantCulture,
-                    $"scanning the registers before {(group.Votes ? "the group changes" : "this member votes")}: {change.Looked:#,0} so "
-                        + $"far"));
+                    $"scanning the registers before {(group.Votes ? "the group changes" : "this member votes")}: {change.Looked:#,0} "
+                        + $"so far"));
             foreach (var m in group.Epoch.Configuration.Members)
             {
                 if (m.Voter || m.Id == Self) continue;
-                words.Add($"member {m.Id.Value} " + (m.Directory == 0 ? "was added but has not connected yet" : "is catching up before it "
-                    + "votes"));
+                words.Add($"member {m.Id.Value} " + (m.Directory == 0 ? "was added but has not connected yet" : "is "
+                    + "catching up before it votes"));
             }
             return string.Join("; ", words);
         }

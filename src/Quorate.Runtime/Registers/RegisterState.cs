@@ -29,7 +29,7 @@ internal sealed class RegisterState : IReplicaState
     /// <summary>Changes answered since the start.</summary>
     public long Answered { get; private set; }
 
-    /// <summary>A change of a register; the answer comes once. Busy when the journal is short of room: nothing happened then.</summary>
+    /// <summary>Proposes a change, which is answered once. If the disk is full, the answer is Busy and nothing changes.</summary>
     public void Change(in Payload change, Action<AnswerKind, Payload> answer)
     {
         if (LowSpace || !MayPrepare)
@@ -69,7 +69,7 @@ internal sealed class RegisterState : IReplicaState
         waiting(answer, result);
     }
 
-    /// <summary>Nobody gets a snapshot from another replica: records are each replica's own.</summary>
+    /// <summary>Always returns true, because register replicas never send snapshots.</summary>
     public bool HasApplied(ReplicaId member, long index) => true;
 
     public IReadOnlyList<Payload> Records => Table.Records();

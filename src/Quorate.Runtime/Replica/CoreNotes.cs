@@ -20,8 +20,8 @@ internal static class CoreNotes
             "damaged entry {0} of term {1} is lost: an operator accepted the loss"),
         ("whole entries above go with it", NoteKind.Mended, "the undamaged entries {0} to {1} after it are discarded too"),
         ("nothing is damaged any more", NoteKind.Mended, "no damaged entries remain: the log ends at {0} of term {1}"),
-        ("an operator accepts the loss of everything", NoteKind.Mended, "everything from {0} to {1} is lost: an operator accepted the "
-            + "loss"),
+        ("an operator accepts the loss of everything", NoteKind.Mended,
+            "everything from {0} to {1} is lost: an operator accepted the loss"),
         ("a hole is closed", NoteKind.Protocol, "no value was decided at positions {0} to {1}: they remain empty"),
         ("takes part and votes", NoteKind.Configuration, "this member is a voter as of membership change {0}"),
         ("joins, and catches up before it votes", NoteKind.Configuration,

@@ -66,7 +66,7 @@ internal sealed class DelayedSends
         return false;
     }
 
-    /// <summary>Whether the message must stand behind what waits for its peer.</summary>
+    /// <summary>Determines whether a message must be queued, because it has entries and its peer is congested or has a queue.</summary>
     public bool HoldsUp(ReplicaId to, ProtocolMessage message)
     {
         var (first, last) = message.Range;

@@ -24,7 +24,7 @@ internal interface IReplicaState
     /// <summary>Gets or sets a value indicating whether there is disk space for newly prepared commands.</summary>
     bool MayPrepare { get; set; }
 
-    /// <summary>Monotone micros of the next thing to do.</summary>
+    /// <summary>The monotonic time, in microseconds, of the next thing to do.</summary>
     long NextWake { get; }
 
     /// <summary>Gets a value indicating whether any member has a session in this partition.</summary>
@@ -70,7 +70,7 @@ internal interface IReplicaState
     /// <summary>The core's answer to a proposal of this state (<see cref="ProposalIds.IsOfState"/>).</summary>
     void OnAnswer(long proposal, AnswerKind answer, long position, in Payload result);
 
-    /// <summary>A member has said that it applied this index.</summary>
+    /// <summary>Determines whether a member has reported that it applied this index.</summary>
     bool HasApplied(ReplicaId member, long index);
 
     /// <summary>
@@ -82,7 +82,7 @@ internal interface IReplicaState
     /// <summary>Gets the digest of the whole state.</summary>
     ulong Digest { get; }
 
-    /// <summary>What a snapshot would hold, about, and its rows.</summary>
+    /// <summary>Gets the approximate size of a snapshot.</summary>
     long EncodedBytes { get; }
     long RowCount { get; }
 

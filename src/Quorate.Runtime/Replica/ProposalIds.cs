@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Replica;
 /// </summary>
 internal static class ProposalIds
 {
-    /// <summary>Of every command.</summary>
+    /// <summary>The id of every command.</summary>
     public const long Command = 0;
 
     /// <summary>Returns the id of the state's nth proposal, counting from 1.</summary>

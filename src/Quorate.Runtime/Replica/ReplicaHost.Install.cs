@@ -19,7 +19,7 @@ internal partial class ReplicaHost
         public readonly BodyHandle Body = body;
         public ConfigurationAt? Configuration;
 
-        /// <summary>So much of the present slice was taken; 0: the next one is due.</summary>
+        /// <summary>The bytes of the current slice that were restored, or 0 if the next slice is due.</summary>
         public int Taken;
     }
 
@@ -104,7 +104,7 @@ internal partial class ReplicaHost
         }
         if (whole) return false;
         long index = r.Body.Snapshot.Index;
-        throw new InvariantException("SnapshotRestores", $"the snapshot at index {index} does not restore to the state that it was taken "
-            + "from");
+        throw new InvariantException("SnapshotRestores",
+            $"the snapshot at index {index} does not restore to the state that it was taken from");
     }
 }

@@ -69,7 +69,7 @@ internal partial class ReplicaHost
     private void NoteUndelivered(ReplicaId to)
     {
         IsCalled = true;
-        _delayed.Drop(to); // the core begins anew behind what the peer has acknowledged
+        _delayed.Drop(to); // the core resends from the peer's last acknowledgment
         if (!_undelivered.Contains(to)) _undelivered.Add(to);
     }
 

@@ -11,7 +11,7 @@ internal partial class ReplicaHost
     private readonly ByteWriter _slice = new();
     private readonly ByteWriter _machineSlice = new();
     private readonly Incoming?[] _incoming = new Incoming?[256];
-    private int _coming; // of them
+    private int _coming; // the number of incoming snapshots
     private readonly List<Incoming> _ended = [];
     private readonly List<(ReplicaId From, SnapshotIdentity Snapshot, long At)> _unstored = [];
     private SnapshotWriter? _writer;
@@ -238,7 +238,7 @@ internal partial class ReplicaHost
             Stepped();
             return;
         }
-        if (EndedOf(header, identity)) return; // the link broke behind its last byte: it is on its way to the disk
+        if (EndedOf(header, identity)) return; // it was fully received before the link broke, and is being stored
         Expect(from.Id, new Incoming(header.ToArray(), from, _store.Snapshots.BeginReceive(Partition, identity, length), identity));
     }
 

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Replica;
 /// <summary>Observes the entries that a replica applies, in order. It must not change anything.</summary>
 internal interface IApplyObserver
 {
-    /// <summary>After the entry was applied; the payload's span may be gone by then, checksum and position stand.</summary>
+    /// <summary>Called after an entry was applied. Its position and checksum are valid, but its payload may be gone.</summary>
     void OnApplied(in EntryView entry);
 
     void OnInstalled(in SnapshotIdentity snapshot);
@@ -95,13 +95,12 @@ internal partial class ReplicaHost
         if (!recovered.Snapshot.IsNone && RestoreAtStart(recovered.Snapshot) is { Index: > 0 } restored) configurations.Add(restored);
         foreach (var c in recovered.Configurations)
             if (c.Index > configurations[^1].Index) configurations.Add(c);
-        // Nobody else holds what is damaged here: a lone voter stops before anything is delivered (storage.md §2.4).
+        // A lone voter has the only copy of damaged entries, so it stops before anything is delivered (storage.md §2.4).
         if (configurations[^1].Configuration is { VoterCount: 1 } last && last.Find(self) is { Voter: true }
             && _store.RefusalAlone(Partition) is { } refusal) throw refusal;
         Recorded = configurations[^1];
         _recovered = recovered with { Configurations = configurations };
-        // A core that keeps values gets them from the state, once that has applied the whole log: in turns, for its bytes stand on the
-        // disk.
+        // A core that keeps values gets them from the state after the whole log is applied. Reading it from disk takes several turns.
         _deliverTo = _state.Records is null ? _state.AppliedIndex : Math.Max(_state.AppliedIndex, _log.Map.Last);
         BeginWhenRecalled(now);
     }
@@ -112,7 +111,7 @@ internal partial class ReplicaHost
     /// </summary>
     public bool Held { get; set; }
 
-    /// <summary>The core was started: until then nobody is answered.</summary>
+    /// <summary>Gets a value indicating whether the core has started. Until then, frames are ignored.</summary>
     public bool Begun => _recovered is null;
 
     private void BeginWhenRecalled(Instant now)
@@ -130,7 +129,7 @@ internal partial class ReplicaHost
         BeginWhenRecalled(now);
     }
 
-    /// <summary>What the core is told of what was recovered.</summary>
+    /// <summary>Selects the recovered state that is passed to the core.</summary>
     private protected virtual Recovered Known(Recovered recovered) => recovered;
 
     /// <summary>
@@ -286,7 +285,7 @@ internal partial class ReplicaHost
         if (!IsBusy) _state.TrimBuffers(most);
     }
 
-    /// <summary>Monotone micros of the next deadline; the past when something is left to do.</summary>
+    /// <summary>The monotonic time, in microseconds, of the next deadline; the past when something is left to do.</summary>
     public virtual long NextWake
     {
         get
@@ -426,7 +425,7 @@ internal partial class ReplicaHost
     /// <summary>An entry whose applying takes several turns.</summary>
     private (long Index, ulong Term, EntryKind Kind, uint Checksum) _unfinished;
 
-    /// <summary>The next slice of what takes several turns; behind the last one the entry counts as applied.</summary>
+    /// <summary>Continues an entry that takes several turns. It counts as applied after its last slice.</summary>
     private void GoOn()
     {
         if (!_state.IsBusy || !_state.GoOn() || _unfinished.Index == 0) return;

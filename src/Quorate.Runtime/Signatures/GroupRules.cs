@@ -31,8 +31,7 @@ internal sealed record GroupRules
         if (name == "fastReads" && bool.TryParse(value, out bool fast)) return this with { FastReads = fast };
         reason = Names.Contains(name)
             ? $"{name}: '{value}' is not allowed; it must be {(name == "fastReads" ? "true or false" : "a number of slots, 0 for never")}"
-            : $"'{name}' "
-            + $"is not a group rule; the valid rules are {string.Join(", ", Names)}";
+            : $"'{name}' is not a group rule; the valid rules are {string.Join(", ", Names)}";
         return null;
     }
 

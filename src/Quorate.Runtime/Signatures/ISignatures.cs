@@ -11,10 +11,12 @@ internal interface IKeys
     /// <summary>The own signature over a digest that names domain and kind already.</summary>
     ReadOnlyMemory<byte> Sign(in Digest signed);
 
-    /// <summary>Whether the named signer's key made this signature; false for a signer that nobody knows.</summary>
+    /// <summary>Verifies a signature with the signer's registered key. Returns false for an unknown signer.</summary>
     bool Holds(in Claim claim);
 
-    /// <summary>The same by a key that is named here: a direct client that opens its session brings its own.</summary>
+    /// <summary>
+    /// Verifies a signature with the specified key, such as the one that a direct client presents when it opens its session.
+    /// </summary>
     bool Holds(in Claim claim, in PublicKey key);
 }
 

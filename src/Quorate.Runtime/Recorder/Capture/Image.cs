@@ -75,7 +75,7 @@ internal sealed class ImageExternals
         string here = Path.GetDirectoryName(typeof(ImageExternals).Assembly.Location)!;
         foreach (string room in s_rooms)
         {
-            if (!File.Exists(Path.Join(here, room + ".dll"))) continue; // a program without that room has nothing of it
+            if (!File.Exists(Path.Join(here, room + ".dll"))) continue; // this program does not include the assembly
             foreach (var type in Assembly.Load(room).GetTypes())
             {
                 if (type.ContainsGenericParameters || IsOutside(type)) continue;

@@ -128,8 +128,8 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
             _out.Var(at);
             return;
         }
-        if (externals.IsForeign(type.IsArray ? type.GetElementType()! : type)) throw new ImageException($"{type} cannot be recorded "
-            + $"because it is not deterministic state, but {_owner?.Name} references it");
+        if (externals.IsForeign(type.IsArray ? type.GetElementType()! : type))
+            throw new ImageException($"{type} cannot be recorded because it is not deterministic state, but {_owner?.Name} references it");
         at = _named.Count;
         _named.Add(type, at);
         var shape = ShapeOf(type);

@@ -26,7 +26,9 @@ internal static class RecordFormat
 
     public static string NameOf(long number) => number.ToString("d12", System.Globalization.CultureInfo.InvariantCulture) + Extension;
 
-    /// <summary>Magic, number, whether it goes on from the one before, salt, the version that wrote it, checksum.</summary>
+    /// <summary>
+    /// Creates a segment header: magic, number, whether it continues the previous segment, salt, software version, checksum.
+    /// </summary>
     public static byte[] Head(long number, bool continues, string version)
     {
         var head = new byte[HeadBytes];
@@ -39,7 +41,7 @@ internal static class RecordFormat
         return head;
     }
 
-    /// <summary>False when it is not whole.</summary>
+    /// <summary>Parses a segment header. Returns false if it is incomplete or damaged.</summary>
     public static bool TryHead(ReadOnlySpan<byte> head, out long number, out bool continues, out string version)
     {
         number = 0;

@@ -30,8 +30,8 @@ internal static class RecordKeys
         try
         {
             byte[] key = File.ReadAllBytes(file);
-            return key.Length == RecordFormat.KeyBytes ? key : throw new RecordException($"{file} is not a record key: it has {key.Length} "
-                + $"bytes, not {RecordFormat.KeyBytes}");
+            return key.Length == RecordFormat.KeyBytes ? key : throw new RecordException(
+                $"{file} is not a record key: it has {key.Length} bytes, not {RecordFormat.KeyBytes}");
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
@@ -39,7 +39,7 @@ internal static class RecordKeys
         }
     }
 
-    /// <summary>Where the key of the records in this directory stood; null when that is not said.</summary>
+    /// <summary>Returns the recorded location of the key for this directory, or <see langword="null"/>.</summary>
     public static string? PlaceOf(string directory)
     {
         string file = Path.Join(directory, PlaceName);

@@ -50,7 +50,7 @@ internal sealed class RecordReader : IDisposable
         while (_at == _events.Length)
         {
             if (!TryPiece(out var piece, out byte[] bytes)) return RecordEvent.None;
-            if (piece == RecordPiece.Opening) continue; // the chain goes on: the member is what the next opening says
+            if (piece == RecordPiece.Opening) continue; // the replayed member already has the state of this image
             (_events, _at) = (bytes, 0);
         }
         return (RecordEvent)_events[_at];
@@ -91,8 +91,7 @@ internal sealed class RecordReader : IDisposable
     /// <summary>The next part of the opening.</summary>
     public ReadOnlyMemory<byte> Opening() =>
         TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening ? bytes
-            : throw new RecordException($"{File} "
-        + $"has an incomplete state image; it ends at offset {_pieceAt}");
+            : throw new RecordException($"{File} has an incomplete state image; it ends at offset {_pieceAt}");
 
     public byte Byte() => Span(1)[0];
 
@@ -123,7 +122,7 @@ internal sealed class RecordReader : IDisposable
         return _events.AsSpan(_at - count, count);
     }
 
-    /// <summary>The segment ends and the chain goes on; false when there is no next one.</summary>
+    /// <summary>Opens the next segment. Returns false if there is none.</summary>
     public bool NextSegment()
     {
         if (_next == _segments.Count) return false;
@@ -158,8 +157,7 @@ internal sealed class RecordReader : IDisposable
                 int read = file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
                 if (read < head.Length && chain.Count > 0) continue; // begun when the process ended
                 if (!RecordFormat.TryHead(head.AsSpan(0, read), out long number, out bool continues, out string version))
-                    throw new RecordException($"{path}, "
-                    + "offset 0: the segment header is incomplete or damaged");
+                    throw new RecordException($"{path}, offset 0: the segment header is incomplete or damaged");
                 if (chain.Count > 0 && (!continues || number != chain[^1].Number + 1)) chain.Clear();
                 chain.Add(new RecordSegment(path, number, version));
             }
@@ -167,8 +165,8 @@ internal sealed class RecordReader : IDisposable
         return chain.Count > 0 ? chain : throw new RecordException($"{directory} holds no record");
     }
 
-    private RecordException Bad() => new(string.Create(CultureInfo.InvariantCulture, $"{File}, chunk at offset {_pieceAt}: an event cannot "
-        + $"be parsed; the record was written by another build"));
+    private RecordException Bad() => new(string.Create(CultureInfo.InvariantCulture,
+        $"{File}, chunk at offset {_pieceAt}: an event cannot be parsed; the record was written by another build"));
 
     private bool TryPiece(out RecordPiece piece, out byte[] bytes)
     {
@@ -181,8 +179,7 @@ internal sealed class RecordReader : IDisposable
         if (last && IsRestOfBlock(head[..read])) return false;
         if (read < head.Length && last) return IsTorn(read);
         if (read < head.Length || !RecordFormat.TryPieceHead(head, _index, out int length, out piece))
-            throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, "
-            + $"offset {_pieceAt}: a chunk header is damaged"));
+            throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: a chunk header is damaged"));
         var sealedBytes = new byte[length + RecordFormat.TagBytes];
         read = _file.ReadAtLeast(sealedBytes, sealedBytes.Length, throwOnEndOfStream: false);
         if (read < sealedBytes.Length && last) return IsTorn(head.Length + read);
@@ -205,7 +202,7 @@ internal sealed class RecordReader : IDisposable
         return true;
     }
 
-    /// <summary>A process that was killed left the zeros behind its last piece that its file was filled up with.</summary>
+    /// <summary>Skips the zero padding that a killed process left after its last chunk.</summary>
     private bool IsRestOfBlock(ReadOnlySpan<byte> head)
     {
         if (_file!.Length - _pieceAt >= Limits.BlockBytes || head.ContainsAnyExcept((byte)0)) return false;

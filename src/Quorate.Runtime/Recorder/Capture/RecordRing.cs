@@ -69,10 +69,10 @@ internal sealed class RecordRing : IDisposable
     /// <summary>Bytes written since the start.</summary>
     public long Written => Interlocked.Read(ref _written);
 
-    /// <summary>The record cannot be written any more; said in a note.</summary>
+    /// <summary>Gets a value indicating whether writing has failed. The error was logged.</summary>
     public bool Failed => _failed;
 
-    /// <summary>0600: nobody but the member's own user reads a record or its key.</summary>
+    /// <summary>Creates a file that only the member's user can read.</summary>
     public static FileStream Create(string path) => new(path, OperatingSystem.IsWindows()
         ? new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0 }
         : new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
@@ -93,7 +93,7 @@ internal sealed class RecordRing : IDisposable
         }
     }
 
-    /// <summary>The next pieces stand in a new segment.</summary>
+    /// <summary>Starts a new segment for the following chunks.</summary>
     public void Begin(bool continues) => Enqueue(new Given(What.Segment, Continues: continues));
 
     public void Give(ByteWriter bytes, RecordPiece piece) => Enqueue(new Given(What.Piece, bytes, piece));
@@ -211,7 +211,7 @@ internal sealed class RecordRing : IDisposable
         if (_file!.Waiting >= AtOnceBytes) _file.Write();
     }
 
-    /// <summary>Room at the segment's end; the oldest segments go when the ring is full.</summary>
+    /// <summary>Reserves space at the end of the segment, deleting the oldest segments if the ring is full.</summary>
     private Span<byte> Room(int length)
     {
         while (_segments.Count > 1 && _total + length > _limit)

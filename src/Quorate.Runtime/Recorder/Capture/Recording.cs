@@ -27,13 +27,15 @@ internal sealed class Recording : NetworkTap, IDisposable
     /// <summary>Bytes that a buffer holds before it is handed to the thread.</summary>
     private const int PieceBytes = 256 * 1024;
 
-    /// <summary>Micros after which a buffer is handed on though it is not full: what a killed process loses, with the 10 ms that the thread may gather.</summary>
+    /// <summary>
+    /// The delay before a partly filled buffer is flushed. A killed process loses this much, plus up to 10 ms in the writer.
+    /// </summary>
     private const long HandMicros = 40_000;
 
     /// <summary>Bytes that may wait for the thread, the opening's own not counted.</summary>
     private const long WaitingBytes = 64L * 1024 * 1024;
 
-    /// <summary>Micros until an opening is tried again that could not be made.</summary>
+    /// <summary>The delay before a failed state image is retried.</summary>
     private const long RestMicros = 60_000_000;
 
     private const int Segments = 4;
@@ -359,8 +361,8 @@ internal sealed class Recording : NetworkTap, IDisposable
         _handedAt = _now;
         (_on, _continues) = (true, true);
         OpeningMicros = BootClock.Micros() - began;
-        if (_openedAt == 0) _options.Note(1, $"recording to {_options.Directory}: the state image has {_openingBytes >> 10} KiB and took "
-            + $"{OpeningMicros} us");
+        if (_openedAt == 0) _options.Note(1,
+            $"recording to {_options.Directory}: the state image has {_openingBytes >> 10} KiB and took {OpeningMicros} us");
         _openedAt = _now;
     }
 

@@ -29,7 +29,9 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
     /// <summary>Works under way, in the order in which they were given.</summary>
     public IReadOnlyList<RecordedWork> Outstanding => _outstanding;
 
-    /// <summary>Nothing is under way whose run changes what the strand can see: a write of the journal changes nothing of its own.</summary>
+    /// <summary>
+    /// Gets a value indicating whether only journal writes are in progress. Unlike other work, they change no captured state.
+    /// </summary>
     public bool IsQuiet
     {
         get
@@ -96,7 +98,10 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
         return true;
     }
 
-    /// <summary>Where a call of this thread is written; null when nothing is recorded. A work's log is always kept: it may be handed back behind an opening.</summary>
+    /// <summary>
+    /// Starts the record of a call, or returns <see langword="null"/> if recording is paused. Work items always log their calls, because
+    /// they may complete after the next image.
+    /// </summary>
     internal ByteWriter? Log(DiskCall call, string? path)
     {
         var log = t_work ?? recording.Begin(RecordEvent.Disk);

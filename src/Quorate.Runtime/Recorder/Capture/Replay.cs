@@ -14,7 +14,7 @@ internal sealed class ReplayOptions
     /// <summary>Gets the additional types that count as the member's state.</summary>
     public required IReadOnlyList<Type> Pumped { get; init; }
 
-    /// <summary>Told the time of each turn.</summary>
+    /// <summary>Gets the callback that receives the time of each turn.</summary>
     public required Action<Instant> Clock { get; init; }
 
     /// <summary>Gets the receiver of one trace line per event, or <see langword="null"/>.</summary>
@@ -171,7 +171,7 @@ internal sealed class Replay
     {
         if (kind == RecordEvent.Left && !_flushed)
         {
-            // Said between the pump and the turn's end: the turn's last sends left something.
+            // This event lies between the poll and the end of the turn: the final flush left bytes unsent.
             _flushed = true;
             _network.Flush();
             return;
@@ -227,8 +227,8 @@ internal sealed class Replay
         _network.Flush();
         Span<byte> print = stackalloc byte[OutputPrint.Bytes];
         _network.Print.Write(print);
-        if (!print.SequenceEqual(recorded)) throw new ReplayDifference("the output up to the end of this turn differs from the recorded "
-            + "output");
+        if (!print.SequenceEqual(recorded))
+            throw new ReplayDifference("the output up to the end of this turn differs from the recorded output");
     }
 
     private void Accept()

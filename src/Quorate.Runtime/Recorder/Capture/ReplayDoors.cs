@@ -14,8 +14,8 @@ internal sealed class ReplaySeed(RecordReader record) : ISeed
     {
         ReplayDoors.Expect(record, RecordEvent.Seed, "a seed");
         var given = record.Sized();
-        if (given.Length != bytes.Length) throw new ReplayDifference($"{bytes.Length} random bytes were requested, but {given.Length} were "
-            + "recorded");
+        if (given.Length != bytes.Length)
+            throw new ReplayDifference($"{bytes.Length} random bytes were requested, but {given.Length} were recorded");
         given.CopyTo(bytes);
     }
 }
@@ -117,7 +117,7 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
         }
         catch (DiskException failed)
         {
-            work.Failure = failed; // as it failed then; the record's own word replaces it
+            work.Failure = failed; // the recorded failure replaces it
         }
         bool whole = _at == log.Length;
         _log = null;
@@ -194,8 +194,9 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
             return count;
         }
         int at = _given.FindIndex(g => g.Offset == offset && g.Bytes.Length == count);
-        if (at < 0) throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture, $"{path}: the recorded read at {offset} refers "
-            + $"to a write that the replay did not make"));
+        if (at < 0)
+            throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture,
+                $"{path}: the recorded read at {offset} refers to a write that the replay did not make"));
         _given[at].Bytes.CopyTo(into);
         return count;
     }
@@ -206,8 +207,9 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
     {
         disk.Call(DiskCall.Write, null);
         uint checksum = BitConverter.ToUInt32(disk.Span(4));
-        if (checksum != Crc32C.Of(bytes)) throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture, $"{path}: {bytes.Length} "
-            + $"bytes written at {offset} differ from the recorded bytes"));
+        if (checksum != Crc32C.Of(bytes))
+            throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture,
+                $"{path}: {bytes.Length} bytes written at {offset} differ from the recorded bytes"));
         if (!RecordingFile.Remembers(path, bytes.Length)) return;
         int length = bytes.Length;
         _given.RemoveAll(g => g.Offset < offset + length && offset < g.Offset + g.Bytes.Length);

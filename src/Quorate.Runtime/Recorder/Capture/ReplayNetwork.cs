@@ -22,8 +22,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
 
     public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection)
         ? connection
-        : throw new ReplayDifference("the "
-        + $"record refers to connection {number}, which the member does not have");
+        : throw new ReplayDifference($"the record refers to connection {number}, which the member does not have");
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new ReplayDifference($"the member listens on {address} in the middle of a record");
 
@@ -108,7 +107,7 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
     /// <summary>Output that the print has not seen.</summary>
     public ReadOnlySpan<byte> Fresh => Output.Written[_heard..];
 
-    /// <summary>As an opening says it.</summary>
+    /// <summary>Restores the connection's buffers from a state image.</summary>
     public void Resume(byte[] output, int sent, int heard, byte[] held)
     {
         Output.Bytes(output);
@@ -150,7 +149,7 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
         if (Output.Length > 0 || Closing) Flush();
     }
 
-    /// <summary>New bytes behind those that were left; none: the owner is called once more with what it left.</summary>
+    /// <summary>Passes the unconsumed input and the new bytes to the owner.</summary>
     public void Deliver(ReadOnlySpan<byte> fresh)
     {
         byte[] all = [.. _held, .. fresh];
@@ -168,7 +167,7 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
         owner?.OnClosed(this, reason);
     }
 
-    /// <summary>So long the output stands, and so many bytes of it are unsent.</summary>
+    /// <summary>Applies the recorded length of the output buffer, and the number of its unsent bytes.</summary>
     public void Left(int length, int unsent)
     {
         if (Closed) return;

@@ -16,6 +16,8 @@ internal sealed class KnownKeys
         if (_byNumber.TryGetValue(signer.Directory, out var known) && known.Id == signer.Id) _byNumber.TryRemove(signer.Directory, out _);
     }
 
-    /// <summary>None for somebody unknown. An envelope names its origin by number alone, a vote says the member's id as well.</summary>
+    /// <summary>
+    /// Gets a signer's key, or none. An envelope identifies its origin by number alone, while a vote also has the member id.
+    /// </summary>
     public PublicKey Of(Signer signer) => _byNumber.TryGetValue(signer.Directory, out var known) && (signer.Id.IsNone || signer.Id == known.Id) ? known.Key : default;
 }

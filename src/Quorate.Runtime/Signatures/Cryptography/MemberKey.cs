@@ -32,11 +32,12 @@ internal sealed class MemberKey
 
     public static string PathIn(string dataDirectory) => Path.Join(Path.GetFullPath(dataDirectory), FileName);
 
-    /// <summary>Throws <see cref="StorageRefusal"/> when a key stands there.</summary>
+    /// <summary>Throws <see cref="StorageRefusal"/> if the directory already has a key.</summary>
     public static void RefuseAnother(string dataDirectory)
     {
-        if (File.Exists(PathIn(dataDirectory))) throw new StorageRefusal($"{PathIn(dataDirectory)} exists: a key is never overwritten, "
-            + "because a member that loses its key loses its vote");
+        if (File.Exists(PathIn(dataDirectory)))
+            throw new StorageRefusal(
+                $"{PathIn(dataDirectory)} exists: a key is never overwritten, because a member that loses its key loses its vote");
     }
 
     /// <summary>Creates the key file atomically. Throws <see cref="StorageRefusal"/> if it exists.</summary>
@@ -74,8 +75,8 @@ internal sealed class MemberKey
         }
         catch (Exception no) when (no is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new StorageRefusal($"there is no key in {dataDirectory}: create one with `quorate keys new --id N --data "
-                + $"{dataDirectory}`");
+            throw new StorageRefusal(
+                $"there is no key in {dataDirectory}: create one with `quorate keys new --id N --data {dataDirectory}`");
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
@@ -104,7 +105,7 @@ internal sealed class MemberKey
         }
     }
 
-    /// <summary>Null when the point lies not on the curve.</summary>
+    /// <summary>Opens a public key, or returns <see langword="null"/> if its point is not on the curve.</summary>
     internal static ECDsa? Open(in PublicKey key)
     {
         try
@@ -117,11 +118,11 @@ internal sealed class MemberKey
         }
     }
 
-    /// <summary>Of a point, x and then y.</summary>
+    /// <summary>Creates the parameters for a point that is encoded as x followed by y.</summary>
     internal static ECParameters ParametersOf(ReadOnlySpan<byte> point) =>
         new() { Curve = ECCurve.NamedCurves.nistP256, Q = new ECPoint { X = point[..(PublicKey.Bytes / 2)].ToArray(), Y = point[(PublicKey.Bytes / 2)..].ToArray() } };
 
-    /// <summary>Whether anybody could sign for this key.</summary>
+    /// <summary>Determines whether a public key is a valid point of the curve.</summary>
     public static bool IsOnCurve(in PublicKey key)
     {
         using var opened = Open(key);

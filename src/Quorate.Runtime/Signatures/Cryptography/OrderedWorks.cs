@@ -19,7 +19,7 @@ internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDi
         public void Finish() => Volatile.Write(ref _done, true);
     }
 
-    private readonly Queue<Asked> _order = new(); // the strand's alone
+    private readonly Queue<Asked> _order = new(); // used only by the event loop
     private readonly Queue<Asked> _waiting = new();
     private readonly object _gate = new();
     private readonly Func<TTool> _open;
@@ -85,7 +85,7 @@ internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDi
         return true;
     }
 
-    /// <summary>What waits is not done any more: nobody is left to take it.</summary>
+    /// <summary>Stops the threads, and discards queued work.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -113,7 +113,7 @@ internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDi
         {
             _run(asked.Work, tool);
         }
-#pragma warning disable CA1031 // thrown again on the strand, which it ends
+#pragma warning disable CA1031 // rethrown on the event loop
         catch (Exception broken)
 #pragma warning restore CA1031
         {
