@@ -85,8 +85,8 @@ internal sealed class SurvivingReplica
     }
 
     private string DamageOf() =>
-        _store.Damage.FirstOrDefault(d => d.Partition == Number)?.ToString() ?? $"{PartitionLog.NameOf(Number)} "
-            + "has lost the start of its log";
+        _store.Damage.FirstOrDefault(d => d.Partition == Number)?.ToString()
+            ?? $"{PartitionLog.NameOf(Number)} has lost the start of its log";
 
     private void RestoreSnapshot(in BodyHandle body)
     {

@@ -130,7 +130,9 @@ internal sealed partial class CertifiedHost
     private protected override bool SendBody(ReplicaId to, BodyMessage message)
     {
         // the requester tries another member
-        if (message is not StatePart part || part.Body.Snapshot != _stored.Identity || (uint)part.Part >= _stored.Places.Count || !_mesh.IsUp(to)) return false;
+        if (message is not StatePart part || part.Body.Snapshot != _stored.Identity || (uint)part.Part >= _stored.Places.Count
+            || !_mesh.IsUp(to))
+            return false;
         var (at, length) = _stored.Places[part.Part];
         if (_store.Snapshots.BeginRead(_stored.Body, at, length) is not { } read) return false;
         var header = new ByteWriter(64);

@@ -15,8 +15,8 @@ internal static class Attendance
         if (!IsEnough(configuration, new Present(mesh, self, ReplicaId.None))) return count + ", which is not a quorum";
         if (there == voters) return count;
         foreach (var m in configuration.Members)
-            if (m.Voter && !IsEnough(configuration, new Present(mesh, self, m.Id))) return count + ", another "
-                + "failure would lose the quorum";
+            if (m.Voter && !IsEnough(configuration, new Present(mesh, self, m.Id)))
+                return count + ", another failure would lose the quorum";
         return count + ", another failure can be tolerated";
     }
 

@@ -148,8 +148,8 @@ public sealed class RegisterMember : IMemberKind
             foreach (var m in group.Epoch.Configuration.Members)
             {
                 if (m.Voter || m.Id == Self) continue;
-                words.Add($"member {m.Id.Value} " + (m.Directory == 0 ? "was added but has not connected yet" : "is "
-                    + "catching up before it votes"));
+                words.Add($"member {m.Id.Value} "
+                    + (m.Directory == 0 ? "was added but has not connected yet" : "is catching up before it votes"));
             }
             return string.Join("; ", words);
         }
