@@ -1,6 +1,6 @@
 namespace Quorate.Simulation;
 
-/// <summary>A promise that a world saw broken, by its name. Ends the world.</summary>
+/// <summary>Reports a violated invariant by name and ends the simulation.</summary>
 internal sealed class BreachException(string promise, string detail) : Exception($"{promise}: {detail}")
 {
     public string Promise { get; } = promise;

@@ -3,6 +3,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation;
 
+/// <summary>The kinds of simulation.</summary>
 public enum WorldKind
 {
     /// <summary>The real core and the real storage under a small host, over a network that loses, doubles and reorders single messages.</summary>
@@ -50,7 +51,7 @@ public enum WorldKind
     Tree,
 }
 
-/// <summary>How to run one world; with the seed, all that decides what happens in it.</summary>
+/// <summary>The options of a run. Together with the seed, they determine it completely.</summary>
 internal sealed record SimOptions
 {
     public WorldKind World { get; init; } = WorldKind.Core;
@@ -85,7 +86,7 @@ internal sealed record SimOptions
 #endif
 }
 
-/// <summary>What came of one world.</summary>
+/// <summary>The result of a run.</summary>
 /// <param name="Seed">Its seed.</param>
 /// <param name="Hash">The trace's hash: the same seed and options give the same one.</param>
 /// <param name="Broken">The broken promise's name, or null.</param>

@@ -9,7 +9,7 @@ using Quorate.Simulation.Swim;
 
 namespace Quorate.Simulation;
 
-/// <summary>One seed, one world, one outcome: pure. Whoever wants many runs one a core.</summary>
+/// <summary>Runs one simulation as a pure function of its seed and options. Separate runs can execute in parallel.</summary>
 internal static class SimRun
 {
     public static SimOutcome Run(ulong seed, SimOptions options)

@@ -2,7 +2,10 @@ using System.Buffers.Binary;
 
 namespace Quorate.Simulation;
 
-/// <summary>The door of chance in a world: the world's own seed, split for each member, so that one member's draws do not move another's.</summary>
+/// <summary>
+/// A source of randomness derived from the simulation's seed. Each member has its own stream, so members do not affect each other's
+/// choices.
+/// </summary>
 internal sealed class SimSeed(ulong seed) : ISeed
 {
     private Prng _prng = new(seed);

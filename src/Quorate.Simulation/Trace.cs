@@ -1,8 +1,8 @@
 namespace Quorate.Simulation;
 
 /// <summary>
-/// What happened in a world, as one number and, when asked, as one line an event. Two runs of a seed are the same run exactly when their hashes are equal.
-/// A line is only built when <see cref="Verbose"/>; the hash takes its numbers either way, so that listening changes nothing.
+/// Records a run as a hash and, optionally, as one line per event. Two runs of a seed are identical if their hashes are equal. Lines are
+/// built only if <see cref="Verbose"/> is set, which does not affect the hash.
 /// </summary>
 internal sealed class Trace(Action<string>? line)
 {

@@ -3,7 +3,9 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Atomic;
 
-/// <summary>Single messages, lost, late, twice and out of order as the plan says. A second copy may always be late.</summary>
+/// <summary>
+/// A message network that loses, delays, duplicates and reorders messages according to the plan. A duplicate may always be delayed.
+/// </summary>
 internal sealed class CommitNetwork(Schedule schedule, CommitPlan plan, FaultTally tally, ulong seed)
 {
     private readonly bool[] _cut = new bool[(plan.Members + 1) * (plan.Members + 1)];

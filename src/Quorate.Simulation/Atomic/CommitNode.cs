@@ -3,9 +3,7 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Atomic;
 
-/// <summary>
-/// A member of a world of atomic commit: the real core under the least host that keeps the contract, with a disk of records.
-/// </summary>
+/// <summary>A member in an atomic commit simulation. It runs the real core on a minimal host whose disk stores records.</summary>
 internal sealed class CommitNode
 {
     private readonly CommitWorld _world;
@@ -21,8 +19,10 @@ internal sealed class CommitNode
     private long _firstRecord = 1, _pausedUntil;
     private bool _syncing;
 
+    /// <summary>A record that is not yet durable.</summary>
     private readonly record struct Writing(Ticket Ticket, PersistKind Kind, long Number, Payload Record);
 
+    /// <summary>A message that waits until a write is durable.</summary>
     private readonly record struct Held(Ticket After, ReplicaId To, ProtocolMessage Message);
 
     public CommitNode(CommitWorld world, int number, SimClock clock, ulong seed)

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Atomic;
 
-/// <summary>What one seed draws for a world of atomic commit.</summary>
+/// <summary>The parameters that a seed selects for an atomic commit simulation.</summary>
 internal sealed class CommitPlan
 {
     /// <param name="prng">The seed's chance.</param>

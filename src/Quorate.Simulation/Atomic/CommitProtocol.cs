@@ -2,7 +2,7 @@ using Quorate.Protocols.AtomicCommit;
 
 namespace Quorate.Simulation.Atomic;
 
-/// <summary>Whose core stands in the world, and what may go wrong around it.</summary>
+/// <summary>The commit protocol under test and the faults that it must tolerate.</summary>
 /// <param name="Name">As <c>--protocol</c> has it.</param>
 /// <param name="FailStop">Silence means death (<see cref="CommitPlan"/>).</param>
 /// <param name="Make">A core.</param>

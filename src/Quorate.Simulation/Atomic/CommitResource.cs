@@ -3,8 +3,8 @@ using Quorate.Protocols.AtomicCommit;
 namespace Quorate.Simulation.Atomic;
 
 /// <summary>
-/// What a member's part of a transaction is in: a database beside it, with an own life. It takes words in their order, each in its time.
-/// Work that nobody voted on is lost with its connection; what is prepared stays until it is told the outcome.
+/// A simulated database that holds one member's part of each transaction and runs independently of that member. It processes requests in
+/// order, each after a delay. Unprepared work is lost with the connection; prepared work stays until the outcome arrives.
 /// </summary>
 internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong seed)
 {
@@ -15,8 +15,10 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     private Prng _prng = new(seed);
     private long _busyUntil;
 
+    /// <summary>The database's part of one transaction.</summary>
     private readonly record struct Part(bool Prepared, ResourceSays Vote, long Since);
 
+    /// <summary>A queued request and the member incarnation that sent it.</summary>
     private sealed record Asked(int Life, ResourceWord? Word);
 
     public int Held => _held.Count;

@@ -5,9 +5,9 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Atomic;
 
 /// <summary>
-/// A world of atomic commit, everything from one seed: real cores, a resource beside each, and clients that do work at some of them and
-/// ask for its commit. First faults and load, with safety checked after every step; then all is healed, and every transaction must end
-/// everywhere, a willing one must commit, and the world must become quiet.
+/// Simulates atomic commit with real cores, a database for each, and clients that do work and request its commit. Safety is checked after
+/// every step. After healing, every transaction must finish everywhere, one that all participants accept must commit, and traffic must
+/// stop.
 /// </summary>
 internal sealed class CommitWorld : IThreePhaseWitness
 {

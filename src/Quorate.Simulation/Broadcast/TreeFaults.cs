@@ -2,7 +2,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Broadcast;
 
-/// <summary>What goes wrong between the members and in them, each kind at its own pace.</summary>
+/// <summary>Injects link and member faults into a broadcast simulation, each kind at its own rate.</summary>
 internal sealed class TreeFaults(TreeWorld world, ulong seed)
 {
     private const long Second = 1_000_000;

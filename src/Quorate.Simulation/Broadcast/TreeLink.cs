@@ -4,8 +4,8 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Broadcast;
 
 /// <summary>
-/// The connection of one member to another one, in one direction. It keeps its order and loses nothing until it breaks; then all is lost
-/// that was not read. What is cut for a moment only comes late.
+/// A one-way connection between two members. It is ordered and lossless until it breaks, which discards all unread messages. A brief cut
+/// only delays messages.
 /// </summary>
 internal sealed class TreeLink
 {

@@ -4,7 +4,7 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Broadcast;
 
-/// <summary>One member: a process that publishes, hears, sleeps, is slow, and is killed.</summary>
+/// <summary>A member process that publishes and receives messages, and can be paused, slowed or killed.</summary>
 internal sealed class TreeNode
 {
     private readonly TreeWorld _world;

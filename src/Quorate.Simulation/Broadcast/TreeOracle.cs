@@ -2,7 +2,7 @@ using Quorate.Protocols.Broadcast;
 
 namespace Quorate.Simulation.Broadcast;
 
-/// <summary>Knows what was published and who was linked; judges what comes to the users (README.md of Broadcast, its promises).</summary>
+/// <summary>Records publications and link states, and checks deliveries against the guarantees in the README.md of Broadcast.</summary>
 internal sealed class TreeOracle(TreeWorld world)
 {
     private readonly Dictionary<(ReplicaId Source, ulong Life, long Number), (byte[] Payload, long At)> _published = [];

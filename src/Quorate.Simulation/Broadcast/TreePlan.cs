@@ -2,7 +2,7 @@ using Quorate.Protocols.Broadcast;
 
 namespace Quorate.Simulation.Broadcast;
 
-/// <summary>What a seed draws before anything happens.</summary>
+/// <summary>The parameters that a seed selects for a broadcast simulation.</summary>
 internal sealed class TreePlan
 {
     public TreePlan(ref Prng prng)

@@ -5,8 +5,8 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Broadcast;
 
 /// <summary>
-/// A world of members that publish to each other. Links between any two of them are cut, flap, and are full; members are killed, sleep and
-/// are slow. When faults end each message comes to each member once, and when nobody publishes any more nobody sends anything.
+/// Simulates members that publish to each other while links break, flap or fill up, and members are killed, paused or slowed. After the
+/// faults end, each member must receive each message once, and traffic must stop when publishing stops.
 /// </summary>
 internal sealed class TreeWorld
 {

@@ -3,7 +3,9 @@ using Quorate.Simulation.Checkers;
 
 namespace Quorate.Simulation.Cas;
 
-/// <summary>One client of registers: asks, waits, and what it has no answer to it asks again at another member under the same number, or leaves unknown.</summary>
+/// <summary>
+/// A register client. It retries an unanswered request at another member with the same sequence number, or records its outcome as unknown.
+/// </summary>
 internal sealed class CasClient(CasWorld world, int number, ulong seed)
 {
     private const long PatienceMicros = 400_000;

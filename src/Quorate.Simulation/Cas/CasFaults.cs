@@ -3,7 +3,9 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Cas;
 
-/// <summary>What goes wrong in a world of registers: what goes wrong everywhere, an operator who changes the group, and disks that come back after their member had to do without.</summary>
+/// <summary>
+/// Adds two faults to the common ones for CASPaxos: membership changes, and disks that return after their member ran without them.
+/// </summary>
 internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNode> nodes, ulong seed) : FaultSchedule<CasNode>(world.Plan, world.Schedule, world.Trace, nodes, seed)
 {
     protected override int Places => Machines.Count;

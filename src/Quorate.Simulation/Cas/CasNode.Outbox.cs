@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Cas;
 
-/// <summary>What the core wants, done in the order of asking; and the snapshots of its rows.</summary>
+/// <summary>Processes the core's outbox in order, and writes and restores snapshots of its rows.</summary>
 internal sealed partial class CasNode
 {
     private SnapshotWriter? _writing;

@@ -8,8 +8,8 @@ using Quorate.Storage;
 namespace Quorate.Simulation.Cas;
 
 /// <summary>
-/// One machine of a world of registers: the real core and the real storage under the smallest host that keeps the contract (DESIGN §3). A turn reads the inbox, steps the core, lets the storage pump, and reports what became durable, always as a later input.
-/// A start reads the own records back first: the rows of the snapshot, then the entries of the log.
+/// A CASPaxos member: the real core and storage on a minimal host (DESIGN §3). Each turn reads the inbox, steps the core and polls the
+/// storage; completed writes are always reported as a later input. On startup, the node loads the snapshot's rows and then the log entries.
 /// </summary>
 internal sealed partial class CasNode : SimMachine
 {

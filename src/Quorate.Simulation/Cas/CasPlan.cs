@@ -2,7 +2,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Cas;
 
-/// <summary>What one seed draws for a world of registers.</summary>
+/// <summary>The parameters that a seed selects for a CASPaxos simulation.</summary>
 internal sealed class CasPlan : FaultPlan
 {
     public CasPlan(ref Prng prng) : base(ref prng, pace: 1)

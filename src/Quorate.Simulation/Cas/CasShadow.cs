@@ -3,7 +3,10 @@ using Quorate.Protocols.Paxos;
 
 namespace Quorate.Simulation.Cas;
 
-/// <summary>What a crash now would leave of one node's registers under one directory: kept from its very writes and tickets, beside the storage and without it. Tells the ghost of every record that became durable.</summary>
+/// <summary>
+/// Models the registers that would survive a crash in one node's directory. It follows writes and tickets independently of the storage, and
+/// reports each durable record to the global invariant checker.
+/// </summary>
 internal sealed class CasShadow(CasPaxosGlobalInvariants ghost, ReplicaId id, ulong directory)
 {
     private readonly SortedDictionary<string, Acceptor> _durable = new(StringComparer.Ordinal);

@@ -8,8 +8,8 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Cas;
 
 /// <summary>
-/// A world of registers: real CASPaxos and real storage, one message at a time, everything from one seed. First faults and load (safety is checked after every step), then a quorum is healed and everything outstanding must complete,
-/// deleted registers must be collected where everybody is there, and then the world must become quiet.
+/// Simulates real CASPaxos cores on real storage, one message at a time. Safety is checked after every step. After a quorum is healed,
+/// outstanding requests must complete, deleted registers must be collected if all members are up, and traffic must stop.
 /// </summary>
 internal sealed class CasWorld : ICasPaxosWitness
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Cas;
 
-/// <summary>The host's side of a node's registers: the newest record of each key, applied in order, and nothing known of what stands in it.</summary>
+/// <summary>The host's copy of a node's registers: the latest record for each key, applied in order and treated as opaque bytes.</summary>
 internal sealed class RegisterRows
 {
     private readonly SortedDictionary<string, byte[]> _rows = new(StringComparer.Ordinal);

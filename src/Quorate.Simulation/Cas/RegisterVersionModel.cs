@@ -3,9 +3,11 @@ using Quorate.Simulation.Checkers;
 namespace Quorate.Simulation.Cas;
 
 /// <summary>
-/// A register with versions that the service picks: state is (value, version), (0, 0) where there is none. Every value is written once in the whole world, so that whoever saw a value knows whose version it has;
-/// a write whose answer was lost has the version with which its value was seen, and one that nobody saw has none that anybody can ask for (<see cref="LearnVersions"/>).
-/// Write: Input value, Input2 expected version or -1. Delete: Input2 as well. Done: Output 1, Output2 the new version. Not done, or read: Output minus the value that stood there minus 1, Output2 its version.
+/// Models a register whose versions the service assigns. The state is (value, version), or (0, 0) if the register does not exist. Each
+/// value is written only once, so it identifies its version. An unanswered write takes the version with which its value was observed; if it
+/// was never observed, no request can name its version (<see cref="LearnVersions"/>). For a write, Input is the value. For a write or
+/// delete, Input2 is the expected version or -1. On success, Output is 1 and Output2 is the new version. For a read or a failed change,
+/// Output is (-value - 1) and Output2 is the current version.
 /// </summary>
 internal sealed class RegisterVersionModel : ISequentialModel
 {

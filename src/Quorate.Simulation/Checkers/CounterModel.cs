@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>A counter: each increment adds one and is answered with the count behind it (Output 1, Output2 the count), a read with the count (Output2). Its kinds are <see cref="VersionedModel"/>'s.</summary>
+/// <summary>
+/// Models a counter. An increment returns Output 1 and the new count in Output2; a read returns the count in Output2. The operation kinds
+/// are those of <see cref="VersionedModel"/>.
+/// </summary>
 internal sealed class CounterModel : ISequentialModel
 {
     public (long A, long B) Initial => default;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>ReplicasEqual: two replicas that have applied the same index have the same state.</summary>
+/// <summary>Checks ReplicasEqual: two replicas that have applied the same index have the same state.</summary>
 internal sealed class DigestChecker
 {
     private readonly Dictionary<long, (ulong Digest, int Member)> _seen = [];

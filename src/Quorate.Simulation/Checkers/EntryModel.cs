@@ -1,8 +1,7 @@
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// An entry of a map: a value, or 0 while there is none. Every value but 0 is written once in the whole world, so that it stands for its
-/// version, too.
+/// Models a map entry, with 0 for a missing entry. Every other value is written only once, so it also identifies its version.
 /// </summary>
 internal sealed class EntryModel : ISequentialModel
 {

@@ -1,8 +1,10 @@
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// Ephemeral nodes live exactly as long as their session (sessions.md §1, §6.1). EphemeralGone: whoever asked after a session's end was known is not shown a node of it. EphemeralLives: between the acknowledgement of its creation and the last proof
-/// that its session lived (or the question for its deletion) nobody is told that it is not there. Orders are the world's; only looks behind a sync count, because any other may show the past.
+/// Checks that ephemeral nodes live exactly as long as their session (sessions.md §1, §6.1). EphemeralGone: a read that starts after a
+/// session is known to have ended finds none of its nodes. EphemeralLives: no read misses a node between its acknowledged creation and the
+/// last proof that its session was alive (or the request to delete it). Events use the simulation's global order. Only reads after a sync
+/// count, because others may be stale.
 /// </summary>
 internal sealed class EphemeralChecker
 {
@@ -11,6 +13,7 @@ internal sealed class EphemeralChecker
     private readonly SortedDictionary<string, List<Holding>> _holdings = new(StringComparer.Ordinal);
     private readonly List<(string Path, int Client, long Called, long Returned)> _absences = [];
 
+    /// <summary>An interval in which a session is known to own a node.</summary>
     private sealed class Holding(long session, long from)
     {
         public readonly long Session = session, From = from;

@@ -1,12 +1,14 @@
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// <see cref="Linearizability"/> of first-in first-out queues without a search, by the four ways in which such a history can be wrong (Henzinger, Sezgin and Vafeiadis, CONCUR 2013): a value that nobody put, or not yet;
-/// a value taken twice; two values taken against the order in which they were put; "empty" said while something surely stood in the queue all the time. Sorting is its dearest part.
-/// Asked of it: every value is put once. Kinds are <see cref="QueueModel"/>'s. A take without an answer may have taken anything: such histories are undecided here, and the search's.
+/// Checks <see cref="Linearizability"/> of FIFO queues in O(n log n) time by looking for the four possible violations (Henzinger, Sezgin
+/// and Vafeiadis, CONCUR 2013): a value dequeued before it was enqueued, a value dequeued twice, two values dequeued out of order, and
+/// "empty" reported for a queue that was never empty during the call. Values must be unique, and the operation kinds are those of
+/// <see cref="QueueModel"/>. A history with an unanswered dequeue is undecided and needs the general search.
 /// </summary>
 internal static class LinearQueues
 {
+    /// <summary>The call and return times of the enqueue and dequeue of one value.</summary>
     private readonly record struct Life(long PutCalled, long PutReturned, long TakeCalled, long TakeReturned);
 
     /// <summary>One queue's history, in any order.</summary>

@@ -1,8 +1,9 @@
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// Is there one order of the operations, each at some moment between its call and its return, in which the sequential model gives these very answers? (Herlihy and Wing 1990.)
-/// The search is Wing and Gong's with Lowe's memory: walk the calls that may come next, take one, never enter the same (set of taken operations, state) twice. Histories are split by key before (linearizability is local).
+/// Checks whether the operations can be ordered, each between its call and its return, so that the sequential model gives the observed
+/// results (Herlihy and Wing 1990). It uses the Wing and Gong search with Lowe's memoization of (operations taken, state) pairs. Histories
+/// are first split by key, because linearizability is local.
 /// </summary>
 internal static class Linearizability
 {
@@ -44,6 +45,7 @@ internal static class Linearizability
         return new Search(model, history).Run(budget);
     }
 
+    /// <summary>The backtracking search over the history of one key.</summary>
     private sealed class Search
     {
         private readonly ISequentialModel _model;
@@ -136,6 +138,7 @@ internal static class Linearizability
             }
         }
 
+        /// <summary>A visited pair of linearized operations and model state.</summary>
         private readonly struct Seen(ulong[] taken, (long A, long B) state) : IEquatable<Seen>
         {
             private readonly ulong[] _taken = taken;

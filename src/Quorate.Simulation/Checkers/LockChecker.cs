@@ -1,8 +1,9 @@
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// LockExclusion: no two clients may believe at one moment that they own the same lock. A client believes while it is connected and was told that it made the node, until it asks for its deletion.
-/// FencingGrows: the token of an owner (the zxid at which its node was made) is higher than that of every owner before it, so that a resource which remembers the highest token turns late words of earlier owners away.
+/// Checks ZooKeeper-style locks. LockExclusion: two clients never consider themselves the owner at the same time. A client does so from the
+/// acknowledged creation of the node until it requests the deletion, while it is connected. FencingGrows: each owner's token (the zxid that
+/// created its node) is higher than all earlier ones, so a resource can reject late requests from earlier owners.
 /// </summary>
 internal sealed class LockChecker(int locks)
 {

@@ -1,9 +1,9 @@
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// ExactlyOnce: each write is known by a number; one that was acknowledged took effect once, one whose answer was lost at most once, one that was refused never.
-/// That holds for one that its client asked for again, after it had looked behind a sync and not found it, as well (Curator's protected creates).
-/// ClientOrder: those of one client took effect in the order of asking, also when it moved to another member between two of them.
+/// Checks numbered writes. ExactlyOnce: an acknowledged write takes effect once, an unanswered one at most once, and a refused one never.
+/// This includes writes that are retried after a synced read did not find them (Curator's protected creates). ClientOrder: a client's
+/// writes take effect in request order, even across reconnects.
 /// </summary>
 internal sealed class OnceChecker
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>What a client did to one key, and what it was told. The meaning of the numbers is the model's.</summary>
+/// <summary>A client's operation on one key and its result. The model defines what the numbers mean.</summary>
 internal sealed class Operation
 {
     public required int Client { get; init; }
@@ -24,7 +24,10 @@ internal sealed class Operation
         $"client {Client} key {Key} kind {Kind} in {Input},{Input2} out {(Unknown ? "?" : $"{Output},{Output2}")} [{Called}..{(Unknown ? "" : Returned.ToString(System.Globalization.CultureInfo.InvariantCulture))}]");
 }
 
-/// <summary>A sequential object: a pure function from a state and an operation to the next state, or "it could not have said that". States are two numbers, so that they compare and hash cheaply.</summary>
+/// <summary>
+/// A sequential specification: a pure function that maps a state and an operation to the next state, or rejects the operation's result. A
+/// state is two numbers, so it is cheap to compare and hash.
+/// </summary>
 internal interface ISequentialModel
 {
     (long A, long B) Initial { get; }
@@ -36,6 +39,7 @@ internal interface ISequentialModel
     bool MayLeaveOut(Operation unknown, List<Operation> history);
 }
 
+/// <summary>The result of a linearizability check.</summary>
 internal enum Verdict
 {
     Linearizable,

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>A node that is made and deleted, and is there or not: creates fit only where it is not, deletes only where it is.</summary>
+/// <summary>Models whether a node exists. A create succeeds only if it is absent, and a delete only if it is present.</summary>
 internal sealed class PresenceModel : ISequentialModel
 {
     /// <summary>Output 1: done, or there; 0: it was there already, or is not there.</summary>

@@ -1,6 +1,8 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>A small first-in first-out queue for <see cref="Linearizability"/>'s search: at most fifteen values from 1 to 15 stand in it at a time, so that a state is two numbers.</summary>
+/// <summary>
+/// Models a small FIFO queue for <see cref="Linearizability"/>. It holds at most 15 values from 1 to 15, so its state fits in two numbers.
+/// </summary>
 internal sealed class QueueModel : ISequentialModel
 {
     /// <summary>Take: Output the value, 0 from an empty queue. Put: Input the value.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>A register with compare-and-set; every value that is ever written is written once in the whole world, so that a read names its write.</summary>
+/// <summary>Models a compare-and-set register. Each value is written only once, so a read identifies the write that it observed.</summary>
 internal sealed class RegisterModel : ISequentialModel
 {
     public const int Read = 0, Write = 1, CompareAndSet = 2;

@@ -1,7 +1,8 @@
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// What one client may count on, whichever members it talks to: zxids never go back, versions of a node never go back, an own write is seen by every later read, and an event comes before any reply that shows the change, and is not lost.
+/// Checks one client's session guarantees across members: zxids and node versions never decrease, the client reads its own writes, and a
+/// watch event is never lost and arrives before any reply that shows the change.
 /// </summary>
 internal sealed class SessionChecker(int client, int nodes)
 {

@@ -4,8 +4,9 @@ using Quorate.Storage;
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// What a start may find, by what was done to the disk below it, whatever was cut short before. RefusesOnlyDamage: no start is refused but for what may be lost for good. DamageIsNamed: a disk that nobody harmed, or of which one of two copies is left, shows no damage.
-/// DirectoryKept: it comes back as itself unless content of unknown kind is gone.
+/// Checks the result of a startup against the damage done to the disk, regardless of earlier interruptions. RefusesOnlyDamage: startup is
+/// refused only if data may be permanently lost. DamageIsNamed: no damage is reported if the disk is intact or one of two copies survives.
+/// DirectoryKept: the member keeps its directory id unless content of an unknown kind was lost.
 /// </summary>
 internal static class StartChecker
 {

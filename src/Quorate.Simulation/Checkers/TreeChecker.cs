@@ -1,6 +1,8 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>ReplicasEqual, from outside: at rest, behind a sync, every member shows the same nodes with the same stats and data.</summary>
+/// <summary>
+/// Checks ReplicasEqual through the client API: in an idle cluster, after a sync, all members return the same nodes, stats and data.
+/// </summary>
 internal sealed class TreeChecker
 {
     private SortedDictionary<string, string>? _first;

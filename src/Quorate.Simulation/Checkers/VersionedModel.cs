@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>A register with its version, as setData and getData show a znode: each successful write adds one to the version, a conditional one only fits its version.</summary>
+/// <summary>
+/// Models a versioned register, such as a znode under setData and getData. Each successful write increments the version, and a conditional
+/// write succeeds only at the expected version.
+/// </summary>
 /// <param name="refusalsShowVersion">A write that did not fit is answered with the version that stood there (Output2).</param>
 internal sealed class VersionedModel(bool refusalsShowVersion = false) : ISequentialModel
 {

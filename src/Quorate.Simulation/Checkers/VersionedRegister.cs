@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>What a client did to a register with versions, and what it was told: a <see cref="VersionedModel"/>'s <see cref="Operation"/> without an object of its own.</summary>
+/// <summary>An <see cref="Operation"/> of a <see cref="VersionedModel"/> in a form that needs no allocation.</summary>
 /// <param name="Client">Who.</param>
 /// <param name="Writes">A write; else a read.</param>
 /// <param name="Value">What it wrote, or read.</param>
@@ -36,11 +36,11 @@ internal readonly record struct VersionedOperation(int Client, bool Writes, long
 }
 
 /// <summary>
-/// <see cref="Linearizability"/> of one register with versions, without a search: every answer names its version, so the order of effects is known, and it only remains to be seen that each operation can have
-/// taken effect between its call and its return. Operations of one version are a group: its write and whoever saw it. The groups follow each other, so nobody of a later group may have returned before somebody of
-/// an earlier one was called. So a version is all that is kept of a history, however many saw it.
-/// Asked of it: no two writes write the same value, refused writes show their version, and operations are added more or less as they end.
-/// A counter is such a register whose values nobody looks at: each increment is answered with the count behind it, which is its version (<see cref="CounterModel"/>).
+/// Checks <see cref="Linearizability"/> of one versioned register without a search. Every response includes its version, which fixes the
+/// order of effects. The write and the readers of a version form a group, and no operation of a later group may return before one of an
+/// earlier group is called. The checker therefore keeps one row per version. It requires that written values are unique, that refused
+/// writes report the version, and that operations are added roughly in completion order. A counter is the special case whose count is its
+/// version (<see cref="CounterModel"/>).
 /// </summary>
 /// <param name="valued">False for a counter.</param>
 internal sealed class VersionedRegister(bool valued = true)
@@ -211,7 +211,7 @@ internal sealed class VersionedRegister(bool valued = true)
 
     private void Break(FormattableString why) => _broken ??= why.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>A version: what stands there, its write, and the others who saw it.</summary>
+    /// <summary>The value of one version, and the times of its write and its readers.</summary>
     private struct Row
     {
         public long Value;

@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>Histories of <see cref="VersionedModel"/> and <see cref="CounterModel"/> that were kept whole, judged by <see cref="VersionedRegister"/> in time and room that are linear in them.</summary>
+/// <summary>
+/// Checks complete histories of <see cref="VersionedModel"/> and <see cref="CounterModel"/> with <see cref="VersionedRegister"/>, in linear
+/// time and space.
+/// </summary>
 internal static class VersionedRegisters
 {
     /// <summary>Checks every key's history; <paramref name="broken"/> is the first that cannot be explained.</summary>

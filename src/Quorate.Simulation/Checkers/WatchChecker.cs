@@ -4,8 +4,9 @@ using Quorate.ZooKeeper;
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// One client's watches, of any node, judged by zxids (sessions.md §7.5). EventOnce: no event without a watch that stands. EventBeforeReply: no reply shows a change behind the reply that set the watch before its event came: it is neither lost nor late.
-/// EventNotEarly: what is read after an event shows the change. EventInOrder: an event that names its zxid comes behind every reply of lower ones and before every reply that has seen it.
+/// Checks one client's watches by zxid (sessions.md §7.5). EventOnce: every event has an active watch. EventBeforeReply: after a watch is
+/// set, its event arrives before any reply that shows the change. EventNotEarly: a read after an event shows the change. EventInOrder: an
+/// event with a zxid arrives after all replies with lower zxids and before all replies that reflect it.
 /// </summary>
 internal sealed class WatchChecker(int client)
 {
@@ -13,6 +14,7 @@ internal sealed class WatchChecker(int client)
     private readonly SortedDictionary<string, long> _changed = new(StringComparer.Ordinal);
     private long _replied, _fired;
 
+    /// <summary>An active watch and the state in which it was set.</summary>
     private readonly record struct Watch(long Zxid, bool Existed);
 
     /// <summary>Events that were judged.</summary>

@@ -4,8 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Convergent;
 
 /// <summary>
-/// Records what users did, and checks what came of it. What a process did before it was killed may be lost; what it did before an orderly
-/// stop may not.
+/// Records client operations on a gossip group and checks the converged state. The changes of a killed process may be lost; those made
+/// before a graceful stop must survive.
 /// </summary>
 internal sealed class ConvergentOracle
 {
@@ -16,6 +16,7 @@ internal sealed class ConvergentOracle
     private readonly List<(Author By, int Counter, long Amount)> _counted = [];
     private long _risen;
 
+    /// <summary>The process that made a change.</summary>
     private readonly record struct Author(ConvergentNode Node, int Kills)
     {
         public bool Survived => Node.Kills == Kills;

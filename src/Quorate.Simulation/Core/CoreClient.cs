@@ -4,8 +4,9 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// One client: asks, waits, gives up without knowing, asks the next node. What was refused never happened; what got no answer may have.
-/// An operation is one event. It counts as called when its node gets it and as returned when the node answers, not when the client's side of the way is done: that is less time for it to take effect in, so more is asked of the order.
+/// A client that sends one request at a time and moves to the next node after a timeout. A refused request had no effect; an unanswered one
+/// may have. An operation is recorded as called when the node receives it and as returned when the node responds. This interval is shorter
+/// than the client's own, which makes the linearizability check stricter.
 /// </summary>
 internal sealed class CoreClient : Timed
 {

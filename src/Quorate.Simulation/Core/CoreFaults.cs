@@ -2,7 +2,9 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>What goes wrong in a core world beyond what goes wrong everywhere: hints that lie or are late, members that leave and come back.</summary>
+/// <summary>
+/// Adds faults to the common ones for a core simulation, such as false or late link hints and members that leave and rejoin.
+/// </summary>
 internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<CoreNode> nodes, ulong seed) : FaultSchedule<CoreNode>(world.Plan, world.Schedule, world.Trace, nodes, seed)
 {
     protected override int Places => Machines.Count;

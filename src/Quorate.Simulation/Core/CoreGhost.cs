@@ -2,7 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>States by position, against which every replica's is held: what the promises of a protocol cannot see, because a protocol knows no state machine.</summary>
+/// <summary>
+/// Records the state digest at each log position and compares every replica with it. Protocol invariants cannot check this, because
+/// protocols do not see the state machine.
+/// </summary>
 internal sealed class CoreGhost
 {
     private readonly List<(ulong Digest, int Node)> _digests = []; // by index; node 0: nobody's yet

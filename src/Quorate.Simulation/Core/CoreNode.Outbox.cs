@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Core;
 
-/// <summary>What the core wants, done in the order of asking.</summary>
+/// <summary>Processes the core's outbox in order.</summary>
 internal sealed partial class CoreNode
 {
     private void Process()

@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>Snapshots of a core node: written in slices over turns, received whole, restored.</summary>
+/// <summary>Writes snapshots in slices over several turns, receives them whole, and restores them.</summary>
 internal sealed partial class CoreNode
 {
     private readonly Queue<Parcel> _bodies = new();
@@ -80,6 +80,7 @@ internal sealed partial class CoreNode
         receiver.Finish();
     }
 
+    /// <summary>A snapshot body that is being sent.</summary>
     private sealed record OutgoingBody(ReplicaId To, ProtocolMessage Said, Parcel Parcel, BodyStream Stream, byte[] Bytes)
     {
         public int Read { get; set; }

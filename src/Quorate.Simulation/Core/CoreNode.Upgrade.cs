@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Core;
 
-/// <summary>Which release's messages this node writes and reads: v0.1.0's until it is upgraded, in the worlds that begin so.</summary>
+/// <summary>Selects the node's message format. In upgrade simulations, the node uses that of v0.1.0 until it is upgraded.</summary>
 internal sealed partial class CoreNode
 {
     /// <summary>Changed between two lives only.</summary>

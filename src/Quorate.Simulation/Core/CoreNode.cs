@@ -7,7 +7,8 @@ using Quorate.Storage;
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// One machine of a core world: the real core and the real storage under the smallest host that keeps the contract (DESIGN §3). A turn reads the inbox, steps the core, lets the storage pump, and reports what became durable, always as a later input.
+/// A member in a core simulation: the real core and storage on a minimal host (DESIGN §3). Each turn reads the inbox, steps the core and
+/// polls the storage; completed writes are always reported as a later input.
 /// </summary>
 internal sealed partial class CoreNode : SimMachine
 {

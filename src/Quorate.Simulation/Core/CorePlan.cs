@@ -2,7 +2,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>What one seed draws for a core world.</summary>
+/// <summary>The parameters that a seed selects for a core simulation.</summary>
 internal sealed class CorePlan : FaultPlan
 {
     public CorePlan(ref Prng prng, SimOptions options) : base(ref prng, pace: 1, options.World == WorldKind.Core ? 1 : 100)

@@ -1,8 +1,9 @@
 namespace Quorate.Simulation.Core;
 
+/// <summary>The kinds of <see cref="CoreRequest"/>.</summary>
 internal enum RequestKind { Command, Read, Configuration, Transfer }
 
-/// <summary>Something that a client or an operator asks of one node.</summary>
+/// <summary>A request from a client or an operator to one node.</summary>
 internal readonly record struct CoreRequest(RequestKind Kind)
 {
     /// <summary>Who waits for the answer; an operator waits for nothing.</summary>
@@ -12,7 +13,7 @@ internal readonly record struct CoreRequest(RequestKind Kind)
     public ReplicaId Target { get; init; }
 }
 
-/// <summary>What a proposal is, and which client waits for it at which of its askings, in the one number that a core gives back with its answer.</summary>
+/// <summary>Packs the request kind, the client and its attempt number into the proposal id that a core returns with its response.</summary>
 internal readonly record struct Asked(RequestKind Kind, int Client, long Asking)
 {
     private const int KindBits = 2, ClientBits = 14;
@@ -23,6 +24,7 @@ internal readonly record struct Asked(RequestKind Kind, int Client, long Asking)
     public static Asked Of(long number) => new((RequestKind)(number & ((1 << KindBits) - 1)), (int)(number >> KindBits) & (MostClients - 1), number >> (ClientBits + KindBits));
 }
 
+/// <summary>The outcome of a client request.</summary>
 internal enum Reply
 {
     /// <summary>It took effect; the value and the version are its result.</summary>

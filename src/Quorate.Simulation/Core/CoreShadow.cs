@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// What a crash now would leave of one directory's log and promise, and what is on its way to the disk behind that: kept from the very verbs and tickets, beside the storage and without it.
-/// After a start the storage must have come back to the durable part and a prefix of the rest, nothing else (storage.md §2).
+/// Models the log and promise that would survive a crash in one directory, and the writes still in flight. It follows persist requests and
+/// tickets independently of the storage. After a restart, the storage must hold exactly the durable part plus a prefix of the rest
+/// (storage.md §2).
 /// </summary>
 internal sealed class CoreShadow
 {
@@ -189,7 +190,7 @@ internal sealed class CoreShadow
         _staged.Clear();
     }
 
-    /// <summary>What a Persist asked for, without its bytes.</summary>
+    /// <summary>A persist request without its payload.</summary>
     private readonly record struct Written(PersistKind Kind, Ticket Ticket, long First, long Last, ulong Term, Promise Promise, SnapshotIdentity Snapshot, bool KeepTail, int LengthsAt, int Count)
     {
         public Written(in Verb verb, int lengthsAt, int count) : this(verb.Persist, verb.Ticket, verb.First, verb.Last, verb.Term, verb.Promise, verb.Snapshot, verb.KeepTail, lengthsAt, count)

@@ -2,7 +2,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>Operators: members that leave and come back, directories that are replaced.</summary>
+/// <summary>Operator actions: removing and adding members, and replacing directories.</summary>
 internal sealed partial class CoreWorld
 {
     // Somebody loses its vote, or leaves, or a spare comes. The operator of Operate() mends it later.

@@ -5,7 +5,8 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// A world of cores: the real protocol and the real storage, one message at a time, everything from one seed. First faults and load (safety is checked after every step), then a quorum is healed and everything outstanding must complete, then the world must become quiet.
+/// Simulates real protocol cores on real storage, one message at a time. Safety is checked after every step under faults and load. After a
+/// quorum is healed, outstanding requests must complete and traffic must stop.
 /// </summary>
 internal sealed partial class CoreWorld
 {

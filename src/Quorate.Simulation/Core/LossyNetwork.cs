@@ -2,7 +2,7 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>One message on its way between two cores. Used again by its sender's world once every copy was taken in.</summary>
+/// <summary>A message in flight between two cores. It returns to the pool after all copies have been delivered.</summary>
 internal sealed class Parcel
 {
     public int From { get; set; }
@@ -27,7 +27,10 @@ internal sealed class Parcel
     public int Copies { get; set; }
 }
 
-/// <summary>A network below TCP's promises: single messages are lost, doubled, late and out of order, across incarnations of sender and receiver too.</summary>
+/// <summary>
+/// A network with weaker guarantees than TCP. It loses, duplicates, delays and reorders messages, even across restarts of the sender and
+/// receiver.
+/// </summary>
 internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) : Timed
 {
     private readonly bool[] _blocked = new bool[machines * machines];
@@ -35,6 +38,7 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
     private readonly Stack<int> _free = new();
     private Prng _prng = new(seed);
 
+    /// <summary>A scheduled delivery of one copy of a message.</summary>
     private readonly record struct Flying(int From, int To, Parcel Parcel, Action<Parcel> Arrive, long Number, int Lives);
 
     public double Loss { get; set; }

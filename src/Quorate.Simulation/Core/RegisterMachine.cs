@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>What a write says: who waits for it at which of its askings, key, value, and the version that it expects (-1: any).</summary>
+/// <summary>A register write: the client and its attempt number, the key, the value, and the expected version (-1 for any).</summary>
 internal readonly record struct RegisterCommand(int Client, long Asking, int Key, long Value, long Expected)
 {
     private const int Bytes = 32;
@@ -24,8 +24,8 @@ internal readonly record struct RegisterCommand(int Client, long Asking, int Key
 }
 
 /// <summary>
-/// The smallest state machine that a linearizability checker can judge: registers whose versions count their writes, so that a write that was applied twice, or never, shows (<see cref="Checkers.VersionedModel"/>).
-/// It keeps the newest configuration that was applied, as every snapshot must.
+/// A minimal state machine for linearizability checks. Its register versions count writes, which exposes lost and duplicated ones
+/// (<see cref="Checkers.VersionedModel"/>). It also keeps the last applied configuration, which every snapshot must include.
 /// </summary>
 internal sealed class RegisterMachine(int keys)
 {

@@ -2,7 +2,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Coverage;
 
-/// <summary>What many worlds exercised: by how many seeds each. Whoever adds from several threads locks.</summary>
+/// <summary>Counts how many seeds reached each rule, message and fault. This type is not thread-safe.</summary>
 internal sealed class CoverageTally
 {
     private readonly int[] _faults = new int[FaultTally.Kinds.Count];

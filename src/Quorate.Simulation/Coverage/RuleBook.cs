@@ -2,10 +2,10 @@ using System.Reflection;
 
 namespace Quorate.Simulation.Coverage;
 
-/// <summary>A numbered rule: the place in the code that counts it, its room, its number there, and what it says.</summary>
+/// <summary>A numbered rule: its identifier in the code, its section, its number in that section, and its description.</summary>
 internal sealed record NumberedRule(Rule Rule, string Room, int Number, string Text);
 
-/// <summary>The rules whose exercise is counted, as rules.txt beside this file has them; Raft's stand in its README by the same numbers.</summary>
+/// <summary>Loads the rules tracked for coverage from rules.txt. The Raft README lists its rules under the same numbers.</summary>
 internal static class RuleBook
 {
     public static IReadOnlyList<NumberedRule> All { get; } = Read();

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Coverage;
 
-/// <summary>A protocol's messages as the coverage table names them: by what they say, not by their class alone. Number 0 is none.</summary>
+/// <summary>Classifies a protocol's messages for the coverage report, by content as well as by type. Category 0 means no message.</summary>
 internal abstract class MessageBook(IReadOnlyList<string> names)
 {
     public IReadOnlyList<string> Names { get; } = names;
@@ -8,7 +8,10 @@ internal abstract class MessageBook(IReadOnlyList<string> names)
     public abstract int Of(ProtocolMessage message);
 }
 
-/// <summary>Which message came to whom in which role, and which answer it got in the same step: a set of bits, of one world. Observed from outside, so it costs the product nothing.</summary>
+/// <summary>
+/// A bit set that records, for one simulation, which messages were received in which role and which responses the same step produced. It
+/// observes cores from outside, so it adds no cost to the product.
+/// </summary>
 internal sealed class Sightings(MessageBook book) : IEquatable<Sightings>
 {
     private static readonly Role[] s_roles = Enum.GetValues<Role>();

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation;
 
-/// <summary>Backups: all that readers see now, on another disk of the same machine.</summary>
+/// <summary>Backups: copies the currently visible contents to another disk of the same machine.</summary>
 internal sealed partial class SimDisk
 {
     /// <summary>Everything on it is durable.</summary>

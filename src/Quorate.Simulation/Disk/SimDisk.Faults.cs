@@ -1,6 +1,6 @@
 namespace Quorate.Simulation;
 
-/// <summary>Kinds of operation that a fault can be told to hit.</summary>
+/// <summary>The kinds of disk operation that a fault can target.</summary>
 [Flags]
 internal enum SimDiskOp
 {
@@ -14,7 +14,7 @@ internal enum SimDiskOp
     Change = 16,
 }
 
-/// <summary>Faults on demand.</summary>
+/// <summary>Fault injection.</summary>
 internal sealed partial class SimDisk
 {
     private long _budget = long.MaxValue; // operations until SimCrash

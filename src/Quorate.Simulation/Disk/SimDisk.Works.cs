@@ -1,8 +1,9 @@
 namespace Quorate.Simulation;
 
-/// <summary>The queues of works, run at simulated times.</summary>
+/// <summary>Queues of disk work that runs at simulated times.</summary>
 internal sealed partial class SimDisk
 {
+    /// <summary>Disk work that completes in order.</summary>
     private sealed class Queue
     {
         public readonly Queue<(DiskWork Work, long Due)> Works = new();

@@ -4,16 +4,19 @@ namespace Quorate.Simulation;
 
 /// <summary>The member that used the disk is gone in the middle of an operation; nobody but the world catches it.</summary>
 #pragma warning disable CA1710 // a crash is a crash
+/// <summary>Interrupts a disk operation to simulate a crash.</summary>
 internal sealed class SimCrash() : Exception("the simulated machine stopped here");
 #pragma warning restore CA1710
 
 /// <summary>
-/// A disk in a deterministic world: single-threaded, seeded. What is written is seen at once; what was not synced is lost in any subset and torn at any sector when the power goes (<see cref="Crash"/>),
-/// and stays when only the process is killed (<see cref="Kill"/>). Names that were not synced are lost from the end backwards. Works run at simulated times, or half-run at a crash.
-/// Full disk, failing operations, flipped bits and stalls on demand.
+/// A deterministic, single-threaded disk. Writes are visible immediately. A power failure (<see cref="Crash"/>) loses any subset of the
+/// unsynced writes, tears them at any sector, and loses a suffix of the unsynced directory changes; killing the process
+/// (<see cref="Kill"/>) loses nothing. Queued work runs at simulated times and may be cut short by a crash. Tests can also inject a full
+/// disk, I/O errors, bit flips and stalls.
 /// </summary>
 internal sealed partial class SimDisk : IDisk
 {
+    /// <summary>A directory change that has not been synced.</summary>
     private readonly record struct NameChange(string Directory, string? Removed, string? Added, SimFile? File);
 
     private readonly SortedDictionary<string, SimFile> _names = new(StringComparer.Ordinal);        // as every process sees them
@@ -189,6 +192,7 @@ internal sealed partial class SimDisk : IDisk
 
     private int _boots = 1;
 
+    /// <summary>A file lock that a process holds.</summary>
     private sealed class HeldLock(SimDisk disk, string directory, long generation) : IDisposable
     {
         public void Dispose()
@@ -197,6 +201,7 @@ internal sealed partial class SimDisk : IDisk
         }
     }
 
+    /// <summary>An open file.</summary>
     private sealed class Handle(SimDisk disk, string path, SimFile file) : IDiskFile
     {
         private readonly long _opened = disk._generation;

@@ -1,8 +1,8 @@
 namespace Quorate.Simulation;
 
 /// <summary>
-/// What stands behind a name of the simulated disk: the bytes that every reader sees, the bytes that a power cut leaves, and the writes between the two.
-/// Both sides are pages, shared while they are equal and zeros until they are written, so that a write costs one copy and a sync none.
+/// A file on the simulated disk: its visible contents, its durable contents, and the unsynced writes between them. Both versions share
+/// equal pages and unwritten pages read as zeros, so a write costs one copy and a sync costs none.
 /// </summary>
 internal sealed class SimFile
 {

@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Quorate.Simulation;
 
 /// <summary>
-/// A page of a simulated file. It knows where its zeros begin, and has room for what stands before them only: a journal's blocks hold a few hundred bytes each, a world writes them as often as it does anything,
-/// and thousands of whole pages would each cost a way to memory.
+/// A page of a simulated file that stores only the bytes before its trailing zeros. Journal blocks usually hold a few hundred bytes and are
+/// written very often, so full pages would cause many cache misses.
 /// </summary>
 internal sealed class SimPage
 {

@@ -1,15 +1,19 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>What can happen. Those from <see cref="Propose"/> on are bounded in number; of a protocol's description it is which of them mean anything there.</summary>
+/// <summary>
+/// The kinds of step. Those from <see cref="Propose"/> on are limited in number. Each protocol decides which kinds apply to it.
+/// </summary>
 internal enum Deed : byte { Deliver, Sync, Quiet, Store, Lie, Propose, Crash, Timeout, Beat, Double, Snapshot, Read, Change, Transfer, Reset }
 
-/// <summary>One step: what, at whom, and of what (which message on its way, how many writes survive, whom it is about).</summary>
+/// <summary>
+/// One step: its kind, the member, and an argument (a message in flight, the number of surviving writes, or another member).
+/// </summary>
 internal readonly record struct Act(Deed Deed, byte Member, short Of)
 {
     public bool IsDelivery => Deed is Deed.Deliver or Deed.Double;
 }
 
-/// <summary>What the bounds still allow: six bits for each bounded deed.</summary>
+/// <summary>The remaining number of steps of each limited kind, packed into six bits each.</summary>
 internal readonly record struct Allowance(ulong Packed)
 {
     public const int Most = 63;

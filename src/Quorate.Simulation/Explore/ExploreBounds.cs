@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>How far the explorer goes. Within the bounds it takes every order of deliveries, losses (a message that is never delivered), disk completions, crashes and timers.</summary>
+/// <summary>
+/// The bounds of an exploration. Within them, the explorer tries every order of deliveries, losses (undelivered messages), disk
+/// completions, crashes and timers.
+/// </summary>
 public sealed record ExploreBounds
 {
     /// <summary>The protocols whose cores can be explored.</summary>
@@ -75,7 +78,7 @@ public sealed record ExploreBounds
     public const int Most = Allowance.Most;
 }
 
-/// <summary>Partial-order reduction: what the explorer leaves out because something else shows the same (docs/simulator.md).</summary>
+/// <summary>The partial-order reductions with which the explorer skips equivalent executions (docs/simulator.md).</summary>
 [Flags]
 internal enum Reductions
 {

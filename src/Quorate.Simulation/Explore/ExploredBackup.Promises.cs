@@ -2,9 +2,10 @@ using Quorate.Protocols.PrimaryBackup;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>Its promises about all members, and a core's canonical state with everything that its future depends on.</summary>
+/// <summary>Global invariants, and the canonical state that determines a core's future behavior.</summary>
 internal sealed partial class ExploredBackup
 {
+    /// <summary>The history that the protocol's global invariants depend on.</summary>
     private sealed class BackupHistory(PrimaryBackupGlobalInvariants all) : History
     {
         public PrimaryBackupGlobalInvariants All { get; } = all;

@@ -3,9 +3,9 @@ using Quorate.Protocols.PrimaryBackup;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// Primary-backup as the explorer sees it: member 1 is the management group (<see cref="ExploredSeat"/>), the others are replicas. A
-/// time-out of it names another primary, whoever lives; one of a primary asks for the removal of a backup. Each member's clock goes for
-/// itself, so there are no leases: reads take rounds.
+/// Adapts primary-backup to the explorer. Member 1 is the management group (<see cref="ExploredSeat"/>) and the others are replicas. A
+/// timeout at member 1 appoints another primary, even if the current one is alive; a timeout at the primary requests the removal of a
+/// backup. Clocks are independent, so reads use message rounds instead of leases.
 /// </summary>
 internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupWitness
 {

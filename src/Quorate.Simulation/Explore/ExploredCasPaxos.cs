@@ -4,8 +4,9 @@ using Quorate.Protocols.Paxos;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// CASPaxos as the explorer sees it: one register. Every member may be given a write, which is a client's next or the same client's asking again, and a read. A time-out is the next deadline of a core, whatever it is for.
-/// Ballots name their owners, and owners break ties, so each member keeps its name. Nobody gives up for want of patience, and nothing is deleted.
+/// Adapts CASPaxos to the explorer, with one register. Any member can receive a read, a new write or a retried write. A timeout fires the
+/// core's next deadline. Ballots break ties by member id, so members are not interchangeable. Requests never time out and nothing is
+/// deleted.
 /// </summary>
 internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
 {
@@ -20,6 +21,7 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
     private readonly Dictionary<ulong, RegisterHistory> _histories = []; // one object for what is one history
     private ExploredNode[] _members = [];
 
+    /// <summary>The history that the protocol's global invariants depend on.</summary>
     private sealed class RegisterHistory(CasPaxosGlobalInvariants all, long known) : History
     {
         public CasPaxosGlobalInvariants All { get; } = all;

@@ -2,13 +2,13 @@ using Quorate.Protocols.PrimaryBackup;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>A replica's question to the management group, on its way.</summary>
+/// <summary>A query in flight from a replica to the management group.</summary>
 internal sealed class CatalogueQuestion(Payload question) : ProtocolMessage
 {
     public Payload Question { get; } = question;
 }
 
-/// <summary>Primary-backup's bytes, and those of a question.</summary>
+/// <summary>Encodes primary-backup messages and catalog queries.</summary>
 internal sealed class ExploredBackupCodec : IProtocolCodec
 {
     private const byte Asks = 0xFF;
@@ -27,8 +27,8 @@ internal sealed class ExploredBackupCodec : IProtocolCodec
 }
 
 /// <summary>
-/// Member 1 of an explored world of primary-backup is the management group, as one that never forgets: each row is a record of its own,
-/// and nobody hears of it before that is durable. All others are replicas. Which of them a core is, it learns at its start.
+/// A core that learns its role at startup. Member 1 acts as a management group that never loses data: it stores each row as a record and
+/// publishes it only when it is durable. The other members are primary-backup replicas.
 /// </summary>
 internal sealed class ExploredSeat(PrimaryBackupOptions options, View founded) : IProtocolCore
 {

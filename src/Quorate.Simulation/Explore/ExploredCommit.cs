@@ -4,9 +4,9 @@ using Quorate.Simulation.Atomic;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// Two-phase and three-phase commit as the explorer sees them: member 1 is asked to commit what all members hold, and all can, or the
-/// last one only read, or cannot. A time-out is the next deadline of a core, whenever it likes: silence is no death here, so three-phase
-/// commit must break.
+/// Adapts two-phase and three-phase commit to the explorer. Member 1 coordinates a transaction of all members, in which the last member
+/// votes yes, read-only or no. A timeout fires a core's next deadline at any time. Timeouts therefore do not imply failures, and
+/// three-phase commit is expected to violate safety.
 /// </summary>
 internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
 {
@@ -16,6 +16,7 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
         new(0, new ClusterConfiguration(Enumerable.Range(1, bounds.Members).Select(i =>
             new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "n" + i))));
 
+    /// <summary>The history that the protocol's global invariants depend on.</summary>
     private sealed class Past(AtomicCommitInvariants all) : History
     {
         public AtomicCommitInvariants All { get; } = all;

@@ -1,12 +1,19 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>What the explorer looks at in a core that orders a log under a leader. Deadlines are by the core's judged time; <see cref="Instant.Never"/>: none.</summary>
+/// <summary>
+/// The state that the explorer reads from a leader-based core. Deadlines use the core's own measure of elapsed time;
+/// <see cref="Instant.Never"/> means no deadline.
+/// </summary>
 /// <param name="Silence">When it will have heard no leader for so long that others may ask for its vote.</param>
 internal readonly record struct LeaderView(bool Leads, ClusterConfiguration Configuration, long LastNow, long Judged, long Beat, long Quorum, long Transfer, long Election, long Silence);
 
-/// <summary>The steps that all protocols with a leader and a log have: time-outs, beats, commands, reads, reset links, transfers, changes of the membership.</summary>
+/// <summary>
+/// The steps common to leader-based log protocols: timeouts, heartbeats, commands, reads, link resets, leadership transfers and membership
+/// changes.
+/// </summary>
 internal abstract class ExploredLeader : ExploredProtocol
 {
+    /// <summary>The kinds of membership change.</summary>
     private enum Change { Remove, AddLearner, Promote }
 
     private readonly ConfigurationAt _formed;

@@ -1,12 +1,12 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>An entry as a journal holds it.</summary>
+/// <summary>An entry stored in the journal.</summary>
 internal readonly record struct Slot(ulong Term, Entry Entry);
 
-/// <summary>A snapshot as a replica's disk holds it: which state, and the configuration as of it.</summary>
+/// <summary>A stored snapshot: its identity and the configuration at that position.</summary>
 internal sealed record Snap(SnapshotIdentity Identity, ConfigurationAt Configuration);
 
-/// <summary>A write under way.</summary>
+/// <summary>A write that is not yet durable.</summary>
 internal sealed record Writing(Ticket Ticket, PersistKind Kind, Promise Promise, long First, long Last, ulong Term, Slot[] Entries, Snap? Snap, bool KeepTail)
 {
     /// <summary>What stands beside the log as this write leaves it. A switch without a snapshot takes what is staged, and its promise with it.</summary>
@@ -17,7 +17,7 @@ internal sealed record Writing(Ticket Ticket, PersistKind Kind, Promise Promise,
     public Snap? After(Snap? before) => Kind == PersistKind.Switch && Snap is not null ? Snap : before;
 }
 
-/// <summary>A journal's log: what it begins behind, and the entries. Never changed: a write makes another one.</summary>
+/// <summary>An immutable log: its base position and its entries. A write creates a new instance.</summary>
 internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
 {
     public static ExploredLog Empty { get; } = new(0, 0, []);

@@ -2,9 +2,10 @@ using Quorate.Protocols.MultiPaxos;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>Multi-Paxos's promises about all members, which see them through this witness; and a core's print.</summary>
+/// <summary>The global invariants of Multi-Paxos, the witness through which they read members, and a core's fingerprint.</summary>
 internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
 {
+    /// <summary>The history that the protocol's global invariants depend on.</summary>
     private sealed class VoteHistory(MultiPaxosGlobalInvariants all) : History
     {
         public MultiPaxosGlobalInvariants All { get; } = all;

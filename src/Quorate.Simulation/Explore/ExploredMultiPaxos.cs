@@ -3,7 +3,8 @@ using Quorate.Protocols.MultiPaxos;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// Multi-Paxos as the explorer sees it. No chance and no clock is left, as with Raft (<see cref="ExploredRaft"/>). Ballots name their owners, and owners break ties, so each member keeps its name.
+/// Adapts Multi-Paxos to the explorer. Randomness and clocks are removed as in <see cref="ExploredRaft"/>. Ballots break ties by member id,
+/// so members are not interchangeable.
 /// </summary>
 internal sealed partial class ExploredMultiPaxos(ExploreBounds bounds) : ExploredLeader(bounds)
 {

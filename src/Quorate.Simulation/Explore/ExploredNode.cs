@@ -3,11 +3,12 @@ namespace Quorate.Simulation.Explore;
 /// <summary>A message that waits for a ticket.</summary>
 internal readonly record struct Held(Flying Flying, Ticket After);
 
-/// <summary>A read that waits for its answer, and the highest position that its client may have known of when it asked.</summary>
+/// <summary>A pending read, and the highest position that its client could have known when it was issued.</summary>
 internal readonly record struct WaitingRead(long Proposal, long Fresh);
 
 /// <summary>
-/// A real core with the least host that honours the contract. It is never changed once its step is done, so that any number of states share it: a step forks it (arrays are replaced, never written).
+/// A real core on a minimal host. A node is immutable after its step, so many states can share it. Each step forks the node and replaces
+/// arrays instead of modifying them.
 /// </summary>
 internal sealed class ExploredNode : IEntrySource
 {

@@ -3,8 +3,8 @@ using Quorate.Protocols.AtomicCommit;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// A core of atomic commit with its resource, which answers at once. What that has prepared is as durable as the core's record of it;
-/// work that was not voted on is there in the member's first life only. How it votes, the transaction's number says.
+/// An atomic commit core with a resource that responds immediately. Prepared work is as durable as the core's record of it; unprepared work
+/// exists only until the first restart. The transaction number determines the resource's vote.
 /// </summary>
 internal sealed class ExploredPart(bool twoPhase, int members) : IProtocolCore
 {

@@ -3,8 +3,9 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// The liar: as a primary it gives the slot to one of two batches, to each member as it likes; it votes for whatever anybody votes for; its view change shows any certificate that the signatures of the others allow, or none;
-/// its own new view is planned from any quorum of view changes, or does not follow from them. What it could say to no effect it does not say.
+/// The Byzantine member. As primary, it assigns either of two batches to the slot, separately for each receiver. It votes for anything that
+/// another member votes for. Its view changes carry any certificate that the others' signatures allow, or none. Its new views follow from
+/// any quorum of view changes, or are inconsistent with them. Messages that could have no effect are omitted.
 /// </summary>
 internal sealed partial class ExploredPbft
 {

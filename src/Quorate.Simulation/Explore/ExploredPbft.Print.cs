@@ -3,7 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// A PBFT core's canonical state (DESIGN §3, Copies and prints): what its future depends on in a world without checkpoints. Votes that are too few to do anything are not in it: a step that changes nothing else is none, and they stay on their way.
+/// The canonical state of a PBFT core without checkpoints (DESIGN §3, Copies and prints). Votes that are too few to have an effect are
+/// excluded: a step that changes nothing else is dropped, and those votes stay in flight.
 /// </summary>
 internal sealed partial class ExploredPbft
 {

@@ -2,9 +2,10 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>PBFT's promises about all that do not lie, and what the liar has heard of them.</summary>
+/// <summary>The global invariants for correct PBFT members, and the messages that the Byzantine member has seen.</summary>
 internal sealed partial class ExploredPbft
 {
+    /// <summary>The history that the protocol's global invariants depend on.</summary>
     /// <param name="all">The promises, with their record.</param>
     /// <param name="prepares">Who has signed a PREPARE, by view and digest, a bit a member.</param>
     /// <param name="changes">The view changes of those that do not lie.</param>

@@ -3,8 +3,10 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// PBFT as the explorer sees it: a window of one slot, and from four voters on one that lies. The liar has no core: at any time it may say to anybody whatever it can sign, and show what others have signed (ExploredPbft.Lies.cs). Signatures are facts: a core's own words are signed as they leave, and nobody else's name is ever under anything.
-/// A time-out is a member's loss of patience with its primary, or with a view that does not open. What a beat repeats is on its way until it is taken; of where a member stands the others hear only what it wants of the view.
+/// Adapts PBFT to the explorer, with a window of one slot and, from four voters on, one Byzantine member. That member has no core: at any
+/// time it may send anything that it can sign and replay what others have signed (ExploredPbft.Lies.cs). Signatures cannot be forged, and a
+/// core's messages are signed when they are sent. A timeout gives up on the primary or on a view that does not start. Messages that
+/// heartbeats would repeat stay in flight until delivered, and status messages convey only the sender's desired view.
 /// </summary>
 internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
 {

@@ -1,7 +1,8 @@
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// What the explorer must know of a protocol beside its core and its codec: what can happen to a member, how a core is printed with its members renamed, which promises speak of all of them, and how it is told to a reader.
+/// Adapts a protocol to the explorer. It defines a member's possible steps, a core's fingerprint under a renaming of members, the global
+/// invariants, and the trace text.
 /// </summary>
 internal abstract class ExploredProtocol
 {

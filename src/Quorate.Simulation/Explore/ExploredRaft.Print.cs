@@ -2,7 +2,10 @@ using Quorate.Protocols.Raft;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>A Raft core's canonical state with its members renamed (DESIGN §3, Copies and prints): what its future depends on, and nothing that only grows beside it.</summary>
+/// <summary>
+/// The canonical state of a Raft core under a renaming of members (DESIGN §3, Copies and prints). It includes only what affects future
+/// behavior.
+/// </summary>
 internal sealed partial class ExploredRaft
 {
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)

@@ -2,9 +2,10 @@ using Quorate.Protocols.Raft;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>Raft's promises about all members, which see them through this witness.</summary>
+/// <summary>The global invariants of Raft and the witness through which they read members.</summary>
 internal sealed partial class ExploredRaft
 {
+    /// <summary>The history that the protocol's global invariants depend on.</summary>
     private sealed class RaftHistory(RaftGlobalInvariants all) : History
     {
         public RaftGlobalInvariants All { get; } = all;

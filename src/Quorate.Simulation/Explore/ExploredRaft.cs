@@ -2,7 +2,10 @@ using Quorate.Protocols.Raft;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>Raft as the explorer sees it. No chance and no clock is left: the spread of the time-outs is nothing, a gap counts whole, and every member claims time 0 (<see cref="Answered"/>), so that no message holds one.</summary>
+/// <summary>
+/// Adapts Raft to the explorer and removes randomness and clocks: timeouts have no jitter, pauses count in full, and every member reports
+/// time 0 (<see cref="Answered"/>), so messages carry no timestamps.
+/// </summary>
 internal sealed partial class ExploredRaft(ExploreBounds bounds) : ExploredLeader(bounds), IRaftWitness
 {
     private readonly RaftOptions _options = new() { ElectionSpreadMicros = 0, MaxJudgedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>Members, messages on their way, what was ever decided, and what the bounds still allow. Never changed once it stands.</summary>
+/// <summary>An immutable global state: the members, the messages in flight, the decision history and the remaining step budget.</summary>
 internal sealed class ExploredState
 {
     public required ExploredNode[] Nodes { get; init; }

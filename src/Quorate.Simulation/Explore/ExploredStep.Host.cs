@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>The least host of a core: what each input is, and what it does with what the core asks for.</summary>
+/// <summary>A minimal host that feeds inputs to a core and processes its outbox.</summary>
 internal sealed partial class ExploredStep
 {
     private ExploredNode? _stepped;

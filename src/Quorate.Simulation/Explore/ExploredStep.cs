@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>Makes the state behind a step, and checks every promise on the way: the core's own, and those about all members.</summary>
+/// <summary>Computes the state that follows a step, and checks the core's local invariants and the global ones.</summary>
 internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions reductions)
 {
     private readonly Outbox _outbox = new();

@@ -2,7 +2,10 @@ using Quorate.Protocols.Totem;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>A Totem core's canonical state (DESIGN §3, Copies and prints): the core's own print, and what of its ring the future depends on. Messages that it keeps are printed as their bytes.</summary>
+/// <summary>
+/// The canonical state of a Totem core (DESIGN §3, Copies and prints): the core's own fingerprint and the ring state that affects future
+/// behavior. Retained messages are hashed in encoded form.
+/// </summary>
 internal sealed partial class ExploredTotem
 {
     private readonly ByteWriter _bytes = new(256);

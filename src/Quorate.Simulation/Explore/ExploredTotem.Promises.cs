@@ -2,9 +2,10 @@ using Quorate.Protocols.Totem;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>Totem's promises about all members, which see them through this witness.</summary>
+/// <summary>The global invariants of Totem and the witness through which they read members.</summary>
 internal sealed partial class ExploredTotem
 {
+    /// <summary>The history that the protocol's global invariants depend on.</summary>
     private sealed class EpochHistory(TotemGlobalInvariants all) : History
     {
         public TotemGlobalInvariants All { get; } = all;

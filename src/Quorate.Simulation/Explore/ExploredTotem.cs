@@ -3,8 +3,9 @@ using Quorate.Protocols.Totem;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// Totem's durable log as the explorer sees it. Nobody leads: whoever is on a ring that decides may be given a command. A time-out is the loss of the token, and of who looks for a ring the end of its round; a beat is what a core says again or lets go by itself.
-/// No clock is left: a gap counts whole, and whoever was heard once stays heard.
+/// Adapts Totem's durable log to the explorer. There is no leader: any member of a ring that can decide accepts commands. A timeout is a
+/// token loss, or the end of a round for a member that is forming a ring. A heartbeat triggers whatever a core resends or releases on its
+/// own. Clocks are removed: pauses count in full, and contact with a peer never expires.
 /// </summary>
 internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLeader(bounds), ITotemWitness
 {

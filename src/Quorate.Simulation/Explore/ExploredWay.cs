@@ -3,7 +3,8 @@ using System.Globalization;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// A way through a small world, a line a step, for a reader and to be played again: the first line says in which world, then each step in the words of the trace. A step is known by its line among all that are possible where it is taken.
+/// Writes and replays an explored path as text. The first line describes the cluster and each further line is one step in trace format.
+/// Replay matches each line against the steps possible at that point.
 /// </summary>
 internal static class ExploredWay
 {

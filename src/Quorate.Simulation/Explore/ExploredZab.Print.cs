@@ -2,7 +2,10 @@ using Quorate.Protocols.Zab;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>A ZAB core's canonical state (DESIGN §3, Copies and prints): what its future depends on, and nothing that only grows beside it. Members keep their names.</summary>
+/// <summary>
+/// The canonical state of a ZAB core (DESIGN §3, Copies and prints). It includes only what affects future behavior. Members are not
+/// renamed.
+/// </summary>
 internal sealed partial class ExploredZab
 {
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)

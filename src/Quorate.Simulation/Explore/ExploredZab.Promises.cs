@@ -2,9 +2,10 @@ using Quorate.Protocols.Zab;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>ZAB's promises about all members, which see them through this witness.</summary>
+/// <summary>The global invariants of ZAB and the witness through which they read members.</summary>
 internal sealed partial class ExploredZab
 {
+    /// <summary>The history that the protocol's global invariants depend on.</summary>
     private sealed class ZabHistory(ZabGlobalInvariants all) : History
     {
         public ZabGlobalInvariants All { get; } = all;

@@ -4,7 +4,8 @@ using Quorate.Simulation.Core;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// ZAB as the explorer sees it. In the place of an election stands every one at once: a time-out lets a member that has no leader name anybody, itself as well. No clock is left: a gap counts whole, and every member claims time 0.
+/// Adapts ZAB to the explorer. To cover every election algorithm, a timeout lets a leaderless member choose any member, including itself.
+/// Clocks are removed: pauses count in full, and every member reports time 0.
 /// </summary>
 internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader(bounds), IZabWitness
 {
@@ -88,13 +89,15 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
 
     // ---- Any election
 
-    /// <summary>What some election decided.</summary>
+    /// <summary>The result of an election.</summary>
     private sealed class Named(Vote vote) : ElectionMessage
     {
         public Vote Vote { get; } = vote;
     }
 
-    /// <summary>Says nothing to anybody, and names whom it is told to: ZAB is safe with every oracle (DSN'11 §IV).</summary>
+    /// <summary>
+    /// An election that sends no messages and returns the result it is given. ZAB is safe with any leader oracle (DSN'11 §IV).
+    /// </summary>
     private sealed class AnyElection : IElection
     {
         public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox) => Vote.None;

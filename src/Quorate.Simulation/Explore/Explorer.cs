@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>How far a search has come.</summary>
+/// <summary>The progress of a search.</summary>
 /// <param name="Depth">Steps from the begin.</param>
 /// <param name="States">Different states that were seen.</param>
 /// <param name="Steps">Steps that were taken, also those that led to a state that was known.</param>
@@ -8,12 +8,15 @@ namespace Quorate.Simulation.Explore;
 /// <param name="Frontier">States of this depth.</param>
 internal readonly record struct Explored(int Depth, long States, long Steps, long LeftOut, long Frontier);
 
-/// <summary>What came of a search: whole (nothing is left within the bounds), or where it stopped; the broken promise with the shortest way to it.</summary>
+/// <summary>
+/// The result of a search: whether it covered all states within the bounds, how far it got, and any violation with the shortest path to it.
+/// </summary>
 internal sealed record Exploration(Explored Reached, bool Whole, string? Broken, string? Detail, IReadOnlyList<string> Trace);
 
 /// <summary>
-/// Breadth first through every state of a small world of real cores: each is a fork of the one before it with one step more. States that differ only in the members' names are one, and an answer that nobody can take any more is gone.
-/// A state is known by its 64-bit print: among N states the chance that two share one is about N²/2⁶⁵.
+/// A model checker that visits every state of a small cluster of real cores, breadth first. States that differ only in member names are
+/// merged, and obsolete responses are dropped. States are identified by 64-bit fingerprints; the collision probability among N states is
+/// about N²/2⁶⁵.
 /// </summary>
 internal sealed class Explorer
 {

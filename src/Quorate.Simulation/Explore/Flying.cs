@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>A message on its way: the bytes that its receiver decodes, the body that it brings along, and a print of them (without who and to whom: members are interchangeable).</summary>
+/// <summary>
+/// A message in flight: its encoded bytes, its body, and their fingerprint. The fingerprint omits the sender and receiver, because members
+/// are interchangeable.
+/// </summary>
 internal sealed class Flying
 {
     public ReplicaId From { get; }

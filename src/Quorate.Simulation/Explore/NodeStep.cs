@@ -1,11 +1,18 @@
 namespace Quorate.Simulation.Explore;
 
+/// <summary>The kinds of <see cref="Event"/>.</summary>
 internal enum EventKind : byte { Started, Appended, Delivered, Installed, Committed, Left, Leads, Recorded, Claimed, Told, Entered }
 
-/// <summary>Something that a step did and that promises about all members speak of. Other: of an appended entry the term before it, of a delivered one the member's own term.</summary>
+/// <summary>
+/// An effect of a step that matters to the global invariants. Other is the preceding term for an appended entry, and the member's term for
+/// a delivered entry.
+/// </summary>
 internal readonly record struct Event(EventKind Kind, long Index = 0, ulong Term = 0, ulong Other = 0, Entry Entry = default);
 
-/// <summary>One member's part of a step: what it is afterwards, what left it, and what is to be judged. Shared by every state in which the same member takes the same step.</summary>
+/// <summary>
+/// The result of a step at one member: its new state, the messages it sent and the events to check. All states in which that member takes
+/// the same step share it.
+/// </summary>
 internal sealed class NodeStep(ExploredNode after, Flying[] left, Event[] events)
 {
     public ExploredNode After { get; } = after;
@@ -22,7 +29,7 @@ internal sealed class NodeStep(ExploredNode after, Flying[] left, Event[] events
     public Dictionary<History, History> Histories { get; } = new(ReferenceEqualityComparer.Instance);
 }
 
-/// <summary>What was ever decided, as far as a protocol's promises about all members speak of it. Never changed once a step is judged.</summary>
+/// <summary>The past decisions that a protocol's global invariants depend on. It is immutable after its step has been checked.</summary>
 internal abstract class History
 {
     /// <summary>What of it can still break a promise. Members are called as <paramref name="names"/> says.</summary>

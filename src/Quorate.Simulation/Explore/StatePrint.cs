@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>A state's print, the same for states that differ only in who is called what.</summary>
+/// <summary>Computes a state fingerprint that does not depend on member names.</summary>
 internal readonly ref struct StatePrint(ReadOnlySpan<ExploredNode> nodes, ReadOnlySpan<Flying> net, History history, Allowance left, bool interchangeable)
 {
     private readonly ReadOnlySpan<ExploredNode> _nodes = nodes;

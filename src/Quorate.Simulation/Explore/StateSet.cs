@@ -1,6 +1,8 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>Prints of the states that were seen, in one array of open addressing: eight bytes a state, because a search is as wide as its memory.</summary>
+/// <summary>
+/// An open-addressing set of visited fingerprints. It uses eight bytes per slot, because memory limits the size of a search.
+/// </summary>
 internal sealed class StateSet
 {
     private ulong[] _slots = new ulong[1 << 16];

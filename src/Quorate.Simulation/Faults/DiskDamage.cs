@@ -3,13 +3,15 @@ using System.Buffers.Binary;
 namespace Quorate.Simulation.Faults;
 
 /// <summary>
-/// Bits that flip and blocks that die on a disk whose machine lost its power. What is struck was durable and stands below the highest batch: a flip in that one is called a torn write, and that a leader is lost as well
-/// would be two faults (storage.md §2.4; docs/faults.md). It reads headers by their checksums alone, without the journal's key, so that it needs nothing of the code that it tries.
+/// Injects bit flips and unreadable blocks into the disk of a machine that lost power. It damages only durable data below the last batch:
+/// damage in that batch looks like a torn write, and losing the leader as well would be a double fault (storage.md §2.4; docs/faults.md).
+/// It finds headers by checksum alone, without the journal's key, to stay independent of the code under test.
 /// </summary>
 internal static class DiskDamage
 {
     private const int KeyBytes = 16, FixedBytes = 88;
 
+    /// <summary>The location of a batch in a journal file.</summary>
     private readonly record struct Found(string File, long Front, long Back, int HeaderLength, long Region, int RegionLength, ulong Number, ulong Needed);
 
     /// <summary>Strikes once, as chance has it; <see cref="Harm.None"/> when there was nothing to strike.</summary>

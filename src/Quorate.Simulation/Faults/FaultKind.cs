@@ -1,8 +1,8 @@
 namespace Quorate.Simulation.Faults;
 
 /// <summary>
-/// Every fault of every world by one name. A fault is counted when it changed something: a kill of a process that was down, or a cut between two machines without a connection, struck nothing.
-/// A new kind goes to the end of its block; docs/faults.md has the list with what is promised.
+/// The kinds of fault in all simulations. A fault is counted only if it had an effect; killing a stopped process, for example, is not
+/// counted. Add a new kind at the end of its block. docs/faults.md lists the guarantees for each.
 /// </summary>
 internal enum FaultKind
 {
@@ -149,7 +149,7 @@ internal enum FaultKind
     RollingRestart,
 }
 
-/// <summary>What was going on when a fault struck; several may be at once.</summary>
+/// <summary>The activities in progress when a fault occurred. Several can apply at once.</summary>
 internal enum FaultPhase
 {
     /// <summary>Before the members are a cluster.</summary>

@@ -1,7 +1,8 @@
 namespace Quorate.Simulation.Faults;
 
 /// <summary>
-/// What one seed draws for any world (swarm testing, Groce 2012: each seed its own subset and rates of faults, for what all of them together hide); each world adds its own. A rate is the mean time between two faults of that kind; 0: never in this world.
+/// The fault rates common to all simulations. Each seed selects its own subset and rates, because enabling all faults together hides some
+/// bugs (swarm testing, Groce 2012). A rate is the mean time between two faults of a kind; 0 disables that kind.
 /// </summary>
 internal abstract class FaultPlan
 {

@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Faults;
 
-/// <summary>Links that fail in ways that a plain partition does not: not transitively, again and again, and many in one order and back in another.</summary>
+/// <summary>
+/// Link faults beyond a plain partition: non-transitive partitions, flapping links, and links that fail in one order and recover in
+/// another.
+/// </summary>
 internal abstract partial class FaultSchedule<TMachine>
 {
     private void ArrangeLinks()

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Faults;
 
-/// <summary>Machines that stop where it hurts: before one disk operation of a snapshot, a segment change or a rename, with all that its process was about to do behind it.</summary>
+/// <summary>Targeted crashes just before a disk operation of a snapshot, a segment change or a rename.</summary>
 internal abstract partial class FaultSchedule<TMachine>
 {
     private readonly SortedDictionary<int, FaultKind> _traps = [];

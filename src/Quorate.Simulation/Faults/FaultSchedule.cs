@@ -6,8 +6,9 @@ using Quorate.Storage;
 namespace Quorate.Simulation.Faults;
 
 /// <summary>
-/// What goes wrong in a world, when, and how it is mended: the faults that every world has. A world says what its network is, who may lose a disk, and adds its own faults in <see cref="ArrangeMore"/>.
-/// Its chance is its own, so that a world's other draws do not move it; and each fault's is its own, so that a world of which one fault was taken away (Shrink/) is otherwise nearly the same.
+/// Schedules and heals the faults common to all simulations. A subclass supplies the network, decides which members may lose a disk, and
+/// adds faults in <see cref="ArrangeMore"/>. The schedule and each fault have separate random streams, so other random choices do not
+/// affect them, and removing one fault (Shrink/) leaves the rest of the run nearly unchanged.
 /// </summary>
 internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule schedule, Trace trace, List<TMachine> machines, ulong seed) where TMachine : SimMachine
 {

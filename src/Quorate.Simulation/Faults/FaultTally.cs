@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Simulation.Faults;
 
-/// <summary>Faults that struck, by kind and by what was going on. Sums of many worlds are made with <see cref="Add(FaultTally)"/>.</summary>
+/// <summary>Counts injected faults by kind and phase. Use <see cref="Add(FaultTally)"/> to sum several runs.</summary>
 internal sealed class FaultTally : IEquatable<FaultTally>
 {
     private static readonly int PhaseCount = Enum.GetValues<FaultPhase>().Length;

@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Faults;
 
-/// <summary>What was done to the bytes on a machine's disk, and so what may become of it; the others are well meanwhile (the schedule of faults sees to it).</summary>
+/// <summary>
+/// The damage done to a machine's disk, which determines the permitted outcomes of its next start. The fault schedule keeps the other
+/// members healthy in the meantime.
+/// </summary>
 public enum Harm
 {
     /// <summary>Nothing: it comes back with its directory and with everything that was durable, whatever was cut short.</summary>

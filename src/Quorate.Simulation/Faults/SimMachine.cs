@@ -3,7 +3,9 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Faults;
 
-/// <summary>One machine of a world with one process on it: its clock, its disk, its turns, its ends and starts. What the process is, the world knows.</summary>
+/// <summary>
+/// A simulated machine with one process. It manages the clock, the disk, turns, crashes and restarts; a subclass supplies the process.
+/// </summary>
 internal abstract class SimMachine(Schedule schedule, int number, SimClock clock, SimDisk disk) : INotes
 {
     private Alarm? _turn, _disk;

@@ -6,7 +6,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 
-/// <summary>What clients of one asynchronous partition were told.</summary>
+/// <summary>Statistics on the responses that clients of an asynchronous partition received.</summary>
 internal sealed class AsyncSights
 {
     /// <summary>The highest version that anybody was answered with.</summary>
@@ -16,8 +16,8 @@ internal sealed class AsyncSights
 }
 
 /// <summary>
-/// A client of a group whose answers do not wait for backups. What it wrote may be lost. No version comes twice all the same, or a fencing
-/// token would; and it is served again, whatever was lost.
+/// A client of a group that responds without waiting for backups. Its writes may be lost, but no version may be issued twice (that would
+/// repeat a fencing token), and service must resume after any loss.
 /// </summary>
 internal sealed class AsyncUser : INotes
 {
@@ -70,7 +70,7 @@ internal sealed class AsyncUser : INotes
         if (!IsServed) _world.Schedule.After(PauseMicros, Add);
     }
 
-    /// <summary>A counter grows by one.</summary>
+    /// <summary>A command that increments a counter.</summary>
     private sealed class Addition(AsyncUser user) : Command(PrimitiveKind.Counter, "sum"u8.ToArray(), (byte)DataOperation.Change)
     {
         private readonly long _before = user._sights.Highest;
@@ -104,6 +104,7 @@ internal sealed class AsyncUser : INotes
         protected internal override void OnOutcomeUnknown(string reason) => user.Next();
     }
 
+    /// <summary>Polls the client in its machine's turns.</summary>
     private sealed class Turns(AsyncUser user, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
     {
         protected override void Begin(Instant now) => user._core.BeginTurn(now);

@@ -7,9 +7,9 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// Accounts in several partitions, which only change together. Serializable: whatever was read for a move that happened, stood so at one
-/// moment. Nobody sees an older state of any account than somebody saw of another one before. Whoever asks what became of a move hears the
-/// same as everybody else. ExactlyOnce at the end.
+/// Checks accounts that span several partitions and change only together. Serializable: the reads of a committed transfer form a consistent
+/// snapshot. No client sees an account older than a state already seen of another account, and all clients learn the same outcome of a
+/// transfer. ExactlyOnce is checked at the end.
 /// </summary>
 /// <param name="partitions">The root first.</param>
 /// <param name="isAsked">Users ask about each other's moves, also about those under way.</param>
@@ -71,7 +71,7 @@ internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
     }
 }
 
-/// <summary>Some machines that move money, and what is left of it at the end.</summary>
+/// <summary>Runs several <see cref="BankUser"/> machines and checks the final state.</summary>
 internal sealed class BankUsers
 {
     private const int Users = 3;

@@ -9,8 +9,8 @@ using Told = Quorate.Simulation.Typed.Queues.Told;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// A machine that moves money between accounts in three partitions, one of them the root (transactions.md): reads all, prepares, lets the
-/// root decide, and finishes. At each step it may stand still, lose a session, or forget what it was doing.
+/// A machine that transfers money between accounts in three partitions, including the root (transactions.md). It reads all accounts,
+/// prepares, has the root decide, and finishes. At any step it may pause, lose a session or abandon the transaction.
 /// </summary>
 internal sealed class BankUser : INotes
 {
@@ -251,6 +251,7 @@ internal sealed class BankUser : INotes
             IsPatient = true,
         });
 
+    /// <summary>Polls the client in its machine's turns.</summary>
     private sealed class Turns(BankUser user, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
     {
         protected override void Begin(Instant now)

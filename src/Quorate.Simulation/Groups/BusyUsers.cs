@@ -8,8 +8,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// Machines that keep the partitions of groups busy while things go wrong: each asks for many additions to counters and reads at once. An
-/// addition is answered with the number behind it, so one order of all of them is known, and is judged in linear time.
+/// Loads group partitions with many concurrent counter increments and reads during faults. Each increment returns the new count, so
+/// linearizability is checked in linear time.
 /// </summary>
 internal sealed class BusyUsers
 {
@@ -154,7 +154,7 @@ internal sealed class BusyUsers
             _all.Over(_partition, counter, writes, called, isKnown ? _all._world.NextOrder() : long.MaxValue, seen);
         }
 
-        /// <summary>A counter grows by one.</summary>
+        /// <summary>A command that increments a counter.</summary>
         private sealed class Addition(User user) : Command(PrimitiveKind.Counter, s_names[0], (byte)DataOperation.Change)
         {
             private static readonly byte[] s_one = BitConverter.GetBytes(1L);
@@ -201,7 +201,7 @@ internal sealed class BusyUsers
             }
         }
 
-        /// <summary>A read that shows all that was acknowledged to anybody.</summary>
+        /// <summary>A linearizable read.</summary>
         private sealed class Look(User user) : Question(PrimitiveKind.Counter, s_names[0], (byte)DataOperation.Get)
         {
             private int _counter;
@@ -242,6 +242,7 @@ internal sealed class BusyUsers
             }
         }
 
+        /// <summary>Polls the client in its machine's turns.</summary>
         private sealed class Turns(User user, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
         {
             protected override void Begin(Instant now) => user._core.BeginTurn(now);

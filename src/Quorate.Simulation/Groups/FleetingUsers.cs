@@ -8,8 +8,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// Machines that take one lock in turn, in a group that its members may forget. When all of them did the group begins anew, and
-/// nobody may get the lock while another one still believes in it, nor a token that was given before (partitions.md §4.6).
+/// Machines that compete for one lock in a group whose members can lose their state. If all members lose it, the group restarts empty. Even
+/// then, the lock must not be granted while another client considers it held, and no token may repeat (partitions.md §4.6).
 /// </summary>
 internal sealed class FleetingUsers
 {
@@ -42,7 +42,7 @@ internal sealed class FleetingUsers
         foreach (var user in _users) user.Leave();
     }
 
-    /// <summary>One machine, which has a client of its own for each partition that there is in turn.</summary>
+    /// <summary>One machine, which creates a new client for each successive partition.</summary>
     private sealed class User : INotes
     {
         private const int TimeoutMillis = 10_000;
@@ -112,6 +112,7 @@ internal sealed class FleetingUsers
             }, this);
         }
 
+        /// <summary>Polls the client in its machine's turns.</summary>
         private sealed class Turns(User user, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
         {
             protected override void Begin(Instant now) => user._core?.BeginTurn(now);
@@ -124,6 +125,7 @@ internal sealed class FleetingUsers
             }
         }
 
+        /// <summary>A request for the lock.</summary>
         private sealed class Wanted(User user, ClientCore core, int partition) : Place(PrimitiveKind.Lock, "night"u8.ToArray())
         {
             private Holding? _holding;

@@ -6,7 +6,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 
-/// <summary>One machine with an operator on it, who creates and deletes groups.</summary>
+/// <summary>A machine with an operator that creates and deletes groups.</summary>
 internal sealed class GroupFounder : INotes
 {
     private readonly SimFabric _fabric;
@@ -75,6 +75,7 @@ internal sealed class GroupFounder : INotes
 
     private void Wake() => _turns.WakeAt(_fabric.Schedule.NowMicros + 1);
 
+    /// <summary>An operator command.</summary>
     private sealed class Word(GroupFounder founder, GroupOperation operation, Action<ByteWriter> arguments)
         : Command(PrimitiveKind.Groups, "groups"u8.ToArray(), (byte)operation)
     {
@@ -92,6 +93,7 @@ internal sealed class GroupFounder : INotes
         protected internal override void OnOutcomeUnknown(string reason) => founder.Open--;
     }
 
+    /// <summary>Polls the client in its machine's turns.</summary>
     private sealed class Turns(GroupFounder founder, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
     {
         protected override void Begin(Instant now) => founder._core.BeginTurn(now);

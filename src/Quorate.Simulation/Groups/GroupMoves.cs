@@ -6,8 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// Operators who drain members, take that back, balance, and change the number of replicas, while everything else goes wrong; and what must
-/// be so at any moment of a move. Whether anything acknowledged is lost is checked by the clients of the partition that moves.
+/// Operators that drain members, cancel drains, rebalance and change replica counts during faults. It checks the invariants of a move; the
+/// partition's clients check that no acknowledged write is lost.
 /// </summary>
 internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> members, ulong seed)
 {

@@ -9,10 +9,10 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// The groups of a world. One of them has a single partition, in which the typed clients are: all that is checked of the root in other
-/// worlds is checked there. The other one shares journals, links and turns with it, and is deleted at the end. Every other world is mixed:
-/// its members hold partitions of all four protocols at once, which <see cref="BusyUsers"/> load, and groups come and go meanwhile. One
-/// world of three has a group, too, that begins anew when its members have forgotten it: in their memory, or at level mapped.
+/// Sets up the groups of a simulation. The typed clients use a group with one partition, which gets all the checks that the root gets
+/// elsewhere. A second group shares its journals, links and turns, and is deleted at the end. In every other seed, members host partitions
+/// of all four protocols under load from <see cref="BusyUsers"/>, while groups are created and deleted. One seed in three also has a group,
+/// in memory or at level mapped, that restarts empty when its members lose it.
 /// </summary>
 internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember> members, ulong seed)
 {
@@ -236,7 +236,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     }
 }
 
-/// <summary>Sees what a member applies in a partition of a group.</summary>
+/// <summary>Observes the entries that a member applies in a group partition.</summary>
 internal sealed class PartitionWitness(SimMember member, IMemberWorld world, Partition partition) : IApplyObserver
 {
     private readonly string _protocol = member.Member.Groups!.FindSeat(partition.Number)!.Protocol;

@@ -1,8 +1,8 @@
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// Replicas of an asynchronous partition: an answer may be lost, and another entry takes its place in a higher term. Where two have applied
-/// the same entry of the same term they have the same state, with all that stands before it.
+/// Compares the replicas of an asynchronous partition, where an acknowledged entry may be replaced in a higher term. Replicas that applied
+/// the same index in the same term must have the same state.
 /// </summary>
 internal sealed class LossyHistory
 {

@@ -6,7 +6,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 
-/// <summary>One machine with a client of one partition, which writes one value after the other into a map.</summary>
+/// <summary>A machine whose client writes a sequence of values to a map in one partition.</summary>
 internal sealed class Neighbour : INotes
 {
     private readonly SimFabric _fabric;
@@ -101,6 +101,7 @@ internal sealed class Neighbour : INotes
         _turns.WakeAt(_restsUntil);
     }
 
+    /// <summary>A command that writes one value.</summary>
     private sealed class Setting(Neighbour owner, long number)
         : Command(PrimitiveKind.Map, NameOf(owner.Partition), (byte)DataOperation.Change)
     {
@@ -122,6 +123,7 @@ internal sealed class Neighbour : INotes
         protected internal override void OnOutcomeUnknown(string reason) => owner.Over(_since, false);
     }
 
+    /// <summary>Polls the client in its machine's turns.</summary>
     private sealed class Turns(Neighbour owner, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
     {
         protected override void Begin(Instant now)

@@ -9,8 +9,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// A few members that share the partitions of a group, and in each partition a client that writes. Nothing goes wrong here but what a test
-/// does to one partition; the others must go on (partitions.md §5). What all worlds check of members and states is checked here, too.
+/// Tests isolation between partitions. A few members share a group's partitions, each with a writing client. The only faults are those that
+/// a test injects into one partition, and the others must keep serving (partitions.md §5). The common member and state checks also apply.
 /// </summary>
 internal sealed class NeighbourWorld : IMemberWorld
 {

@@ -2,7 +2,7 @@ using Quorate.Simulation.Served;
 
 namespace Quorate.Simulation.Groups;
 
-/// <summary>An operator who creates groups and deletes them again, in the middle of everything.</summary>
+/// <summary>An operator that repeatedly creates and deletes groups during faults and load.</summary>
 internal sealed class PassingGroups
 {
     private static readonly string[] s_protocols = ["raft", "primary-backup", "zab", "multi-paxos"];

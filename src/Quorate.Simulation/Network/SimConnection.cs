@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Network;
 
-/// <summary>One end of a simulated connection, as a member or a client holds it.</summary>
+/// <summary>One end of a simulated connection, held by a member or a client.</summary>
 internal sealed class SimConnection : Connection
 {
     private bool _reading = true;

@@ -2,14 +2,14 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Network;
 
-/// <summary>Delays of one direction between two machines.</summary>
+/// <summary>The delay in one direction between two machines.</summary>
 /// <param name="LeastMicros">The least one-way delay.</param>
 /// <param name="SpreadMicros">Width of its random part.</param>
 internal readonly record struct Delay(long LeastMicros, long SpreadMicros);
 
 /// <summary>
-/// All cables of a world. Connections are byte streams as TCP's: first in, first out, whole or broken; bytes come in pieces; a blocked direction holds bytes back until it heals, a cut loses what is in flight.
-/// (Loss, duplication and reordering of single frames do not exist above TCP; the core world has them.)
+/// The simulated network between all machines. Connections are ordered byte streams, as in TCP: data arrives in pieces, a blocked direction
+/// holds it until healed, and a cut loses what is in flight. Only the core simulation loses, duplicates and reorders individual messages.
 /// Machines are numbered from 0; machine 6 has the address <c>10.0.0.7</c>.
 /// </summary>
 internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)

@@ -1,7 +1,8 @@
 namespace Quorate.Simulation.Network;
 
 /// <summary>
-/// One machine's side of the fabric: the doors of peers and clients in a world. A turn of its process is <see cref="Dispatch"/> (what came is told to the owners), the process's own pump, <see cref="Collect"/> (what was flushed leaves), as the real strand does it.
+/// One machine's network interface for peers and clients. As in the real event loop, a turn calls <see cref="Dispatch"/> to deliver input,
+/// polls the process, and calls <see cref="Collect"/> to send flushed output.
 /// </summary>
 internal sealed class SimNetwork : INetwork
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Network;
 
-/// <summary>One connection as the network sees it: two ends and a pipe in each direction.</summary>
+/// <summary>A simulated connection: two ends and a pipe in each direction.</summary>
 internal sealed class Wire
 {
     private readonly SimFabric _fabric;
@@ -63,7 +63,7 @@ internal sealed class Wire
     }
 }
 
-/// <summary>One direction of a connection. What is sent arrives in order, in pieces, once.</summary>
+/// <summary>One direction of a connection. Data arrives once, in order and in pieces.</summary>
 internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection to)
 {
     private readonly Queue<Piece> _stalled = new();
@@ -156,5 +156,6 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
         else to.Home.Came(to, piece.Bytes);
     }
 
+    /// <summary>A piece of data in flight.</summary>
     private readonly record struct Piece(byte[] Bytes, string? Reason, long Drawn = -1);
 }

@@ -2,7 +2,10 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>What a crash now would leave of a node, as far as promises ask for it: its view, the end of its log, and everything that its records ever said. It goes on over the lives of one directory.</summary>
+/// <summary>
+/// Models the node state that would survive a crash: its view, the end of its log, and every statement in its records. It persists across
+/// restarts of the same directory.
+/// </summary>
 internal sealed class DurableWords(Action<PreparedCertificate> prepared)
 {
     private readonly Queue<Verb> _pending = new();

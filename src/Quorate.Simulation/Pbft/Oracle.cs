@@ -3,7 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Simulation.Pbft;
 
 /// <summary>
-/// Signatures of a world: it signs for whoever owns the key, and tells true ones from others. An adversary can replay and bundle anew whatever it has seen, and has signed only what it says itself.
+/// Creates and verifies simulated signatures. An adversary can replay and recombine any signature that it has seen, but can sign only with
+/// its own key.
 /// </summary>
 internal sealed class Oracle(ulong secret)
 {

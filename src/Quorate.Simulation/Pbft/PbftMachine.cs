@@ -3,7 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Simulation.Pbft;
 
 /// <summary>
-/// The state behind a core: what each origin had executed last and what came of it, the membership, and the count of all. Its state falls into buckets by origin, so that equal ones need not travel (pbft.md §17 H5).
+/// The state machine of the PBFT simulation: each origin's last operation and result, the membership, and a total count. The state is split
+/// into buckets by origin, so that state transfer can skip equal buckets (pbft.md §17 H5).
 /// </summary>
 internal sealed class PbftMachine
 {

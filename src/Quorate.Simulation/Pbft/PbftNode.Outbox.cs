@@ -2,7 +2,7 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>What the core wants, done in the order of asking.</summary>
+/// <summary>Processes the core's outbox in order.</summary>
 internal sealed partial class PbftNode
 {
     private void Process()

@@ -2,14 +2,19 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>Own snapshots, a slice a part, and another one's, part by part (README.md, What the host must do, 6 and 7).</summary>
+/// <summary>
+/// Writes local snapshots with one slice per part, and receives remote ones part by part (README.md, What the host must do, 6 and 7).
+/// </summary>
 internal sealed partial class PbftNode
 {
     private readonly SortedDictionary<long, byte[][]> _captured = []; // begun at their slots, and not certified yet
     private (SnapshotIdentity Identity, Digest[] Parts)? _writing;
     private Incoming? _incoming;
 
-    /// <summary>A certified snapshot on its way here. When all parts stand here they become a file, and only then the core hears of the last one: it may install at once.</summary>
+    /// <summary>
+    /// A certified snapshot that is being received. The core learns of the last part only after all parts are stored in a file, because it
+    /// may install the snapshot immediately.
+    /// </summary>
     private sealed record Incoming(SnapshotIdentity Identity, Digest[] List, byte[]?[] Parts)
     {
         public bool IsWritten { get; set; }

@@ -7,8 +7,9 @@ using Quorate.Storage;
 namespace Quorate.Simulation.Pbft;
 
 /// <summary>
-/// One machine of a world in which some lie: the real core and the real storage under the smallest host that does what src/Quorate.Protocols/Pbft/README.md asks of one. It signs, hands own words back, certifies its state, stores the snapshots that are certified,
-/// and puts parts of another one's together. A turn steps the core by what came, lets the storage pump, and reports what became durable, always as a later input.
+/// A PBFT member: the real core and storage on a minimal host that follows src/Quorate.Protocols/Pbft/README.md. The host signs messages,
+/// returns the core's own messages to it, certifies state, stores certified snapshots and assembles received ones. Each turn steps the core
+/// and polls the storage; completed writes are always reported as a later input.
 /// </summary>
 internal sealed partial class PbftNode : SimMachine
 {

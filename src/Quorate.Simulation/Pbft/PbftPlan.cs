@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>How a member lies (pbft.md §12). One may do several.</summary>
+/// <summary>The behaviors of a Byzantine member (pbft.md §12). They can be combined.</summary>
 [Flags]
 internal enum Lie
 {
@@ -49,7 +49,7 @@ internal enum Lie
     Forgets = 8192,
 }
 
-/// <summary>What one seed draws for a world in which some lie.</summary>
+/// <summary>The parameters that a seed selects for a PBFT simulation.</summary>
 internal sealed record PbftPlan
 {
     public int Members { get; init; } = 4;

@@ -2,7 +2,7 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>A message in a line of a world's log.</summary>
+/// <summary>Formats a PBFT message for the trace.</summary>
 internal static class PbftWords
 {
     public static string Of(ProtocolMessage message) => message switch

@@ -2,7 +2,7 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>Who asks: direct clients, which trust no member, and the members' own hosts.</summary>
+/// <summary>Request sources: direct clients, which trust no single member, and the members' own hosts.</summary>
 internal sealed partial class PbftWorld
 {
     private readonly List<WorldClient> _clients = [];
@@ -15,6 +15,7 @@ internal sealed partial class PbftWorld
     private const long GatherMicros = 300;
     private long _answeredPlace, _answeredSlot, _nextId;
 
+    /// <summary>A direct client.</summary>
     private sealed class WorldClient(PublicKey key, bool lies, PbftClient core)
     {
         public readonly Outbox Outbox = new();

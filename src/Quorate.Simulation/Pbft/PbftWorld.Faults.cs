@@ -3,7 +3,9 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>What befalls those that do not lie; never more of them lose something for good than the group bears beside its liars.</summary>
+/// <summary>
+/// Faults of correct members. Members that permanently lose data, together with Byzantine ones, never exceed what the group tolerates.
+/// </summary>
 internal sealed partial class PbftWorld
 {
     private void Fault()

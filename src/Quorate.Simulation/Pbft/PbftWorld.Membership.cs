@@ -2,7 +2,10 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>Who votes changes (pbft.md §17 H6, H7): operators at every member say the same, or a machine is lost with all that it held, and a new one takes its place.</summary>
+/// <summary>
+/// Membership changes (pbft.md §17 H6, H7): operators submit the same change at every member, or a lost machine is replaced by an empty
+/// one.
+/// </summary>
 internal sealed partial class PbftWorld
 {
     private PbftNode? _joiner;

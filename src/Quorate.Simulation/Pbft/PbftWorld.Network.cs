@@ -2,7 +2,7 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>The network, and what liars do to it.</summary>
+/// <summary>The network and its manipulation by Byzantine members.</summary>
 internal sealed partial class PbftWorld
 {
     private readonly HashSet<(ReplicaId From, ReplicaId To)> _cuts = [];

@@ -3,7 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Simulation.Pbft;
 
 /// <summary>
-/// Reads past the order (pbft.md §7.5): a client asks where the last operation of some client has its place, which is a register whose every value is another one. A liar says whatever suits it best: what somebody else would say who does not know yet.
+/// Unordered reads (pbft.md §7.5). A client reads the position of some client's last operation, which acts as a register with unique
+/// values. A Byzantine member returns the stale response that a lagging member would give.
 /// </summary>
 internal sealed partial class PbftWorld
 {

@@ -6,8 +6,10 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Pbft;
 
 /// <summary>
-/// A seeded world of real cores on real storage of which at most f lie: behind a filter (<see cref="Puppet"/>), or as two honest ones of one identity. The others crash and keep their disks, are cut off, sleep; the network loses, delays, doubles and reorders.
-/// Promises about all that do not lie are checked at every step; at the end everything heals but the liars, and progress is demanded in spite of them.
+/// Simulates real PBFT cores on real storage with at most f Byzantine members, each either a filtered core (<see cref="Puppet"/>) or two
+/// correct cores with one identity. Correct members crash, pause and are partitioned, and the network loses, delays, duplicates and
+/// reorders messages. Invariants are checked after every step. After healing, the group must make progress although the Byzantine members
+/// remain.
 /// </summary>
 internal sealed partial class PbftWorld : IPbftWitness
 {

@@ -3,7 +3,8 @@ using Quorate.Protocols.Pbft;
 namespace Quorate.Simulation.Pbft;
 
 /// <summary>
-/// A member that lies: an honest core behind a filter that bends what it says (pbft.md §12, A). It signs as itself and as nobody else; what others have signed it can only show again.
+/// Makes a member Byzantine by altering the messages of a correct core (pbft.md §12, A). It can sign only as itself and can only replay the
+/// signatures of others.
 /// </summary>
 internal sealed class Puppet(Lie lies, ulong seed, PbftOptions options, Oracle oracle)
 {

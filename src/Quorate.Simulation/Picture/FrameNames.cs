@@ -7,7 +7,10 @@ using Quorate.Transport;
 
 namespace Quorate.Simulation.Picture;
 
-/// <summary>What a picture says of the bytes on a cable: the members' frames by their kinds, the protocol's messages in words, anything else by its length. It believes nothing but checksums, so that a client's bytes or the rest of a cut frame are not taken for a frame.</summary>
+/// <summary>
+/// Labels network data in a timeline: member frames by kind, protocol messages by content, and anything else by length. It relies only on
+/// checksums, so client data and partial frames are not mistaken for frames.
+/// </summary>
 internal static class FrameNames
 {
     private const int HeaderBytes = 8, MostNamed = 3;

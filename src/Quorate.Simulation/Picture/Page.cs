@@ -3,7 +3,10 @@ using System.Text.Json;
 
 namespace Quorate.Simulation.Picture;
 
-/// <summary>A story as one HTML file that asks nothing of any network: lanes of members and clients in time, and the moment of the breach (picture.html is its frame).</summary>
+/// <summary>
+/// Renders a timeline as a self-contained HTML file, with a lane for each member and client and a marker for the violation. The template is
+/// picture.html.
+/// </summary>
 internal static class Page
 {
     /// <param name="story">What was taken down.</param>

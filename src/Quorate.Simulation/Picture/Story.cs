@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Simulation.Picture;
 
-/// <summary>What the lanes of a picture show of a stretch of time.</summary>
+/// <summary>The kinds of interval in a timeline.</summary>
 internal enum Stretch
 {
     /// <summary>A member in a role of a term.</summary>
@@ -21,7 +21,7 @@ internal enum Stretch
     Fault,
 }
 
-/// <summary>What happened at one moment.</summary>
+/// <summary>The kinds of point event in a timeline.</summary>
 internal enum Moment
 {
     Fault,
@@ -30,8 +30,8 @@ internal enum Moment
 }
 
 /// <summary>
-/// What a picture of one world shows: stretches and moments in lanes, messages between lanes. A world without one takes nothing down.
-/// What is still open when it is drawn lasts until its end; a message without an arrival was lost. Of very much, the last is kept: a breach stands at the end.
+/// Records the timeline of a run: intervals and events in lanes, and messages between lanes. Open intervals extend to the end, and messages
+/// that never arrive count as lost. When a limit is reached, the oldest records are dropped, because a violation occurs at the end.
 /// </summary>
 internal sealed class Story
 {
@@ -119,9 +119,12 @@ internal sealed class Story
         return _lanes.Count - 1;
     }
 
+    /// <summary>A message between two lanes.</summary>
     public record struct Message(int From, int To, long Sent, long Arrived, string Text);
 
+    /// <summary>An interval in a lane.</summary>
     public record struct Span(int Lane, Stretch Kind, long From, long To, string Text);
 
+    /// <summary>A point event in a lane.</summary>
     public readonly record struct Mark(int Lane, Moment Kind, long Micros, string Text);
 }

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Quorate.Simulation.Planted;
 
-/// <summary>Every planted bug, as catalogue.txt beside this file has it, and the page that is made from it (docs/evidence/mutants.md).</summary>
+/// <summary>Loads the planted bugs from catalogue.txt and generates docs/evidence/mutants.md.</summary>
 internal static class Catalogue
 {
     /// <summary>In the order of the file.</summary>

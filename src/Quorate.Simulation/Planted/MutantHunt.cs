@@ -5,7 +5,7 @@ using Quorate.Simulation.Scenarios;
 
 namespace Quorate.Simulation.Planted;
 
-/// <summary>What came of a hunt.</summary>
+/// <summary>The result of trying to detect a planted bug.</summary>
 /// <param name="Bug">Which.</param>
 /// <param name="By">The way that caught it, or null.</param>
 /// <param name="Broken">The promise that broke, or what a play said.</param>
@@ -14,7 +14,7 @@ namespace Quorate.Simulation.Planted;
 /// <param name="Honest">What the true code broke in the very same world: null, or the hunt says nothing.</param>
 internal sealed record Catch(PlantedBug Bug, Hunt? By, string? Broken, ulong Seed, int Seeds, string? Honest);
 
-/// <summary>Hunts a planted bug: a world or a play must break a promise with it, and must not without it.</summary>
+/// <summary>Verifies that a planted bug is detected: a simulation or scenario must fail with the bug and pass without it.</summary>
 internal static class MutantHunt
 {
     /// <summary>As many simulated seconds of faults as everywhere else.</summary>

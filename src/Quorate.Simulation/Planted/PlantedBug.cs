@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Planted;
 
-/// <summary>Where a planted bug is hunted.</summary>
+/// <summary>The simulation or tool that detects a planted bug.</summary>
 internal enum HuntPlace
 {
     /// <summary>Seeds of the core world.</summary>
@@ -49,7 +49,7 @@ internal enum HuntPlace
     Story,
 }
 
-/// <summary>One way to catch a bug.</summary>
+/// <summary>One way to detect a planted bug.</summary>
 /// <param name="Place">In which world.</param>
 /// <param name="Name">The play or the story; for seeds the protocol, or nothing where it is the usual one.</param>
 /// <param name="Bound">Seeds within which it must be caught; the explorer's number of proposals.</param>
@@ -79,7 +79,7 @@ internal sealed record Hunt(HuntPlace Place, string Name, int Bound, int Seen)
     };
 }
 
-/// <summary>A known mistake that is planted on purpose (src/Quorate.Kernel/Mutants.cs).</summary>
+/// <summary>A known bug that is injected deliberately for mutation testing (src/Quorate.Kernel/Mutants.cs).</summary>
 /// <param name="Name">As the enum has it.</param>
 /// <param name="Room">Whose rule it leaves out: a protocol, or a page of rules.</param>
 /// <param name="Rule">The rule.</param>

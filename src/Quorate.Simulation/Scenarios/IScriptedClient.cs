@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>A machine with a client that does what the script says, whichever wire it speaks.</summary>
+/// <summary>A machine with a script-driven client of either wire protocol.</summary>
 internal interface IScriptedClient
 {
     string Name { get; }

@@ -1,6 +1,8 @@
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>LockExclusion, as the seeded world checks it, over every ephemeral node that the script makes: no two clients may believe at one moment that they made the node which is there.</summary>
+/// <summary>
+/// Checks LockExclusion for every ephemeral node that a script creates: two clients never consider themselves its owner at the same time.
+/// </summary>
 internal sealed class LockBelief
 {
     private readonly SortedDictionary<string, string> _holders = new(StringComparer.Ordinal);

@@ -5,8 +5,9 @@ using Quorate.Simulation.Shrink;
 namespace Quorate.Simulation.Scenarios;
 
 /// <summary>
-/// Plays a scenario file: commands at the margin, below each, indented, what came of it (what stood there is replaced), <c>#</c> begins a comment. The language stands in this folder's README.
-/// A play is pure: the same text gives the same transcript. An expectation that is not met, a promise that breaks and a command that nobody knows end it; the rest of the script is kept.
+/// Runs a scenario file and returns its transcript. Commands are unindented, their output is indented below them and replaces the previous
+/// output, and <c>#</c> starts a comment; this folder's README defines the language. The same text always gives the same transcript. A
+/// failed expectation, a violation or an unknown command ends the run, and the rest of the script is copied unchanged.
 /// </summary>
 internal static class Scenario
 {

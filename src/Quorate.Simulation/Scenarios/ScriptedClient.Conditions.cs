@@ -3,7 +3,7 @@ using Quorate.Simulation.ZooKeeperClients;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>What a script may expect of a client.</summary>
+/// <summary>The client conditions that a script can test.</summary>
 internal sealed partial class ScriptedClient
 {
     public Func<string?> Condition(Words words)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>What a script may tell a client to do.</summary>
+/// <summary>The client commands that a script can issue.</summary>
 internal sealed partial class ScriptedClient
 {
     /// <summary><c>X create /a</c> waits for its answer; <c>X asks create /a</c> does not.</summary>

@@ -7,7 +7,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>One machine with a client of ZooKeeper's wire that does what the script says and tells what it hears.</summary>
+/// <summary>A machine with a script-driven ZooKeeper client that reports responses and events to the transcript.</summary>
 internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
 {
     private const long AnswerPatience = 5_000_000;

@@ -2,7 +2,7 @@ using Quorate.Simulation.Network;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>Cables: cut, blocked one way, slow, parted.</summary>
+/// <summary>Network commands: cutting, blocking, slowing and partitioning links.</summary>
 internal sealed partial class ScriptedWorld
 {
     private bool DoWithCables(string verb, Words words)

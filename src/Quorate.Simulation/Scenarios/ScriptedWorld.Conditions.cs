@@ -6,7 +6,9 @@ using Quorate.Simulation.Typed;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>What can be waited for and expected: one grammar. A condition tells what is missing, or null when it holds.</summary>
+/// <summary>
+/// The conditions shared by <c>until</c> and <c>expect</c>. A condition returns the reason why it does not hold, or null if it holds.
+/// </summary>
 internal sealed partial class ScriptedWorld
 {
     private Func<string?> Condition(Words words)

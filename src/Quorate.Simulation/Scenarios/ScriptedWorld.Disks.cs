@@ -4,7 +4,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>Disks that are slow, full, broken or rotten.</summary>
+/// <summary>Disk commands: slow, full, failing and corrupted disks.</summary>
 internal sealed partial class ScriptedWorld
 {
     private (string Path, long Offset, int Bit) _flipped;

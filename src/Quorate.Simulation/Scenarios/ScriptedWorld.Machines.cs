@@ -6,7 +6,7 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>Machines: members and clients that come, go, sleep and come again.</summary>
+/// <summary>Commands that start, stop, pause and restart members and clients.</summary>
 internal sealed partial class ScriptedWorld
 {
     private readonly SortedDictionary<int, SimMember> _members = [];

@@ -3,7 +3,7 @@ using Quorate.Simulation.Served;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>What an operator asks of the cluster.</summary>
+/// <summary>Operator commands for a running cluster.</summary>
 internal sealed partial class ScriptedWorld
 {
     private bool DoAsOperator(string verb, Words words)

@@ -7,7 +7,7 @@ using Quorate.Typed;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>What an operator does with the directory of a member that does not run.</summary>
+/// <summary>Operator commands for the directory of a stopped member.</summary>
 internal sealed partial class ScriptedWorld
 {
     private readonly SortedDictionary<string, SimDisk> _copies = new(StringComparer.Ordinal);

@@ -8,8 +8,8 @@ using Quorate.Simulation.Typed;
 namespace Quorate.Simulation.Scenarios;
 
 /// <summary>
-/// The served world with a script in the place of chance: the very members, disks, cables and clients, delays that are always the same, and nothing goes wrong but by command.
-/// The promises of the seeded world are held after every turn all the same. This part: time, what is said, and the commands' names.
+/// Runs complete members and clients under the control of a script. Delays are fixed and faults occur only on command, but invariants are
+/// still checked after every turn. This part handles time, the transcript and command dispatch.
 /// </summary>
 internal sealed partial class ScriptedWorld : IMemberWorld
 {

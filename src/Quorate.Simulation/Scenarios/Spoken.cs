@@ -4,7 +4,9 @@ using Quorate.Simulation.Served;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>Which of a member's notes stand in a transcript, and how: what an operator would read, without numbers that differ whenever a byte moves.</summary>
+/// <summary>
+/// Selects and formats the log events that appear in a transcript. It omits numbers that would change with any change of encoding.
+/// </summary>
 internal static class Spoken
 {
     public static string? Of(ScriptedWorld world, SimMember member, int level, string text)

@@ -2,10 +2,13 @@ using System.Globalization;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>The file says something that the language does not know, or an expectation was not met: the play ends here.</summary>
+/// <summary>Ends a scenario because a command is invalid or an expectation failed.</summary>
 internal sealed class ScenarioException(string message) : Exception(message);
 
-/// <summary>One command, as words. Quotes keep blanks together; <c>key=value</c> may stand anywhere and is no word.</summary>
+/// <summary>
+/// Splits a command into tokens. Quotes group text that contains spaces, and <c>key=value</c> settings may appear anywhere and are not
+/// tokens.
+/// </summary>
 internal sealed class Words
 {
     private readonly List<string> _words = [];

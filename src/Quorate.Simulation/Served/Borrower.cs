@@ -9,8 +9,9 @@ using Quorate.ZooKeeper;
 namespace Quorate.Simulation.Served;
 
 /// <summary>
-/// A machine that takes up another client's session by its password while that one uses it (sessions.md §5): each attachment throws the other off, and what the other had sent becomes a stale attachment's. It writes a little, and lets go without a word.
-/// Its numbered nodes count as the session's owner's: what either had sent before the other was attached takes effect before what the other asks then, or never (ClientOrder).
+/// A machine that attaches to another client's active session with its password (sessions.md §5), writes briefly, and disconnects without
+/// closing it. Each attachment displaces the previous one. Its numbered nodes count as the session owner's: requests of the old attachment
+/// take effect before those of the new one, or never (ClientOrder).
 /// </summary>
 internal sealed class Borrower : IClientListener
 {

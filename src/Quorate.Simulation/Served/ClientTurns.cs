@@ -4,10 +4,7 @@ using Quorate.Simulation.ZooKeeperClients;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>
-/// The turns of one machine with a client on it: what came is told, the client is pumped, what it wrote leaves, and it is woken when it asked
-/// for it.
-/// </summary>
+/// <summary>Runs the turns of a client machine: it delivers input, polls the client, sends output and schedules the next wakeup.</summary>
 internal abstract class ClientTurns
 {
     private readonly Schedule _schedule;
@@ -59,7 +56,7 @@ internal abstract class ClientTurns
     }
 }
 
-/// <summary>Those of a client of ZooKeeper's wire.</summary>
+/// <summary>Runs the turns of a ZooKeeper client.</summary>
 internal sealed class ZooKeeperTurns(SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
 {
     /// <summary>Whose turns these are; set before the first one.</summary>

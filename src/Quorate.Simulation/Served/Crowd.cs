@@ -8,7 +8,8 @@ using Quorate.Simulation.ZooKeeperClients;
 namespace Quorate.Simulation.Served;
 
 /// <summary>
-/// One machine with very many clients, each with a session and a watch on one register, which it sets again when it fired. They ask for nothing else: what they add is numbers, of sessions, touches, watches and reconnects at once.
+/// A machine with many clients, each with a session and a watch that it renews after every event. They exist to create large numbers of
+/// sessions, keep-alives, watches and simultaneous reconnects.
 /// </summary>
 internal sealed class Crowd
 {
@@ -80,6 +81,7 @@ internal sealed class Crowd
         if (wake != Instant.Never) WakeAt(Math.Max(_world.Schedule.NowMicros + LeastPauseMicros, _clock.WorldOf(wake)));
     }
 
+    /// <summary>One client of the crowd.</summary>
     private sealed class Member : IClientListener
     {
         private readonly Crowd _crowd;

@@ -8,7 +8,10 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>What a machine with a member on it asks of the world around it: the random one (<see cref="ServedWorld"/>) and the scripted one (Scenarios/) alike.</summary>
+/// <summary>
+/// The environment that a simulated member needs. Both seeded (<see cref="ServedWorld"/>) and scripted (Scenarios/) simulations implement
+/// it.
+/// </summary>
 internal interface IMemberWorld
 {
     Schedule Schedule { get; }

@@ -3,7 +3,7 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>A machine with a client on it, whichever wire it speaks, as its world and the faults see it.</summary>
+/// <summary>A client machine of either wire protocol, as the simulation and its faults control it.</summary>
 internal interface IServedClient
 {
     int Number { get; }

@@ -3,7 +3,7 @@ using Quorate.Simulation.Checkers;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>What is seen of members from outside after each of their turns: one leader a term, equal states at equal positions.</summary>
+/// <summary>Checks after each member's turn that every term has at most one leader and that equal positions have equal states.</summary>
 internal sealed class MemberChecker(Trace trace, DigestChecker digests)
 {
     private readonly SortedDictionary<ulong, int> _leaders = [];

@@ -3,8 +3,8 @@ using Quorate.Protocols.Gossip;
 namespace Quorate.Simulation.Served;
 
 /// <summary>
-/// Ten times a second some member hears nonsense about who is there: that others are gone, or back, or changed. It believes much of it, and
-/// tells clients. Nothing else may care (gossip README, M6).
+/// Sends a member false presence updates ten times per second, claiming that peers have left, returned or changed. The member accepts many
+/// of them and notifies its clients, but no other feature may be affected (gossip README, M6).
 /// </summary>
 internal sealed class PeerLies(IReadOnlyList<SimMember> members, ulong seed)
 {

@@ -19,6 +19,7 @@ internal sealed class PeerTap(INetwork network, FrameFilter filter) : INetwork
 
     public void FlushPeers() => network.FlushPeers();
 
+    /// <summary>A connection whose incoming frames are filtered.</summary>
     private sealed class Link(IConnectionOwner mesh, FrameFilter filter) : IConnectionOwner
     {
         public void OnConnected(Connection connection) => mesh.OnConnected(connection);

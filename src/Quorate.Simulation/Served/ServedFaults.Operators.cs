@@ -3,7 +3,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>What operators do in the middle of everything: members that are asked to stop, one after the other, and members removed, added and promoted.</summary>
+/// <summary>Operator actions during faults: graceful stops, rolling restarts, and removing, adding and promoting members.</summary>
 internal sealed partial class ServedFaults
 {
     private const long PatienceMicros = 3_000_000;

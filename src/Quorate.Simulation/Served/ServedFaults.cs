@@ -6,8 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Served;
 
 /// <summary>
-/// What goes wrong in a served world beyond what goes wrong everywhere: connections that are cut, links that are slow, a member cut off
-/// with its clients, clients that vanish.
+/// Adds faults to the common ones for complete members: cut connections, slow links, a member isolated with its clients, and clients that
+/// vanish.
 /// </summary>
 internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> members, List<IServedClient> clients, ulong seed) : FaultSchedule<SimMember>(world.Plan, world.Schedule, world.Trace, members, seed)
 {

@@ -6,7 +6,9 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>The members' keys, made before they start, as <c>quorate keys new</c> makes them; and the group that the common file of them says.</summary>
+/// <summary>
+/// Generates the members' keys before startup, as <c>quorate keys new</c> does, and the group that their shared key file describes.
+/// </summary>
 internal sealed class ServedKeys(ulong seed, Schedule schedule)
 {
     private readonly KeyMint _mint = new(seed ^ 0x4E75);

@@ -4,7 +4,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>What one seed draws for a served world.</summary>
+/// <summary>The parameters that a seed selects for a simulation of complete members.</summary>
 internal sealed class ServedPlan : FaultPlan
 {
     public const int Registers = 3;

@@ -16,7 +16,9 @@ using Quorate.Simulation.Typed.ReadWrite;
 namespace Quorate.Simulation.Served;
 
 /// <summary>
-/// A world of whole members: the very <see cref="Runtime.Member"/> with mesh, storage, sessions, tree and face over byte streams and simulated disks, and clients of ZooKeeper's wire. First it forms, then faults and load, then a quorum is healed and everything outstanding must complete, then it must become quiet.
+/// Simulates complete members (<see cref="Runtime.Member"/> with mesh, storage, sessions, tree and frontend) and ZooKeeper clients on
+/// simulated byte streams and disks. The cluster bootstraps and then runs under faults and load. After a quorum is healed, outstanding
+/// requests must complete and traffic must stop.
 /// </summary>
 internal sealed class ServedWorld : IMemberWorld
 {

@@ -6,7 +6,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>What the libraries that people use make of a lost connection.</summary>
+/// <summary>How a common ZooKeeper client library handles a lost connection.</summary>
 internal enum ClientHabit
 {
     /// <summary>Java's own client: watches come along with setWatches; what was lost is lost.</summary>
@@ -19,7 +19,7 @@ internal enum ClientHabit
     Curator,
 }
 
-/// <summary>Habits, and looks at what others own.</summary>
+/// <summary>Library-specific reconnect behavior, and reads of locks that other clients own.</summary>
 internal sealed partial class SimClient
 {
     private void ForgetWatches(bool expired)

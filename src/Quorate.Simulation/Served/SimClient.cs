@@ -10,10 +10,12 @@ using Quorate.ZooKeeper;
 namespace Quorate.Simulation.Served;
 
 /// <summary>
-/// One machine with one client of ZooKeeper's wire, the very one of bench and shell. It writes and reads versioned registers, makes numbered nodes, takes and gives locks, watches; all that it is told goes to the checkers.
+/// A machine with the ZooKeeper client that the benchmark and the shell also use. It reads and writes versioned registers, creates numbered
+/// nodes, uses locks and sets watches, and reports all results to the checkers.
 /// </summary>
 internal sealed partial class SimClient : IClientListener, IServedClient
 {
+    /// <summary>The purpose of a pending request.</summary>
     private enum Doing { Nothing, Setup, Write, SyncedRead, Read, Sync, Number, Lock, Unlock, Own, LookAtLock, Find, Count, FinalRead }
 
     private readonly ServedWorld _world;

@@ -20,7 +20,9 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>One machine with the real member on it. A turn is the strand's: what came is told, the member is pumped, what it wrote leaves.</summary>
+/// <summary>
+/// A machine that runs a real member. As in the real event loop, a turn delivers input, polls the member and sends output.
+/// </summary>
 internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
 {
     public const int MaxEntryBytes = 24 * 1024;
@@ -140,7 +142,7 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
 
     public void OnInstalled(in SnapshotIdentity snapshot) => _world.Digests.At(snapshot.Index, StateSnapshots.DigestOf(Member.Sessions), Number);
 
-    /// <summary>Tells the world what the member's own watcher hears.</summary>
+    /// <summary>Forwards the member's row changes to the simulation.</summary>
     private sealed class RowWitness(IRowWatcher watcher, IMemberWorld world, int partition) : IRowWatcher
     {
         public void Changed(in RowChange change)

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Simulation.Shrink;
 
-/// <summary>Whom one fault hits: the script's word goes before what was drawn, and either is taken down.</summary>
+/// <summary>Selects and records the targets of one fault. Targets from a script override random ones.</summary>
 internal sealed class Aim(IReadOnlyList<string> scripted)
 {
     private readonly List<string> _hit = [];

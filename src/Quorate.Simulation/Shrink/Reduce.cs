@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Shrink;
 
-/// <summary>Delta debugging (Zeller and Hildebrandt 2002, its complement half): of a list, a part that still shows what the whole shows, and of which no single piece can go, unless the search was ended before.</summary>
+/// <summary>
+/// Delta debugging (Zeller and Hildebrandt 2002, complements only). It finds a sublist that still reproduces a failure and from which no
+/// single element can be removed, unless the search is stopped early.
+/// </summary>
 internal static class Reduce
 {
     /// <param name="all">What shows it.</param>

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Shrink;
 
-/// <summary>A failing world, made smaller.</summary>
+/// <summary>The result of shrinking a failing run.</summary>
 /// <param name="Play">What it is now; it breaks the same promise.</param>
 /// <param name="Outcome">What comes of it.</param>
 /// <param name="Before">What there was to read.</param>
@@ -10,8 +10,9 @@ namespace Quorate.Simulation.Shrink;
 internal sealed record Shrunk(WorldPlay Play, SimOutcome Outcome, WorldSize Before, WorldSize After, int Tries, bool Whole);
 
 /// <summary>
-/// Makes a failing world smaller while the same promise breaks in it. What its seed drew is first said outright (<see cref="WorldRecord"/>): a list of faults with their times and targets, and of clients' turns; then parts of the list are left out (<see cref="Reduce"/>).
-/// Leaving something out moves the chance of the network behind it, so that a part that could show the breach mostly does not at the first try: each part is tried under a few salts of that chance.
+/// Shrinks a failing run while the same invariant still fails. It records the faults and client turns explicitly
+/// (<see cref="WorldRecord"/>) and then removes parts of them (<see cref="Reduce"/>). A removal shifts the network's later random choices
+/// and often hides the failure, so each candidate is tried with several salts.
 /// </summary>
 internal sealed class Shrinker
 {

@@ -5,7 +5,8 @@ using Quorate.Simulation.Scenarios;
 namespace Quorate.Simulation.Shrink;
 
 /// <summary>
-/// A seeded world as a scenario file: the commands <c>world</c>, <c>client</c>, <c>at</c> and <c>expect</c> of Scenarios/README.md. What the file does not say its seed draws.
+/// A seeded run as a scenario file, with the commands <c>world</c>, <c>client</c>, <c>at</c> and <c>expect</c> of Scenarios/README.md. The
+/// seed determines everything that the file omits.
 /// </summary>
 /// <param name="Seed">The world's seed.</param>
 /// <param name="Options">With the script.</param>

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Shrink;
 
-/// <summary>One fault of a world, said outright.</summary>
+/// <summary>A fault with an explicit time and target.</summary>
 /// <param name="Micros">World time at which it strikes.</param>
 /// <param name="Name">Which fault; one word.</param>
 /// <param name="On">Whom it hits, in the order in which the fault asks for somebody: members <c>n2</c>, clients <c>c1</c>.</param>
@@ -8,8 +8,8 @@ namespace Quorate.Simulation.Shrink;
 internal sealed record ScriptedFault(long Micros, string Name, IReadOnlyList<string> On, ulong Chance);
 
 /// <summary>
-/// What a world does in the place of what its seed would draw: which faults, when and at whom, which clients there are and in which of their turns they ask for something. Everything else is drawn from the seed as ever.
-/// The script that <see cref="WorldRecord"/> makes of a run gives that very run again, trace hash and all; a part of it is another world, and mostly nearly the same.
+/// Overrides a seed's choice of faults, clients and active client turns. The complete script from <see cref="WorldRecord"/> reproduces the
+/// run exactly, including its trace hash; a subset usually gives a similar run.
 /// </summary>
 internal sealed record WorldScript
 {
@@ -39,7 +39,7 @@ internal sealed record WorldScript
     }
 }
 
-/// <summary>Takes down what a world draws, so that it can be said outright.</summary>
+/// <summary>Records the faults and client turns of a run so that they can be written as a script.</summary>
 internal sealed class WorldRecord
 {
     private readonly SortedDictionary<int, SortedSet<int>> _clients = [];

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Simulation.Shrink;
 
-/// <summary>How much there is to read in a failing world.</summary>
+/// <summary>The size of a failing run, which shrinking tries to reduce.</summary>
 /// <param name="Faults">Faults that strike.</param>
 /// <param name="Clients">Clients.</param>
 /// <param name="Turns">Turns in which a client asks for something.</param>

@@ -2,7 +2,10 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Signatures;
 
-/// <summary>The keys of a world. It alone knows the secret of a public key, so an adversary signs with the keys that it was given, and can only show again what others have signed (pbft.md §5.2).</summary>
+/// <summary>
+/// Issues simulated keys and keeps their secrets. An adversary can therefore sign only with the keys it was given, and can only replay
+/// other signatures (pbft.md §5.2).
+/// </summary>
 internal sealed class KeyMint(ulong seed)
 {
     /// <summary>As long as real ones, so that messages have their true sizes.</summary>

@@ -4,7 +4,10 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Signatures;
 
-/// <summary>The door of signatures in a world, for one life of a process: each work takes its time, and what is finished rings the machine's bell.</summary>
+/// <summary>
+/// The signature interface for one incarnation of a simulated process. Each operation takes simulated time and wakes the machine when it
+/// completes.
+/// </summary>
 internal sealed class SimSignatures : ISignatures, IKeys
 {
     private readonly KeyMint _mint;

@@ -3,7 +3,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Swim;
 
-/// <summary>What goes wrong among the peers, each kind at its own pace, and how it is mended.</summary>
+/// <summary>Injects and heals the faults of a SWIM simulation, each kind at its own rate.</summary>
 internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong seed)
 {
     private const long Second = 1_000_000;

@@ -3,7 +3,7 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Swim;
 
-/// <summary>The way between the peers. Every message is encoded and decoded; any may be lost, late, or come to somebody else.</summary>
+/// <summary>The network between SWIM peers. Every message is encoded and decoded, and may be lost, delayed or misdelivered.</summary>
 internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicros, Picture.Story? story)
 {
     /// <summary>What a message costs beside its own bytes: IP, TCP, TLS and the frame.</summary>

@@ -3,7 +3,7 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Swim;
 
-/// <summary>One peer: a process that starts, sleeps, starves, crashes and leaves; the counter of its starts outlives it.</summary>
+/// <summary>A SWIM peer that can start, pause, starve, crash and leave. Its start counter survives restarts.</summary>
 internal sealed class SwimNode
 {
     private readonly SwimWorld _world;

@@ -2,7 +2,9 @@ using Quorate.Protocols.Gossip;
 
 namespace Quorate.Simulation.Swim;
 
-/// <summary>Knows what every peer ever said and who lives; judges what the others believe (README.md of Gossip, M1 to M5).</summary>
+/// <summary>
+/// Records what each peer announced and which peers are alive, and checks the peers' views against that (README.md of Gossip, M1 to M5).
+/// </summary>
 internal sealed class SwimOracle(SwimWorld world)
 {
     private readonly Dictionary<(PeerId, Incarnation), PeerProperties> _said = [];

@@ -2,7 +2,7 @@ using Quorate.Protocols.Gossip;
 
 namespace Quorate.Simulation.Swim;
 
-/// <summary>What kind of trouble a world has.</summary>
+/// <summary>The fault profile of a SWIM simulation.</summary>
 internal enum SwimWeather
 {
     /// <summary>Peers come, leave and crash; nothing else is wrong. No one that lives may be declared dead.</summary>
@@ -15,7 +15,7 @@ internal enum SwimWeather
     Storm,
 }
 
-/// <summary>What a seed draws before anything happens.</summary>
+/// <summary>The parameters that a seed selects for a SWIM simulation.</summary>
 internal sealed class SwimPlan
 {
     public SwimPlan(ref Prng prng)

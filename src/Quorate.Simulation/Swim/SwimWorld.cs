@@ -5,8 +5,8 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Swim;
 
 /// <summary>
-/// A world of peers that only want to know who is there: first they find each other, then there are faults, and once those end everybody
-/// that lives must know exactly who lives.
+/// Simulates SWIM membership. Peers discover each other and then run under faults. After the faults end, every live peer must know exactly
+/// which peers are alive.
 /// </summary>
 internal sealed class SwimWorld
 {

@@ -1,8 +1,8 @@
 namespace Quorate.Simulation.Time;
 
 /// <summary>
-/// Rings once at the time that it was last set to. Setting it later, or to nothing, takes no event out of the schedule: the one that is there asks again when it comes.
-/// A world sets alarms many times for each time that one rings (every turn moves a member's next one), and its queue stays as short as its machines are few.
+/// A timer that fires once, at the time last set. Postponing or clearing it leaves its event in the schedule, and that event reschedules
+/// itself if necessary. Timers are reset far more often than they fire, so this keeps the queue proportional to the number of machines.
 /// </summary>
 internal sealed class Alarm(Schedule schedule, Action ring) : Timed
 {

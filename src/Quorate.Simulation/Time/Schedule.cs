@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace Quorate.Simulation.Time;
 
-/// <summary>Something that can be arranged for a time: what comes round again and again is its own event, so that arranging it costs no object.</summary>
+/// <summary>An event that can be scheduled. Recurring events reuse one instance to avoid allocations.</summary>
 internal abstract class Timed
 {
     /// <summary>The time has come; <paramref name="detail"/> is what was given when it was arranged.</summary>
@@ -10,8 +10,9 @@ internal abstract class Timed
 }
 
 /// <summary>
-/// The world's one queue: what happens next, ordered by (time, order of asking), so that equal times never depend on chance. World time is true time in microseconds; what members see of it is <see cref="SimClock"/>'s.
-/// The next millisecond is a ring with a list for each of its microseconds: to ask and to take cost the same however many wait. What is farther away waits in a heap, and comes into the ring before anybody can ask for that time directly.
+/// The simulation's event queue, ordered by time and then by insertion, so ties are deterministic. Time is true time in microseconds;
+/// members see it through <see cref="SimClock"/>. The next millisecond is a ring with one list per microsecond, which makes insertion and
+/// removal O(1). Later events wait in a heap and move to the ring before any event can be added directly for their time.
 /// </summary>
 internal sealed class Schedule
 {
@@ -148,6 +149,7 @@ internal sealed class Schedule
         return top;
     }
 
+    /// <summary>An entry in the queue.</summary>
     private struct Event
     {
         public Timed? What;
@@ -155,11 +157,13 @@ internal sealed class Schedule
         public int Next; // of the same microsecond, in the order of asking
     }
 
+    /// <summary>An event beyond the range of the ring.</summary>
     private readonly record struct Far(long Micros, long Asked, int Event)
     {
         public bool Before(in Far other) => Micros != other.Micros ? Micros < other.Micros : Asked < other.Asked;
     }
 
+    /// <summary>An event that runs an action once.</summary>
     private sealed class Once(Action what) : Timed
     {
         public override void Due(long detail) => what();

@@ -1,7 +1,8 @@
 namespace Quorate.Simulation.Time;
 
 /// <summary>
-/// One machine's clocks over the world's true time: a monotone one with an own begin and drift (it counts suspension), and a wall clock that may stand anywhere and jump (DESIGN §3, Time).
+/// One machine's clocks, derived from true simulated time: a monotonic clock with its own origin and drift that includes suspension, and a
+/// wall clock that can have any offset and can jump (DESIGN §3, Time).
 /// </summary>
 internal sealed class SimClock(long offsetMicros, int driftPerMillion, long wallMillis)
 {

@@ -2,6 +2,7 @@ using Quorate.Simulation.Checkers;
 
 namespace Quorate.Simulation.Typed;
 
+/// <summary>The outcome of a data operation, as far as its client knows.</summary>
 internal enum DataFate : byte
 {
     /// <summary>Not answered: it may take effect at any time, or never.</summary>
@@ -15,7 +16,7 @@ internal enum DataFate : byte
     Never,
 }
 
-/// <summary>What a caller asked of one row, and what it was told.</summary>
+/// <summary>A client's operation on one row and its result.</summary>
 internal sealed class AskedData
 {
     public required int Client { get; init; }

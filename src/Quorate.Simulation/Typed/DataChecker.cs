@@ -3,13 +3,10 @@ using Quorate.Simulation.Checkers;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>
-/// What must hold of maps and counters.
-/// ExactlyOnce: each write took effect once, one without an answer at most once, one that was refused never.
-/// AnswersFit: whoever reads is shown the state at the very version that its client then has seen, and a write has the version that its
-/// client is told.
-/// NothingAcknowledgedLost: an entry goes only when somebody removes it, its owner's session is over, or its time.
-/// Fencing: from the answer to a mark on nothing is done under an older grant of that lock.
-/// Linearizable: one order explains all that the callers were told.
+/// Checks maps and counters. ExactlyOnce: an acknowledged write takes effect once, an unanswered one at most once, and a refused one never.
+/// AnswersFit: a read returns the state at the version that its client has then seen, and a write has the version reported for it.
+/// NothingAcknowledgedLost: an entry disappears only if it is removed, its owner's session ends, or it expires. Fencing: after a mark is
+/// acknowledged, no request under an older grant of that lock succeeds. Linearizable: one order explains all results.
 /// </summary>
 internal sealed class DataChecker
 {

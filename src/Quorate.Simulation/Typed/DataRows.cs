@@ -4,9 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed;
 
-/// <summary>
-/// The few rows that all users of data share, by number: entries of one map, then counters. Their values are numbers.
-/// </summary>
+/// <summary>Numbers the rows that all data clients share: the entries of one map, followed by counters. All values are numbers.</summary>
 internal static class DataRows
 {
     /// <summary>Entries that go only when somebody removes them.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Typed;
 
-/// <summary>What users of maps and counters saw in a world. One that saw little proves little.</summary>
+/// <summary>Statistics on map and counter operations. Tests use them to verify that a run did enough to be meaningful.</summary>
 internal sealed record DataSights
 {
     /// <summary>Writes that were done, additions among them.</summary>

@@ -7,8 +7,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>
-/// One caller in a client's process that uses a map and counters: one thing after the other, and at the end each row once more. Entries of
-/// the guarded rows it writes on behalf of whoever holds their lock or has held it: a fence may travel in a message.
+/// A caller that uses a map and counters sequentially, and accesses every row once more at the end. It writes guarded rows on behalf of any
+/// current or former lock holder, because a fence can be passed in a message.
 /// </summary>
 internal sealed class DataUser : ITypedUser
 {

@@ -1,8 +1,8 @@
 namespace Quorate.Simulation.Typed;
 
 /// <summary>
-/// LockExclusion: while a client holds a lock by its own clock nobody else is let in, neither told so nor in the replicated state.
-/// FencingGrows: the token of a holder is higher than that of every holder before it.
+/// Checks lock holders. LockExclusion: while a client holds a lock by its own clock, no other client is granted it, either in a response or
+/// in the replicated state. FencingGrows: each holder's token is higher than all earlier ones.
 /// </summary>
 internal sealed class HolderChecker
 {

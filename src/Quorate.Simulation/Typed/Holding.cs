@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Typed;
 
-/// <summary>A lock that a client was given and has neither given back nor given up.</summary>
+/// <summary>A lock that a client was granted and has not yet released or lost.</summary>
 /// <param name="Client">The client's number in its world.</param>
 /// <param name="Entry">Its place in the line.</param>
 /// <param name="Token">Its fencing token.</param>
@@ -13,7 +13,7 @@ internal sealed record Holding(int Client, EntryName Entry, long Token, Func<boo
     public override string ToString() => $"client {Client} ({Entry}, token 0x{Token:x})";
 }
 
-/// <summary>An entry of a line is named by its session and the number of the Join that made it.</summary>
+/// <summary>Identifies a waiter by its session and the number of the Join that created it.</summary>
 internal readonly record struct EntryName(long Session, long Number) : IComparable<EntryName>
 {
     public int CompareTo(EntryName other) => (Session, Number).CompareTo((other.Session, other.Number));

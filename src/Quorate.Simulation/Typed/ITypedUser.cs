@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Typed;
 
-/// <summary>One caller in the process of a <see cref="TypedClient"/>. It acts in the client's turns.</summary>
+/// <summary>A caller in the process of a <see cref="TypedClient"/>. It runs in the client's turns.</summary>
 internal interface ITypedUser
 {
     /// <summary>When it will do something next, by its machine's monotone clock.</summary>

@@ -1,20 +1,19 @@
 namespace Quorate.Simulation.Typed;
 
-/// <summary>An entry of a line as the replicated state has it; a token of 0 says that it waits.</summary>
+/// <summary>A waiter in the replicated state. Its token is 0 until it is granted.</summary>
 internal readonly record struct LineRow(int Line, EntryName Entry, long Token, long Version);
 
 /// <summary>
-/// What must hold of the lines of locks in the replicated state, looked at when a position is applied for the first time anywhere.
-/// OneHolder: at most one entry of a line is granted.
-/// FencingGrows: a token is the version of its grant, higher than every one before it, and stays what it is.
-/// ExactlyOnce: an entry that left its line never comes back, and a join that was refused never enters it.
-/// AnswersFit: what a client is told of a line was so at some moment between its question and the answer.
+/// Checks the wait queues of locks when a position is first applied on any member. OneHolder: at most one waiter is granted. FencingGrows:
+/// a token is the version of its grant, exceeds all earlier tokens and never changes. ExactlyOnce: a waiter that left never returns, and a
+/// refused join never enters the queue. AnswersFit: each response was true at some time between the request and the response.
 /// </summary>
 internal sealed class LineChecker(HolderChecker holders)
 {
     private readonly SortedDictionary<int, Line> _lines = [];
     private readonly HashSet<EntryName> _refused = [];
 
+    /// <summary>The history of one wait queue.</summary>
     private sealed class Line
     {
         public readonly SortedDictionary<EntryName, long> Present = [];
@@ -23,7 +22,7 @@ internal sealed class LineChecker(HolderChecker holders)
         public long HighestToken;
     }
 
-    /// <summary>From this world time until the next span begins; whoever holds, if anybody does.</summary>
+    /// <summary>The holder, if any, from this simulated time until the next interval.</summary>
     private readonly record struct Span(long Micros, EntryName Holder, bool IsEmpty);
 
     /// <summary>The newest position that was looked at.</summary>

@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed;
 
-/// <summary>Reads lines of locks out of a member's applied state.</summary>
+/// <summary>Reads the wait queues of locks from a member's applied state.</summary>
 internal static class LineRows
 {
     /// <summary>The line that counts somebody by this change; -1: none does.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Typed;
 
-/// <summary>What a world with typed clients saw. One that saw little proves little.</summary>
+/// <summary>Statistics on lock operations. Tests use them to verify that a run did enough to be meaningful.</summary>
 internal sealed record LockSights
 {
     /// <summary>Locks that a caller asked for.</summary>

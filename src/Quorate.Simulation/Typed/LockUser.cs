@@ -3,8 +3,8 @@ using Quorate.Simulation.Served;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>
-/// One caller in a client's process. It wants one thing after the other: a lock, however long it takes or for some time; a lock only if
-/// it is free; to know who holds one. What it is given it keeps for a while and gives back.
+/// A caller that performs one lock operation at a time: acquire with or without a timeout, try to acquire, or query the holder. It holds
+/// each granted lock for a while and then releases it.
 /// </summary>
 internal sealed class LockUser : ITypedUser
 {

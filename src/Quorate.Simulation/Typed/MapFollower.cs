@@ -5,9 +5,9 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>
-/// A caller that follows the whole map, over all connections and sessions of its client. It is slow at times, and at times begins anew.
-/// FollowersSeeStates: changes come in the order of versions, before any reply that shows them; what was told so far is what was there at
-/// the version that is said, which is no older than anything that its client had seen.
+/// A caller that follows the whole map across connections and sessions, and sometimes reads slowly or restarts. It checks
+/// FollowersSeeStates: changes arrive in version order and before any reply that shows them, and together they equal the state at the
+/// reported version, which is no older than anything the client has seen.
 /// </summary>
 internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong seed) : ITypedUser
 {
@@ -73,6 +73,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
         else client.Core.Resume(follow);
     }
 
+    /// <summary>One subscription and the state built from it.</summary>
     private sealed class Following(MapFollower user, long seen) : Follow(PrimitiveKind.Map, DataRows.Map, [], [])
     {
         private readonly RowState[] _rows = new RowState[DataRows.Entries];

@@ -1,9 +1,9 @@
 namespace Quorate.Simulation.Typed;
 
-/// <summary>A row from this version on; a value of 0: there is none.</summary>
+/// <summary>The value of a row from this version on. A value of 0 means that the row does not exist.</summary>
 internal readonly record struct RowState(long Version, long Value);
 
-/// <summary>Every state that the rows had, as the first member that applied a change told it.</summary>
+/// <summary>Every state of the rows, as reported by the first member to apply each change.</summary>
 internal sealed class RowHistory
 {
     private readonly List<RowState>[] _rows = [.. Enumerable.Range(0, DataRows.All).Select(static _ => new List<RowState> { default })];

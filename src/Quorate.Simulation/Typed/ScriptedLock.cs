@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed;
 
-/// <summary>A place in a line that a script asked for.</summary>
+/// <summary>A lock request made by a script.</summary>
 internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
     : Place(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name))
 {
@@ -46,7 +46,7 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
         client.Tell($"lock {name}: nobody answers");
 }
 
-/// <summary>Who holds it.</summary>
+/// <summary>A script's query for the holder of a lock.</summary>
 internal sealed class ScriptedQuestion(ScriptedTypedClient client, string name)
     : Question(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
 {

@@ -8,7 +8,7 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>
-/// One machine with the core of Quorate.Client that takes and gives back locks as the script says, and tells what it hears.
+/// A machine with the core of Quorate.Client that acquires and releases locks under script control and reports results to the transcript.
 /// </summary>
 internal sealed class ScriptedTypedClient : IScriptedClient, INotes
 {
@@ -167,6 +167,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, INotes
         else _world.Settles();
     }
 
+    /// <summary>Polls the client in its machine's turns.</summary>
     private sealed class Turns(ScriptedTypedClient client, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
     {
         protected override void Begin(Instant now)

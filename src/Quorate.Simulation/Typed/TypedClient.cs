@@ -9,10 +9,9 @@ using Quorate.Simulation.Typed.ReadWrite;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>
-/// One machine with one process on it that uses the very core of Quorate.Client: a few callers in it take locks, wait for them, give up,
-/// hold them for a moment or for longer than their session lives, and ask who holds; one reads and writes under a read-write lock;
-/// others use a map and counters, and one follows the map. What they are told goes to the checkers.
-/// This part: the process. Beside it the callers: <see cref="LockUser"/>, <see cref="DataUser"/>, <see cref="MapFollower"/>.
+/// A machine whose process runs the real core of Quorate.Client with several callers: <see cref="LockUser"/>, <see cref="DataUser"/>,
+/// <see cref="MapFollower"/> and a user of a read-write lock. Callers may hold locks for longer than their session lives. All results go to
+/// the checkers.
 /// </summary>
 internal sealed class TypedClient : IServedClient, INotes
 {
@@ -180,6 +179,7 @@ internal sealed class TypedClient : IServedClient, INotes
         }
     }
 
+    /// <summary>Polls the client in its machine's turns.</summary>
     private sealed class Turns(TypedClient client, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
     {
         protected override void Begin(Instant now)

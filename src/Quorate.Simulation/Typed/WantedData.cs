@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed;
 
-/// <summary>Changes of rows that happen together, on their way. Tells the checker what the client was told.</summary>
+/// <summary>A pending atomic change of one or more rows. It reports its result to the checker.</summary>
 internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUser user, params AskedData[] asked)
     : Command(DataRows.KindOf(asked[0].Row), DataRows.NameOf(asked[0].Row), (byte)DataOperation.Change)
 {
@@ -106,7 +106,7 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
     }
 }
 
-/// <summary>A grant of a lock on its way to the members: from its answer on they refuse all older ones (primitives.md §4).</summary>
+/// <summary>A pending fence mark. After it is acknowledged, members refuse all older grants of the lock (primitives.md §4).</summary>
 internal sealed class WantedMark(ServedWorld world, DataUser user, AskedData under)
     : Command(PrimitiveKind.Map, DataRows.Map, (byte)DataOperation.Mark)
 {

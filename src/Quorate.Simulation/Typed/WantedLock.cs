@@ -5,9 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed;
 
-/// <summary>
-/// One caller's place in one line, from wanting the lock to having given it back. Tells the checkers what the client was told.
-/// </summary>
+/// <summary>A caller's waiter for one lock, from request to release. It reports its results to the checkers.</summary>
 internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser user, int line) : Place(PrimitiveKind.Lock, BytesOf(line))
 {
     private readonly long _asked = world.Schedule.NowMicros;
@@ -79,7 +77,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     }
 }
 
-/// <summary>A question who holds a lock.</summary>
+/// <summary>A query for the holder of a lock.</summary>
 internal sealed class AskedHolders(ServedWorld world, int line)
     : Question(PrimitiveKind.Lock, WantedLock.BytesOf(line), (byte)LineOperation.Holders)
 {

@@ -2,6 +2,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.ZooKeeperClients;
 
+/// <summary>The options of a <see cref="ZooKeeperClient"/>.</summary>
 internal sealed class ClientOptions
 {
     /// <summary>HOST:PORT each; tried in an order of the seed's choosing, one after the other, round and round.</summary>
@@ -28,6 +29,7 @@ internal sealed class ClientOptions
     public int ConnectMillis { get; init; }
 }
 
+/// <summary>The connection and session state of a <see cref="ZooKeeperClient"/>.</summary>
 internal enum ClientState : byte
 {
     /// <summary>Not started.</summary>
@@ -42,7 +44,10 @@ internal enum ClientState : byte
     Closed,
 }
 
-/// <summary>Hears what the client hears. Called inside <see cref="ZooKeeperClient.Pump"/> and its connection's turns; new requests may be made from here.</summary>
+/// <summary>
+/// Receives the client's state changes, replies and events. It is called from <see cref="ZooKeeperClient.Pump"/> and from connection
+/// callbacks, and may issue new requests.
+/// </summary>
 internal interface IClientListener
 {
     void OnState(ZooKeeperClient client, ClientState state);
@@ -52,7 +57,10 @@ internal interface IClientListener
     void OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid);
 }
 
-/// <summary>An answer, or the news that there will be none (<see cref="ErrorCode.ConnectionLoss"/>: outcome unknown; <see cref="ErrorCode.SessionExpired"/>).</summary>
+/// <summary>
+/// A reply, or a notice that none will arrive: <see cref="ErrorCode.ConnectionLoss"/> (the outcome is unknown) or
+/// <see cref="ErrorCode.SessionExpired"/>.
+/// </summary>
 internal readonly ref struct ClientReply
 {
     public int Xid { get; init; }
@@ -100,7 +108,7 @@ internal readonly ref struct ClientReply
     }
 }
 
-/// <summary>A Stat as a client sees it.</summary>
+/// <summary>A decoded ZooKeeper Stat.</summary>
 internal readonly record struct WireStat(
     long Czxid, long Mzxid, long Ctime, long Mtime, int Version, int Cversion, int Aversion, long EphemeralOwner, int DataLength, int NumChildren, long Pzxid)
 {

@@ -2,10 +2,10 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.ZooKeeperClients;
 
-/// <summary>An entry of an access list as the wire has it.</summary>
+/// <summary>An access control list entry in wire form.</summary>
 internal sealed record WireAcl(int Perms, string Scheme, string Id);
 
-/// <summary>Bodies of requests that have more than two fields, and the parts of a multi.</summary>
+/// <summary>Encodes the bodies of requests with more than two fields, and the operations of a multi request.</summary>
 internal static class WireRequests
 {
     public static void Create(ByteWriter w, ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, IReadOnlyList<WireAcl> acls, int flags, long? ttl = null)

@@ -3,9 +3,10 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.ZooKeeperClients;
 
-/// <summary>Requests and their answers, in one order.</summary>
+/// <summary>Sends requests and matches replies in order.</summary>
 internal sealed partial class ZooKeeperClient
 {
+    /// <summary>A request that awaits its reply.</summary>
     private struct Waiting
     {
         public int Xid, Op;

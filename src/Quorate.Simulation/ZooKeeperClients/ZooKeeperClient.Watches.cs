@@ -3,9 +3,10 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.ZooKeeperClients;
 
+/// <summary>The kinds of watch that are set on a path.</summary>
 internal enum Watched : byte { None, Data, Exist, Child, Persistent, Recursive }
 
-/// <summary>Watches are the connection's; the client remembers them and brings them along (zookeeper.md §1.7).</summary>
+/// <summary>Watches belong to a connection, so the client tracks them and restores them after a reconnect (zookeeper.md §1.7).</summary>
 internal sealed partial class ZooKeeperClient
 {
     /// <summary>Bytes of one setWatches, as Java splits them.</summary>

@@ -4,9 +4,10 @@ using Quorate.ZooKeeper;
 namespace Quorate.Simulation.ZooKeeperClients;
 
 /// <summary>
-/// A client of ZooKeeper's wire, of any server that speaks it: pumped, seeded, without a thread. It keeps its session across servers as kazoo and Curator do: on a loss what was sent is answered ConnectionLoss, what was not sent waits;
-/// on the next server it shows its session, sends its auths again, and brings its watches back with setWatches. Requests may be pipelined at will.
-/// This part: servers, handshake, liveness.
+/// A deterministic, polled client for any ZooKeeper-compatible server, with request pipelining. It keeps its session across servers as
+/// kazoo and Curator do: when a connection is lost, sent requests fail with ConnectionLoss and unsent ones wait. On the next server, it
+/// resumes the session, authenticates again and restores watches with setWatches. This part handles server selection, the handshake and
+/// liveness.
 /// </summary>
 internal sealed partial class ZooKeeperClient : IConnectionOwner
 {

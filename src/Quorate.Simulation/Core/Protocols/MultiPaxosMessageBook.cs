@@ -4,8 +4,10 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Simulation.Core;
 
+/// <summary>Classifies Multi-Paxos messages for the coverage report.</summary>
 internal sealed class MultiPaxosMessageBook : MessageBook
 {
+    /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Sight
     {
         None, PrePrepare, PrePrepareGranted, PrePrepareRefused, Prepare, PrepareOfAHandOver, PrepareForMore, Promised, PromisedInPart, Rejected, Fetch, Values, ASnapshotComes,

@@ -5,7 +5,10 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>Multi-Paxos in a core world, in some of them with leases. Every durable vote is told to the promises about all replicas: what is chosen is known there before anybody delivers it.</summary>
+/// <summary>
+/// Adapts Multi-Paxos to the core simulation, with leases for some seeds. Each durable vote is reported to the global invariant checker,
+/// which therefore knows a chosen value before any replica delivers it.
+/// </summary>
 internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitness
 {
     private readonly MultiPaxosOptions _options;
@@ -14,10 +17,10 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
     private readonly Seen[] _seen;
     private readonly List<(Ballot Ballot, long At)> _led = []; // ascending
 
-    /// <summary>Slots that were written under a ballot, and the ticket that makes them votes.</summary>
+    /// <summary>Slots written under a ballot, and the ticket whose completion makes them votes.</summary>
     private readonly record struct Written(Ticket Ticket, long First, long Last, ulong Ballot);
 
-    /// <summary>What was judged of a node so far, so that a step is judged by what it changed.</summary>
+    /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private sealed class Seen
     {
         public DamagedEntry[] Marked = [];

@@ -3,8 +3,10 @@ using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 
+/// <summary>Classifies primary-backup messages for the coverage report.</summary>
 internal sealed class PrimaryBackupMessageBook : MessageBook
 {
+    /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Sight
     {
         None, ViewNews, AppendEntries, Beacon, AppendHeld, AppendDiffers, StateWanted, OtherTerm, NotStored, InstallSnapshot, ReadIndex,

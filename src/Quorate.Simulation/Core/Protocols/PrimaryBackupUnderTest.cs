@@ -4,8 +4,8 @@ using Quorate.Simulation.Coverage;
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// Primary-backup in a core world, under a simulated management group. All but one replica may die; what is promised is judged by the
-/// world's own time.
+/// Adapts primary-backup to the core simulation, with a simulated management group. All but one replica may fail. Invariants are checked
+/// against true simulated time.
 /// </summary>
 internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackupWitness
 {
@@ -18,7 +18,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     private PrimaryBackupGlobalInvariants _all = null!; // once the nodes have their directories
     private SimCatalogue _catalogue = null!;
 
-    /// <summary>What was judged of a node so far, so that a step is judged by what it changed.</summary>
+    /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private struct Seen
     {
         public ulong Ordered;

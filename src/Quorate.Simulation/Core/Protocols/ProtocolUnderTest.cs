@@ -3,8 +3,8 @@ using Quorate.Simulation.Coverage;
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// What a core world must know of a protocol beside its core: its options, its bytes, its words, and the promises about all replicas. One object a world; the world and its nodes call it in the order in which things happen.
-/// A promise that is broken throws <see cref="InvariantException"/> or <see cref="BreachException"/>.
+/// Adapts a protocol to the core simulation by supplying its options, codec, trace text and global invariants. Each simulation has one
+/// instance and calls it in event order. A violation throws <see cref="InvariantException"/> or <see cref="BreachException"/>.
 /// </summary>
 internal abstract class ProtocolUnderTest(CoreWorld world)
 {

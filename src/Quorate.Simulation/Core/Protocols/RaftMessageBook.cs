@@ -3,8 +3,10 @@ using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 
+/// <summary>Classifies Raft messages for the coverage report.</summary>
 internal sealed class RaftMessageBook : MessageBook
 {
+    /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Sight
     {
         None, PreVote, PreVoteGranted, PreVoteRefused, RequestVote, RequestVoteOfATransfer, VoteGranted, VoteRefused, AppendEntries, Beat, AppendAccepted, AppendRefused, AppendOfAnOldTerm,

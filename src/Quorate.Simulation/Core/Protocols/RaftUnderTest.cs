@@ -4,7 +4,7 @@ using Quorate.Simulation.Frozen.V010;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>Raft in a core world; some of its members speak v0.1.0's messages until they are upgraded.</summary>
+/// <summary>Adapts Raft to the core simulation. Some members use the v0.1.0 message format until they are upgraded.</summary>
 internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
 {
     private readonly RaftOptions _options;
@@ -14,7 +14,7 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     private readonly Seen[] _seen;
     private readonly List<(ulong Term, long At)> _led = []; // by term
 
-    /// <summary>What was judged of a node so far, so that a step is judged by what it changed.</summary>
+    /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private struct Seen
     {
         public DamagedEntry[] Marked;

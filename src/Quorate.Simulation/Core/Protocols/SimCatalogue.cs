@@ -3,9 +3,9 @@ using Quorate.Protocols.PrimaryBackup;
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// The management group of a core world, as its replicas see it: a linearizable service that runs the row's own functions. Questions and
-/// answers are late, lost and repeated; it is away for a while, for one node or for all; its leader changes, and with it goes what that
-/// leader had heard.
+/// Simulates the management group as a linearizable service that runs the real catalog row functions. Queries and responses are delayed,
+/// lost and duplicated. The service can be unreachable from one node or all, and loses its leader's volatile state when that leader
+/// changes.
 /// </summary>
 internal sealed class SimCatalogue
 {

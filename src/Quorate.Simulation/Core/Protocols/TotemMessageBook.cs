@@ -3,8 +3,10 @@ using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 
+/// <summary>Classifies Totem messages for the coverage report.</summary>
 internal sealed class TotemMessageBook : MessageBook
 {
+    /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Sight
     {
         None, Entries, LogWord, OldMessage, Token, TokenWithRequests, TokenOfARecovery, Join, JoinWithFailed, JoinAside, Probe, ProbeThatFeeds, CommitToken, Wanted, Held, Fetch, FetchOutside, Supply, SupplyDiffers, SnapshotComes, Snapshot,

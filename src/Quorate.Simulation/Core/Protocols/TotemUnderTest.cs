@@ -3,7 +3,7 @@ using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>The durable log on Totem's ring in a core world.</summary>
+/// <summary>Adapts the durable log on Totem's ring to the core simulation.</summary>
 internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
 {
     private readonly TotemOptions _options;
@@ -12,7 +12,7 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     private readonly Seen[] _seen;
     private readonly List<(ulong Epoch, long At)> _decided = []; // since when something of an epoch is; ascending
 
-    /// <summary>What was judged of a node so far, so that a step is judged by what it changed.</summary>
+    /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private sealed class Seen
     {
         public long Commit, Permitted;

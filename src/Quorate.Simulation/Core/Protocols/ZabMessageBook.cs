@@ -3,8 +3,10 @@ using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 
+/// <summary>Classifies ZAB messages for the coverage report.</summary>
 internal sealed class ZabMessageBook : MessageBook
 {
+    /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Sight
     {
         None, Vote, Call, TurnsToIt, DoesNotTurn, NewEpoch, NewEpochOfALeader, Promised, PromisedToAnother, Marked, Propose, StreamOpened, Ping, Acknowledged, NothingMatches, Snapshot, HandOver, ReadPositionWanted, ReadPosition, ReadRefused,

@@ -3,7 +3,7 @@ using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>ZAB in a core world; which of its elections finds the leaders is the seed's.</summary>
+/// <summary>Adapts ZAB to the core simulation. The seed selects the election algorithm.</summary>
 internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
 {
     private readonly ZabOptions _options;
@@ -12,7 +12,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     private readonly Seen[] _seen;
     private readonly List<(ulong Epoch, long At)> _led = []; // by epoch
 
-    /// <summary>What was judged of a node so far, so that a step is judged by what it changed.</summary>
+    /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private struct Seen
     {
         public DamagedEntry[] Marked;

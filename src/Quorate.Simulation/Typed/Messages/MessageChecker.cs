@@ -1,10 +1,9 @@
 namespace Quorate.Simulation.Typed.Messages;
 
 /// <summary>
-/// What docs/messages.md promises.
-/// MessagesOnce: nobody hears a message twice, and no question is seen by two who answer.
-/// MessagesInOrder: of one publisher, as long as both he and the listener stay on their connections.
-/// RepliesFit: a reply is that to the question which was asked.
+/// Checks the guarantees of docs/messages.md. MessagesOnce: no listener receives a message twice, and no request reaches two responders.
+/// MessagesInOrder: a publisher's messages arrive in order while neither it nor the listener reconnects. RepliesFit: each reply matches its
+/// request.
 /// </summary>
 internal sealed class MessageChecker
 {

@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed.Messages;
 
 /// <summary>
-/// A caller that publishes, listens, asks and answers, over all connections of its client, and reads slowly at times. After healing it has
-/// to hear itself, and to get a reply.
+/// A caller that publishes, listens, sends requests and responds across reconnects, and sometimes reads slowly. After healing, it must
+/// receive its own message and get a reply.
 /// </summary>
 internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong seed) : ITypedUser
 {
@@ -78,7 +78,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         _hearsItself |= publisher.Item1 == client.Number && number > _since;
     }
 
-    /// <summary>What the client says of the topic.</summary>
+    /// <summary>The base class of operations on the topic.</summary>
     private abstract class Said : Question
     {
         protected Said(MessageUser user, MessageOperation operation) : base(MessageLimits.Kind, s_topic, (byte)operation)
@@ -108,6 +108,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         protected internal override void OnBroken(string reason) => User._open--;
     }
 
+    /// <summary>Publishes a message.</summary>
     private sealed class Publish(MessageUser user, long number) : Said(user, MessageOperation.Publish)
     {
         protected internal override void Write(ByteWriter into)
@@ -118,6 +119,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         }
     }
 
+    /// <summary>Sends a request and checks its reply.</summary>
     private sealed class Asking(MessageUser user, long value) : Said(user, MessageOperation.Ask)
     {
         protected internal override void Write(ByteWriter into)
@@ -140,6 +142,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         }
     }
 
+    /// <summary>Responds to a request.</summary>
     private sealed class Reply(MessageUser user, ulong ticket, long value) : Said(user, MessageOperation.Reply)
     {
         protected internal override void Write(ByteWriter into)
@@ -150,7 +153,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         }
     }
 
-    /// <summary>Asks for the next messages again and again, at times some time later.</summary>
+    /// <summary>Repeatedly fetches the next messages, sometimes after a delay.</summary>
     private sealed class Take(MessageUser user, TopicRole role, long number) : Said(user, MessageOperation.Take)
     {
         protected internal override bool IsOnce => false;

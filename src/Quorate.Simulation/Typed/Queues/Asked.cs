@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>What became of a command, as far as its client was told.</summary>
+/// <summary>The outcome of a command, as far as its client knows.</summary>
 internal enum Outcome
 {
     Answered,
@@ -18,7 +18,7 @@ internal enum Outcome
 /// <param name="rest">What stands behind it.</param>
 internal delegate void Told(Outcome outcome, AnswerCode code, ref ByteReader rest);
 
-/// <summary>A command, and what its caller does then.</summary>
+/// <summary>A command with a completion callback.</summary>
 internal sealed class AskedCommand(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
     : Command(kind, name, operation)
 {
@@ -52,7 +52,7 @@ internal sealed class AskedCommand(PrimitiveKind kind, byte[] name, byte operati
     }
 }
 
-/// <summary>A read, and what its caller does then.</summary>
+/// <summary>A query with a completion callback.</summary>
 internal sealed class AskedQuestion(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
     : Question(kind, name, operation)
 {

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>Arrives at a barrier where three go on together, and gives up when its patience ends.</summary>
+/// <summary>A caller that waits at a barrier for three participants, and gives up after a timeout.</summary>
 internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong seed) : Worker(world, client, seed)
 {
     public const int Participants = 3;
@@ -42,6 +42,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
         Over();
     }
 
+    /// <summary>One arrival at the barrier.</summary>
     private sealed class Arrival(BarrierUser user, long called) : Place(PrimitiveKind.Barrier, Gate)
     {
         protected internal override void WriteJoining(ByteWriter into, string client) => into.Int32(Participants);
@@ -69,8 +70,8 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 }
 
 /// <summary>
-/// What must hold of a barrier. Together: whoever goes on in a phase had arrived before the first of that phase went on, and there are as
-/// many as take part; some of them may not have been told.
+/// Checks Together for a barrier: everyone released in a phase arrived before the first was released, and their number equals the
+/// participant count, although some may not have been notified.
 /// </summary>
 internal sealed class BarrierChecker(WorkSights sights)
 {

@@ -22,9 +22,8 @@ internal sealed class AskedCount
 }
 
 /// <summary>
-/// What must hold of a countdown.
-/// ExactlyOnce: each change of the number is one signal's or one reset's, and each of these that was answered made its change.
-/// WaitersHearZero: whoever waits goes on when the number was zero since it began to wait, and only then.
+/// Checks a countdown. ExactlyOnce: each change comes from one signal or reset, and each acknowledged signal or reset made its change.
+/// WaitersHearZero: a waiter is released if and only if the count was zero at some time since it began to wait.
 /// </summary>
 internal sealed class CountdownChecker
 {

@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>Signals a countdown, resets it, and waits until it is zero. At the end it is.</summary>
+/// <summary>A caller that signals, resets and waits for a countdown. The count must reach zero at the end.</summary>
 internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong seed) : Worker(world, client, seed)
 {
     public const long Initial = 3;
@@ -68,6 +68,7 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
         Over();
     }
 
+    /// <summary>One wait for the count to reach zero.</summary>
     private sealed class Waiting(CountdownUser user, long seen) : Follow(PrimitiveKind.Countdown, s_name, [], [])
     {
         private readonly CountdownSight _sight = new(Initial);

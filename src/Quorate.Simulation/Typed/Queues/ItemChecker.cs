@@ -1,16 +1,15 @@
 namespace Quorate.Simulation.Typed.Queues;
 
 /// <summary>
-/// What must hold of the items of queues.
-/// LockExclusion and FencingGrows: as of locks, each item being one.
-/// ExactlyOnce: one completion of an item counts, and it comes to nobody after that.
-/// NothingAcknowledgedLost: an item that was added is there until somebody completes it.
+/// Checks queue items. LockExclusion and FencingGrows apply to each item as to a lock. ExactlyOnce: only one completion counts, and the
+/// item is never delivered after it. NothingAcknowledgedLost: an added item remains until it is completed.
 /// </summary>
 internal sealed class ItemChecker(WorkSights sights)
 {
     private readonly SortedDictionary<long, Item> _items = [];
     private readonly HolderChecker _holders = new();
 
+    /// <summary>The known state of one item.</summary>
     private sealed class Item
     {
         public bool IsAdded, IsNever, IsDone, MayBeDone;

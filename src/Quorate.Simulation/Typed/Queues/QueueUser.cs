@@ -6,7 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed.Queues;
 
 /// <summary>
-/// Adds items to a work queue and to one with little room, takes them, and completes them or not. At the end both are emptied.
+/// A caller that adds and takes items in a work queue and a small bounded queue, and completes some of them. Both queues are drained at the
+/// end.
 /// </summary>
 internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong seed) : Worker(world, client, seed)
 {

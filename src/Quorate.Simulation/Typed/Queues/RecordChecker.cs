@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>A record on its way into a log or a topic.</summary>
+/// <summary>A record that was submitted to a log or a topic.</summary>
 internal sealed class AskedRecord
 {
     public required long Value { get; init; }
@@ -15,9 +15,8 @@ internal sealed class AskedRecord
 }
 
 /// <summary>
-/// What must hold of a log or a topic.
-/// ExactlyOnce: each record has one position, and each position one record. NothingAcknowledgedLost: who reads a log sees all that was
-/// appended, without holes. Linearizable: what was appended after an answer stands behind it.
+/// Checks a log or a topic. ExactlyOnce: records and positions correspond one to one. NothingAcknowledgedLost: a log reader sees every
+/// appended record, without gaps. Linearizable: a record appended after an acknowledgment follows the acknowledged record.
 /// </summary>
 internal sealed class RecordChecker(string what)
 {

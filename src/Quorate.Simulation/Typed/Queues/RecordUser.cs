@@ -4,7 +4,9 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>Appends to a log, publishes to a topic, and reads the log from its begin. At the end it sees all of it.</summary>
+/// <summary>
+/// A caller that appends to a log, publishes to a topic and reads the log from the beginning. It must see the whole log at the end.
+/// </summary>
 internal sealed class RecordUser(ServedWorld world, TypedClient client, ulong seed) : Worker(world, client, seed)
 {
     public static readonly byte[] Name = "news"u8.ToArray();

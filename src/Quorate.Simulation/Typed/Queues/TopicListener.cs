@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed.Queues;
 
 /// <summary>
-/// Listens to a topic over all connections and sessions of its client, and is slow at times.
-/// FollowersSeeStates: messages come in their order, each once, and none is left out unless that is said.
+/// A caller that listens to a topic across connections and sessions, sometimes slowly. It checks FollowersSeeStates: messages arrive once
+/// and in order, and every gap is reported.
 /// </summary>
 internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong seed) : ITypedUser
 {
@@ -64,6 +64,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         (_last, _hasMissed) = (position, false);
     }
 
+    /// <summary>One subscription to the topic.</summary>
     private sealed class Listening(TopicListener user) : Follow(PrimitiveKind.Topic, RecordUser.Name, [], [])
     {
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>Moves one from one map to another, over what it has read of both, and counts that in the same transaction.</summary>
+/// <summary>A caller that reads two maps, moves one unit between them, and counts the transfer in the same transaction.</summary>
 internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong seed) : Worker(world, client, seed)
 {
     private readonly (long Value, long Version)[] _seen = new (long, long)[2];
@@ -68,8 +68,8 @@ internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong 
 }
 
 /// <summary>
-/// AllOrNothing: at every version the two maps have together what they had at first, and each transaction moved one. ExactlyOnce: as many
-/// were done as were acknowledged, and no more than were asked for.
+/// Checks transfers. AllOrNothing: the total of the two maps is the same at every version, and each transaction moves one unit.
+/// ExactlyOnce: the number of transfers is at least the number acknowledged and at most the number requested.
 /// </summary>
 internal sealed class TransferChecker(WorkSights sights)
 {

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>A taker's place in a queue, and the item that it got.</summary>
+/// <summary>A consumer's waiter in a queue, and the item that it received.</summary>
 internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUser user, PrimitiveKind kind, byte[] name, TakeTerms terms)
     : Place(kind, name)
 {
@@ -71,7 +71,7 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
     protected internal override void OnUnavailable(string reason) => user.Over(this);
 }
 
-/// <summary>A place among those who wait for room, with the item that they bring.</summary>
+/// <summary>A producer that waits with its item for capacity in a queue.</summary>
 internal sealed class WantedRoom(ServedWorld world, TypedClient client, QueueUser user, byte[] name, int capacity, long value)
     : Place(PrimitiveKind.Queue, name)
 {

@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>What must hold of queues, logs, topics, barriers, countdowns and transactions: a checker for each.</summary>
+/// <summary>Holds the checkers for queues, logs, topics, barriers, countdowns and transactions.</summary>
 internal sealed class WorkChecker
 {
     public WorkSights Sights { get; } = new();

@@ -1,6 +1,9 @@
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>What users of queues, logs, topics, barriers, countdowns and transactions saw. A world that saw little proves little.</summary>
+/// <summary>
+/// Statistics on queues, logs, topics, barriers, countdowns and transactions. Tests use them to verify that a run did enough to be
+/// meaningful.
+/// </summary>
 internal sealed record WorkSights
 {
     /// <summary>Items that were given out, and those of them that were completed.</summary>

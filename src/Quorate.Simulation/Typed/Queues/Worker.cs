@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>One caller in a client's process that does one thing after the other, and waits for each until its patience ends.</summary>
+/// <summary>A caller that performs one operation at a time and waits for each until it completes or times out.</summary>
 internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed) : ITypedUser
 {
     private Prng _prng = new(seed);

@@ -4,15 +4,13 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Typed.ReadWrite;
 
-/// <summary>An entry of the line as it was last; a token of 0 says that it waits.</summary>
+/// <summary>The last known state of a waiter. Its token is 0 until it is granted.</summary>
 internal readonly record struct SharedEntry(long Token, bool IsShared);
 
 /// <summary>
-/// A read-write lock's line as one list, and the rules of such a list after each transaction (primitives.md §3).
-/// OneHolder: one writes, or any number read.
-/// InTurn: whoever came first is let in first, and nobody waits who is next and fits. So readers go on in the very transaction in which a
-/// writer becomes one of them.
-/// FencingGrows: a token is the version of the grant, and stays what it is when a writer becomes a reader.
+/// Models the wait queue of a read-write lock as a list and checks it after each transaction (primitives.md §3). OneHolder: there is one
+/// writer or any number of readers. InTurn: waiters are granted in order and as soon as possible, so a downgrade admits readers in the same
+/// transaction. FencingGrows: a token is the version of its grant and does not change on a downgrade.
 /// </summary>
 internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
 {

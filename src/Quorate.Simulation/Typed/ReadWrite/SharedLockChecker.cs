@@ -3,10 +3,9 @@ using Quorate.Primitives;
 namespace Quorate.Simulation.Typed.ReadWrite;
 
 /// <summary>
-/// What must hold of a read-write lock, seen from those who hold it by their own clocks. The replicated line has a model of its own.
-/// LockExclusion: while a client writes nobody else is let in, and while one reads no writer is; whoever became a reader included.
-/// FencingGrows: a writer's token is higher than that of everybody who held the lock before.
-/// AnswersFit: a client is told the token and the right that its entry has.
+/// Checks a read-write lock as its holders see it by their own clocks; a separate model checks the replicated wait queue. LockExclusion: a
+/// writer excludes all others, and a reader (including a downgraded writer) excludes writers. FencingGrows: a writer's token exceeds those
+/// of all earlier holders. AnswersFit: a client receives the token and mode of its waiter.
 /// </summary>
 internal sealed class SharedLockChecker
 {

@@ -6,8 +6,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed.ReadWrite;
 
 /// <summary>
-/// One caller that reads and writes under a read-write lock. As a writer it often becomes a reader in place. At the end it does so once
-/// more, however long it takes.
+/// A caller that uses a read-write lock and often downgrades from writer to reader. At the end, it does so once more without a timeout.
 /// </summary>
 internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulong seed) : Worker(world, client, seed)
 {
@@ -66,7 +65,7 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
     private long HoldMicros() => IsFinishing ? Chance.Below(2_000)
         : Chance.Chance(0.03) ? Chance.Below(World.Plan.LongestRest) : Chance.Below(20_000);
 
-    /// <summary>Its place in the line, from wanting the lock to having given it back. A writer's goes on as a reader's.</summary>
+    /// <summary>The caller's waiter, from request to release. It remains the same across a downgrade.</summary>
     private sealed class SharedPlace : Place
     {
         private readonly SharedLockUser _user;
