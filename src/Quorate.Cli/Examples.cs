@@ -1,6 +1,6 @@
 namespace Quorate.Cli;
 
-/// <summary>What --help shows at its end.</summary>
+/// <summary>The examples at the end of each command's help.</summary>
 internal static class Examples
 {
     /// <param name="path">All its words: several groups of commands have an add.</param>
@@ -14,11 +14,11 @@ internal static class Examples
         "quorate holder" or "quorate holder lock" => ["quorate holder lock deploy", "quorate holder lock deploy --json"],
         "quorate map" or "quorate map put" or "quorate map get" =>
         [
-            "quorate map put settings colour blue", "quorate map put settings limits '{\"rate\":5}'", "quorate map get settings colour",
+            "quorate map put settings color blue", "quorate map put settings limits '{\"rate\":5}'", "quorate map get settings color",
         ],
         "quorate shell" =>
         [
-            "quorate shell --servers 10.0.0.1:2181", "printf 'map put settings colour blue\nmap list settings\n' | quorate shell",
+            "quorate shell --servers 10.0.0.1:2181", "printf 'map put settings color blue\\nmap list settings\\n' | quorate shell",
         ],
         "quorate user" or "quorate user add" =>
         [
@@ -41,11 +41,15 @@ internal static class Examples
         ],
         "quorate gossip remove" => ["quorate gossip remove rooms kitchen --group presence"],
         "quorate gossip list" => ["quorate gossip list rooms --group presence"],
+        "quorate gossip watch" => ["quorate gossip watch rooms --group presence"],
+        "quorate user remove" => ["quorate user remove billing --file users"],
+        "quorate bench groups" => ["quorate bench groups"],
+        "quorate bench partition" => ["quorate bench partition --seconds 10"],
         "quorate gossip count" => ["quorate gossip count visits 5 --group presence"],
         "quorate groups set" => ["quorate groups set orders --replicas 5", "quorate groups set orders --replicas default"],
         "quorate groups balance" => ["quorate groups balance"],
         "quorate groups delete" => ["quorate groups delete orders"],
-        "quorate map remove" => ["quorate map remove settings colour"],
+        "quorate map remove" => ["quorate map remove settings color"],
         "quorate map list" => ["quorate map list settings", "quorate map list settings --prefix eu/ --json"],
         "quorate map watch" => ["quorate map watch settings", "quorate map watch settings --json | while read -r change; do ./load; done"],
         "quorate counter" or "quorate counter add" => ["quorate counter add visits", "quorate counter add visits 10"],

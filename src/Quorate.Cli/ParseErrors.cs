@@ -4,10 +4,10 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Cli;
 
-/// <summary>What is wrong with a command line, in words for whoever typed it.</summary>
+/// <summary>Turns command-line parse errors into one-line messages.</summary>
 internal static partial class ParseErrors
 {
-    /// <summary>`quorate` or `quorate members` alone: whoever types that wants to know what there is.</summary>
+    /// <summary>Returns whether only the subcommand is missing, in which case help is shown instead of an error.</summary>
     public static bool IsQuestion(ParseResult parsed) =>
         parsed.Errors.All(e => e.Message.StartsWith("Required command", StringComparison.Ordinal));
 
@@ -18,15 +18,13 @@ internal static partial class ParseErrors
         if (Unknown().Match(error.Message) is { Success: true } unknown)
             return SayUnknown(parsed.CommandResult.Command, unknown.Groups["value"].Value);
         string about = Program.NameOf(parsed.CommandResult);
-        if (about == "quorate members add") return $"first the new member's number, then its peer address: {Examples.Of(about)[0]}";
+        if (about == "quorate members add") return $"expected a member ID followed by its peer address: {Examples.Of(about)[0]}";
         var match = NoNumber().Match(error.Message);
         if (!match.Success) return error.Message.TrimEnd('.');
         return $"'{match.Groups["value"].Value}' is not a number; for example: {Examples.Of(about)[0]}";
     }
 
-    /// <summary>
-    /// --members $UNSET --data d3: the shell leaves nothing of the variable, and the next flag would be taken for the value.
-    /// </summary>
+    /// <summary>Detects an option that took the next option as its value, as in <c>--members $UNSET --data d3</c>.</summary>
     public static string? SwallowedOption(ParseResult parsed)
     {
         foreach (var option in parsed.CommandResult.Children.OfType<OptionResult>())
@@ -39,10 +37,10 @@ internal static partial class ParseErrors
     private static string SayUnknown(Command command, string typed)
     {
         bool isOption = typed.StartsWith('-');
-        if (!isOption && command.Subcommands.Count == 0) return $"'{typed}' is one word too many";
+        if (!isOption && command.Subcommands.Count == 0) return $"unexpected argument '{typed}'";
         var known = isOption ? command.Options.Where(o => !o.Hidden).Select(o => o.Name) : command.Subcommands.Select(c => c.Name);
         string hint = Settings.Nearest(typed, known) is { } near ? $"; did you mean {near}?" : "";
-        return $"there is no {(isOption ? "option" : "command")} {typed}{hint}";
+        return $"unknown {(isOption ? "option" : "command")} {typed}{hint}";
     }
 
     [GeneratedRegex("^Unrecognized command or argument '(?<value>[^']*)'")]

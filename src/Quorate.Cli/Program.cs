@@ -17,7 +17,10 @@ using Quorate.Lab.Sim;
 
 namespace Quorate.Cli;
 
-/// <summary>The `quorate` command: parses, runs one command, turns what is wrong into one line and an exit code (DESIGN §8). No host is built for --help, status or an error.</summary>
+/// <summary>
+/// The entry point of <c>quorate</c>. It parses the command line, runs one command, and reports a failure as one line and an exit code
+/// (DESIGN §8).
+/// </summary>
 internal static class Program
 {
     public const int Wrong = 2;
@@ -28,7 +31,7 @@ internal static class Program
         return Run(Root(), args);
     }
 
-    /// <summary>A plain command at the root, so that it is called quorate whatever the executable is.</summary>
+    /// <summary>Creates the command tree. The root is a plain command, so that its name does not depend on the executable.</summary>
     internal static Command Root()
     {
         var version = new Option<bool>("--version") { Description = "Show the version", Action = new ShowVersion() };
@@ -114,7 +117,7 @@ internal static class Program
     {
         public override int Invoke(ParseResult parseResult)
         {
-            int code = help.Invoke(parseResult);
+            int code = CommandHelp.Show(help, parseResult);
             Console.WriteLine("Example:");
             foreach (string line in examples(NameOf(parseResult.CommandResult))) Console.WriteLine("  " + line);
             Console.WriteLine();

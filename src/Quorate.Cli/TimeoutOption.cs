@@ -14,7 +14,7 @@ internal sealed class TimeoutOption
 
     /// <summary>Adds the option to a command, and with <paramref name="isRecursive"/> to its subcommands.</summary>
     public TimeoutOption(
-        Command command, string description = "waits so long for the members, then exits with 1; default: 10", bool isRecursive = false)
+        Command command, string description = "Time to wait for the cluster before exiting with 1; default: 10", bool isRecursive = false)
     {
         _seconds = new Option<double?>("--timeout")
         {
@@ -29,7 +29,7 @@ internal sealed class TimeoutOption
     /// <summary>Runs work that Ctrl-C or the timeout cancels.</summary>
     /// <param name="parsed">The command line.</param>
     /// <param name="work">The work, which ends when its token is cancelled.</param>
-    /// <param name="standing">Says how far the work is and what to do, for the message after a timeout.</param>
+    /// <param name="standing">Describes the progress and what to do, for the message after a timeout.</param>
     public int Run(ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> standing) =>
         Interrupt.Run(interrupted => RunAsync(parsed, work, standing, interrupted));
 

@@ -1,6 +1,9 @@
 namespace Quorate.Commands;
 
-/// <summary>Ends the command with one clear line on standard error and a code: 2 for what its caller got wrong (nothing was touched), 1 for what went wrong.</summary>
+/// <summary>
+/// Fails a command with one line on standard error. The exit code is 2 for a usage error, after which nothing has changed, and 1 for a
+/// failure at run time.
+/// </summary>
 internal sealed class CommandException(string message, int code = 2) : Exception(message)
 {
     public int Code { get; } = code;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Commands;
 
-/// <summary>Ctrl-C, SIGTERM and SIGHUP as one token: the first asks a command to end, and the runtime's own handling is kept from ending the process under it.</summary>
+/// <summary>Turns SIGINT, SIGTERM and SIGHUP into a cancellation token, and keeps the runtime from terminating the process.</summary>
 internal sealed class Interrupt : IDisposable
 {
     private readonly CancellationTokenSource _source = new();
@@ -15,7 +15,7 @@ internal sealed class Interrupt : IDisposable
             _registrations.Add(PosixSignalRegistration.Create(signal, context =>
             {
                 context.Cancel = true;
-                Raise(signal switch { PosixSignal.SIGINT => "Ctrl-C (SIGINT)", PosixSignal.SIGHUP => "the terminal went away (SIGHUP)",
+                Raise(signal switch { PosixSignal.SIGINT => "Ctrl-C (SIGINT)", PosixSignal.SIGHUP => "the terminal was closed (SIGHUP)",
                     _ => signal.ToString() });
             }));
     }

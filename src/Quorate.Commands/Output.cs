@@ -1,11 +1,11 @@
 namespace Quorate.Commands;
 
-/// <summary>Lines on standard output that a member can do without: its output may be a file on the very disk that is full, or a pipe whose reader left, and neither is a reason to stop serving.</summary>
+/// <summary>Writes to standard output and tolerates failures, because a full disk or a closed pipe must not stop a member.</summary>
 internal static class Output
 {
     private static long s_lost;
 
-    /// <summary>Writes the line; when it cannot be written it is counted, and the next one that can says how many are missing.</summary>
+    /// <summary>Writes a line. Failed writes are counted, and reported by the next write that succeeds.</summary>
     public static void Line(string text)
     {
         try

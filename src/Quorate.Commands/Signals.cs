@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Commands;
 
-/// <summary>Signals to other processes, by process id only.</summary>
+/// <summary>Sends signals to other processes by process ID.</summary>
 internal static partial class Signals
 {
     public const int HangUp = 1, Term = 15, Kill = 9;

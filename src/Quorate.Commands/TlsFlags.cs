@@ -7,22 +7,22 @@ namespace Quorate.Commands;
 /// <summary>The options of every command that connects to a port with TLS.</summary>
 internal sealed class TlsFlags
 {
-    private readonly Option<bool> _tls = new("--tls") { Description = "speak TLS; any of the next says so, too" };
+    private readonly Option<bool> _tls = new("--tls") { Description = "Connect with TLS; implied by the other --tls options" };
 
     private readonly Option<string?> _authority = new("--tls-authority")
     {
-        Description = "whose certificates are believed; default: those that the system knows", HelpName = "FILE",
+        Description = "Trusted CA certificates; default: the system trust store", HelpName = "FILE",
     };
 
     private readonly Option<string?> _certificate =
-        new("--tls-certificate") { Description = "the own certificate, PEM or PKCS12", HelpName = "FILE" };
+        new("--tls-certificate") { Description = "Client certificate, in PEM or PKCS12 format", HelpName = "FILE" };
     private readonly Option<string?> _key =
-        new("--tls-key") { Description = "its private key, PEM, when it stands elsewhere", HelpName = "FILE" };
+        new("--tls-key") { Description = "Private key in PEM format, if it is not in the certificate file", HelpName = "FILE" };
     private readonly Option<string?> _password =
-        new("--tls-password") { Description = "of the key, or of the PKCS12 file", HelpName = "PASSWORD" };
+        new("--tls-password") { Description = "Password of the private key or PKCS12 file", HelpName = "PASSWORD" };
 
-    /// <param name="command">Gets the options.</param>
-    /// <param name="recursive">Its subcommands have them, too.</param>
+    /// <param name="command">The command to add the options to.</param>
+    /// <param name="recursive">Whether subcommands inherit the options.</param>
     public TlsFlags(Command command, bool recursive = false)
     {
         foreach (var option in new Option[] { _tls, _authority, _certificate, _key, _password })
@@ -32,7 +32,9 @@ internal sealed class TlsFlags
         }
     }
 
-    /// <summary>Null: none was asked for. Throws <see cref="CommandException"/> with one line.</summary>
+    /// <summary>
+    /// Returns the TLS options, or null if TLS was not requested. Throws <see cref="CommandException"/> if they are invalid.
+    /// </summary>
     public SslClientAuthenticationOptions? Of(ParseResult parsed)
     {
         var given = new TlsOptions();

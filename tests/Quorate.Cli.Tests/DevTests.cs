@@ -63,7 +63,7 @@ public partial class DevTests
         string[] bench = ["bench", "get100", "--direct", "--keys-file", Path.Combine(directory.Path, "group.keys"), "--conns", "2", "--pipeline", "2", "--keys", "20", "--seconds", "0.5", "--json", "--servers"];
         var (code, _, error) = Command.Run([.. bench, "127.0.0.1:" + Text(zookeeper)]);
         Assert.Equal(1, code);
-        Assert.Contains("it takes 3: name all of them", error, StringComparison.Ordinal);
+        Assert.Contains("3 are required: list all of them", error, StringComparison.Ordinal);
         var result = JsonDocument.Parse(Command.Run([.. bench, $"127.0.0.1:1,{string.Join(',', Enumerable.Range(zookeeper, 3).Select(p => "127.0.0.1:" + Text(p)))}"]).Out).RootElement;
         Assert.Equal((1, 0), (result.GetProperty("lost_conns").GetInt32(), result.GetProperty("errors").GetInt32()));
         Assert.True(result.GetProperty("ops").GetInt64() > 0);

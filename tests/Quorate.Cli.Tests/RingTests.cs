@@ -39,7 +39,7 @@ public partial class RingTests
 
         var status = Command.Run("status", "--http", "127.0.0.1:" + Text(http));
         Assert.Equal(0, status.Code);
-        Assert.Contains("of a ring alone (totem agreed)", status.Out, StringComparison.Ordinal);
+        Assert.Contains("standalone ring (totem agreed)", status.Out, StringComparison.Ordinal);
         members.Signal(2);
         Assert.Equal(0, members.WaitForEnd(12));
         Assert.Equal(1, ring.WaitForEnd(12));
@@ -57,7 +57,7 @@ public partial class RingTests
         member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
         var (code, _, error) = Command.Run("ring", "--http", "127.0.0.1:" + Text(port));
         Assert.Equal(1, code);
-        Assert.Contains("no ring alone runs there", error, StringComparison.Ordinal);
+        Assert.Contains("does not run a standalone ring", error, StringComparison.Ordinal);
     }
 
     /// <summary>In this order; on a busy machine the ring may have formed once more in between.</summary>

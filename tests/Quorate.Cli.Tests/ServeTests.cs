@@ -135,7 +135,7 @@ public partial class ServeTests
         {
             var (code, table, _) = Command.Run("status", "--http", http.ToString());
             Assert.Equal(0, code);
-            Assert.Contains("standalone, serves", table, StringComparison.Ordinal);
+            Assert.Contains("standalone, serving", table, StringComparison.Ordinal);
             var (_, json, _) = Command.Run("status", "--json", "--http", http.ToString());
             Assert.Equal(1, JsonDocument.Parse(json).RootElement.GetProperty("id").GetInt32());
         }

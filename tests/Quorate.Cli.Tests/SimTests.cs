@@ -52,8 +52,8 @@ public class SimTests
         var lines = hunt.TakeLines();
         Assert.Contains("seed 6: Sake is broken: for the test's", lines);
         Assert.Contains("seed 7: Sake is broken: for the test's", lines);
-        Assert.Contains("  to see it again: ./quorate sim --protocol raft --world core --seed 6 --fault-seconds 0.1", lines);
-        Assert.Single(lines, l => l.Contains("could not be made smaller", StringComparison.Ordinal)); // the same promise once
+        Assert.Contains("  to reproduce: ./quorate sim --protocol raft --world core --seed 6 --fault-seconds 0.1", lines);
+        Assert.Single(lines, l => l.Contains("could not be shrunk", StringComparison.Ordinal)); // the same promise once
         Assert.Equal((4UL, 2UL), (hunt.Now.Worlds, hunt.Now.Broken));
         Assert.Equal(1, new SimProgress(hunt).Close());
     }
@@ -91,6 +91,6 @@ public class SimTests
         var (wrong, text, error) = Command.Run("sim", "--scenario", file);
         Assert.Equal(1, wrong);
         Assert.Contains("BROKEN: Linearizable was expected to break, and everything held", text, StringComparison.Ordinal);
-        Assert.Contains("small.txt does not play to its end", error, StringComparison.Ordinal);
+        Assert.Contains("small.txt failed", error, StringComparison.Ordinal);
     }
 }

@@ -3,14 +3,15 @@ using System.Globalization;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>`quorate counter add`.</summary>
+/// <summary>Implements <c>quorate counter add</c>.</summary>
 internal static class CounterCommand
 {
     public static Command Make()
     {
-        var name = new Argument<string>("NAME") { Description = "the counter" };
-        var amount = new Argument<long>("N") { Description = "how much; 0 only reads", DefaultValueFactory = _ => 1 };
-        var add = new Command("add", "Adds to a counter, which begins at 0, and prints its new value. Each addition counts exactly once.")
+        var name = new Argument<string>("NAME") { Description = "Name of the counter" };
+        var amount = new Argument<long>("N") { Description = "Amount to add; 0 only reads the value", DefaultValueFactory = _ => 1 };
+        var add = new Command("add",
+            "Add to a counter and print its new value. A counter starts at 0, and each addition is applied exactly once.")
         {
             name, amount,
         };
@@ -24,6 +25,6 @@ internal static class CounterCommand
             else Console.WriteLine(value.ToString(CultureInfo.InvariantCulture));
             return 0;
         });
-        return new Command("counter", "Counts, for all who use the same name.") { add };
+        return new Command("counter", "Update a distributed counter.") { add };
     }
 }

@@ -6,23 +6,28 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>`quorate gossip`: entries of groups that every member changes at once.</summary>
+/// <summary>Implements <c>quorate gossip</c>, which accesses the maps and counters of gossip groups.</summary>
 internal static class GossipCommand
 {
     public static Command Make() => new("gossip",
-        "Reads and changes data that every member has, also one that is cut off (quorate groups create NAME --protocol gossip).")
+        "Read and write eventually consistent data. Every member accepts reads and writes, even during a network partition. Create a "
+            + "group first with `quorate groups create NAME --protocol gossip`.")
     {
         Put(), Get(), Remove(), List(), Watch(), Count(),
     };
 
     private static Argument<string> Name(string what) => new("NAME") { Description = what };
 
-    private static Argument<string> Key() => new("KEY") { Description = "the entry" };
+    private static Argument<string> Key() => new("KEY") { Description = "Key of the entry" };
 
     private static Command Put()
     {
-        Argument<string> name = Name("the map"), key = Key(), value = new("VALUE") { Description = "JSON, or else a text" };
-        var command = new Command("put", "Gives an entry a value, over all that the member has which answers.") { name, key, value };
+        Argument<string> name = Name("Name of the map"), key = Key(), value = new("VALUE")
+        {
+            Description = "Value as JSON; anything else is stored as a string",
+        };
+        var command = new Command("put", "Set the value of an entry. It replaces all values that the responding member has for the key.")
+            { name, key, value };
         var keyType = MapCommand.AddKeyType(command, "string");
         return Do(command, async (group, parsed, _, cancelled) =>
         {
@@ -35,9 +40,10 @@ internal static class GossipCommand
 
     private static Command Get()
     {
-        Argument<string> name = Name("the map"), key = Key();
+        Argument<string> name = Name("Name of the map"), key = Key();
         var command = new Command("get",
-            "Prints the value as one member has it. Several, the newest first: they were written at the same time. Exit code 3: none.")
+            "Print the value of an entry as one member sees it. Concurrently written values are all printed, newest first. Exits with 3 "
+                + "if the key does not exist.")
         {
             name, key,
         };
@@ -56,8 +62,8 @@ internal static class GossipCommand
 
     private static Command Remove()
     {
-        Argument<string> name = Name("the map"), key = Key();
-        var command = new Command("remove", "Removes an entry. What somebody writes at the same time stays.") { name, key };
+        Argument<string> name = Name("Name of the map"), key = Key();
+        var command = new Command("remove", "Remove an entry. A value that is written concurrently is kept.") { name, key };
         var keyType = MapCommand.AddKeyType(command, "string");
         return Do(command, async (group, parsed, _, cancelled) =>
         {
@@ -69,8 +75,8 @@ internal static class GossipCommand
 
     private static Command List()
     {
-        var name = Name("the map");
-        var command = new Command("list", "Prints all entries that one member has, a line for each value: key, tab, value.") { name };
+        var name = Name("Name of the map");
+        var command = new Command("list", "List the entries that one member has. Each line contains a key, a tab and one value.") { name };
         var keyType = MapCommand.AddKeyType(command, "string");
         return Do(command, async (group, parsed, json, cancelled) =>
         {
@@ -85,10 +91,10 @@ internal static class GossipCommand
 
     private static Command Watch()
     {
-        var name = Name("the map");
+        var name = Name("Name of the map");
         var command = new Command("watch",
-            "Prints all entries that one member has, then each that changes there, a line for each value; a removed entry is its key "
-                + "alone. It goes on through outages; Ctrl-C ends it.")
+            "Print the entries that one member has, then each change. Each value is on its own line, and a removed entry is printed as "
+                + "its key alone. Continues through outages until you press Ctrl-C.")
         {
             name,
         };
@@ -120,9 +126,9 @@ internal static class GossipCommand
 
     private static Command Count()
     {
-        var name = Name("the counter");
-        var amount = new Argument<long>("N") { Description = "how much; 0 only reads", DefaultValueFactory = _ => 1 };
-        var command = new Command("count", "Adds to a counter, and prints its sum as one member has it.") { name, amount };
+        var name = Name("Name of the counter");
+        var amount = new Argument<long>("N") { Description = "Amount to add; 0 only reads the value", DefaultValueFactory = _ => 1 };
+        var command = new Command("count", "Add to a counter and print its total as one member sees it.") { name, amount };
         return Do(command, async (group, parsed, json, cancelled) =>
         {
             var counter = group.GetCounter(parsed.GetValue(name)!);

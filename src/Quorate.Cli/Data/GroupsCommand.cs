@@ -9,10 +9,10 @@ using Spectre.Console;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>`quorate groups`: the partition groups of a running cluster.</summary>
+/// <summary>Implements <c>quorate groups</c>, which manages the partition groups of a running cluster.</summary>
 internal static class GroupsCommand
 {
-    /// <summary>A group that takes longer is asked what it waits for.</summary>
+    /// <summary>How long to wait for a group before reporting that it is slow.</summary>
     private static readonly TimeSpan s_usual = TimeSpan.FromSeconds(2);
 
     private static readonly string[] s_levels = [GroupRow.Disk, GroupRow.Mapped, GroupRow.Memory];
@@ -20,11 +20,10 @@ internal static class GroupsCommand
 
     public static Command Make()
     {
-        var command = new Command("groups", "Shows the partition groups of a cluster, makes them and deletes them. "
-            + "The group default is not among them: every cluster has it.");
+        var command = new Command("groups", "List and manage partition groups. The built-in group `default` is not listed.");
         var talking = new Talking(command, isRecursive: true);
         var timeout = new TimeoutOption(
-            command, "gives up after so long, with exit code 1; default: none for create and set, otherwise 10", isRecursive: true);
+            command, "Exit with 1 after this time; default: no limit for create and set, otherwise 10", isRecursive: true);
         command.Subcommands.Add(Create(talking, timeout));
         command.Subcommands.Add(GroupsSetCommand.Make(talking, timeout, Name()));
         command.Subcommands.Add(Delete(talking, timeout));
@@ -41,7 +40,7 @@ internal static class GroupsCommand
         return command;
     }
 
-    /// <summary>The catalogue knows what a group should be. Whether its partitions serve, they alone can say.</summary>
+    /// <summary>Adds the number of unresponsive partitions to a group's status, which the catalog cannot know.</summary>
     private static async Task<QuorateGroupView> LookAsync(QuorateClient client, QuorateGroupView group)
     {
         if (group.State != QuorateGroupState.Serving) return group;
@@ -54,7 +53,7 @@ internal static class GroupsCommand
     }
 
     private static Argument<string> Name() =>
-        new("NAME") { Description = "the group", CustomParser = static given => given.Tokens[0].Value.Trim() };
+        new("NAME") { Description = "Name of the group", CustomParser = static given => given.Tokens[0].Value.Trim() };
 
     private static Command Create(Talking talking, TimeoutOption timeout)
     {
@@ -62,34 +61,36 @@ internal static class GroupsCommand
         var usual = new QuorateGroupOptions();
         var partitions = new Option<int>("--partitions")
         {
-            Description = "logs over which its names are spread, 1 to 64", HelpName = "N", DefaultValueFactory = _ => usual.Partitions,
+            Description = "Number of partitions (independent logs), 1 to 64", HelpName = "N", DefaultValueFactory = _ => usual.Partitions,
         };
         var replicas = new Option<int?>("--replicas")
         {
-            Description = "members that hold each; default: 3, or all members until there are 3", HelpName = "N",
+            Description = "Replicas per partition; default: 3, or all members if there are fewer", HelpName = "N",
         };
         var protocol = new Option<string>("--protocol")
         {
-            Description = "raft, multi-paxos, zab or primary-backup", HelpName = "PROTOCOL", DefaultValueFactory = _ => usual.Protocol,
+            Description = "Replication protocol: raft, multi-paxos, zab, primary-backup or gossip", HelpName = "PROTOCOL",
+                DefaultValueFactory = _ => usual.Protocol,
         };
         var storage = new Option<string>("--storage")
         {
-            Description = "disk, or faster ones: mapped is empty after all machines restarted at once, memory after all members did",
+            Description = "Storage level: disk, mapped (data is lost if all machines restart at once) or memory (data is lost if all "
+                + "members restart at once)",
             HelpName = "LEVEL",
             DefaultValueFactory = _ => usual.Storage,
         };
         var replication = new Option<string>("--replication")
         {
-            Description = "primary-backup: synchronous, or asynchronous: answers do not wait for backups, and the newest are lost with the "
-                + "primary",
+            Description = "For primary-backup: synchronous, or asynchronous (does not wait for backups; the latest writes are lost if the "
+                + "primary fails)",
             HelpName = "MODE", DefaultValueFactory = _ => GroupJson.NameOf(usual.Replication),
         };
         var label = new Option<string[]>("--label", "--labels")
         {
-            Description = "only members with this label hold it; zone=a,b: with one of these", HelpName = "KEY=VALUE",
+            Description = "Place replicas only on members with this label; zone=a,b matches either value", HelpName = "KEY=VALUE",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command = new Command("create", "Makes a group, and waits until it serves.")
+        var command = new Command("create", "Create a group and wait until it is available.")
         {
             name, partitions, replicas, protocol, storage, label, replication,
         };
@@ -109,11 +110,11 @@ internal static class GroupsCommand
                 Replication = isAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
             }, cancelled).ConfigureAwait(false);
             if (isAsynchronous) Console.Error.WriteLine(MayLose);
-            if (!talking.IsJson(parsed)) Console.WriteLine($"the group {wanted} serves");
+            if (!talking.IsJson(parsed)) Console.WriteLine($"created group {wanted}");
             else foreach (var group in await client.Groups.ListAsync(cancelled).ConfigureAwait(false))
                 if (group.Name == wanted) Shown.Line(json => GroupJson.Write(json, group));
             return 0;
-        }), () => $"the group {parsed.GetValue(name)} does not serve yet"));
+        }), () => $"group {parsed.GetValue(name)} is not available yet"));
         return command;
     }
 
@@ -123,12 +124,13 @@ internal static class GroupsCommand
         return Labels.Parse(text, isChoice: true, out string why) is null ? throw new CommandException("--label: " + why) : text;
     }
 
-    private const string MayLose = "asynchronous: when a primary dies, up to 10,000 of its newest answers may be lost, and every lock and "
-        + "session of that partition is. Two clients may then believe in one lock for a moment: use fencing tokens, which never come twice";
+    private const string MayLose = "warning: with asynchronous replication, a primary failure may lose up to 10,000 acknowledged writes, "
+        + "and loses every lock and session of that partition. Two clients may then briefly hold the same lock: use fencing tokens, which "
+        + "are never reused";
 
     private static async Task CreateAsync(QuorateClient client, string name, QuorateGroupOptions options, CancellationToken cancelled)
     {
-        // Whoever can cancel waits through outages of any length: that there is no member at all must be said before.
+        // A call with a token waits through any outage, so an unreachable cluster must be reported first.
         await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
         var made = client.Groups.CreateAsync(name, options, cancelled);
         try
@@ -137,8 +139,8 @@ internal static class GroupsCommand
         }
         catch (OperationCanceledException)
         {
-            Console.Error.WriteLine($"the cluster goes on making the group {name}: quorate groups shows how far it is, and quorate groups "
-                + $"delete {name} ends it");
+            Console.Error.WriteLine($"the cluster continues to create group {name}: run quorate groups to see the progress, or quorate "
+                + $"groups delete {name} to cancel");
             throw;
         }
     }
@@ -162,23 +164,24 @@ internal static class GroupsCommand
         string trouble = group is { Trouble.Length: > 0 } ? ": " + Shown.Tame(group.Trouble) : "";
         return group?.State switch
         {
-            null => $"waiting for the members to take up the group {name}",
+            null => $"waiting for the members to register the group {name}",
             QuorateGroupState.Deleting => $"waiting until the name of the former group {name} is free{trouble}",
             QuorateGroupState.Serving => $"waiting for the leaders of the {group.Partitions} partitions of {name}{trouble}",
             _ when group.Members.Count == 0 => $"waiting for members that can hold the group {name}{trouble}",
-            _ => $"waiting until the members {string.Join(", ", group.Members)} have written down that they hold {name}{trouble}",
+            _ => $"waiting for members {string.Join(", ", group.Members)} to persist their replica assignments for {name}{trouble}",
         };
     }
 
     private static Command Delete(Talking talking, TimeoutOption timeout)
     {
         var name = Name();
-        var yes = new Option<bool>("--yes") { Description = "do not ask" };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
         var force = new Option<bool>("--force")
         {
-            Description = "also when a partition has lost most of its members for good: else the name stays taken",
+            Description = "Delete even if a partition has permanently lost its quorum; otherwise the name stays reserved",
         };
-        var command = new Command("delete", "Deletes a group and all that is in it. Exit code 3: there is none.") { name, force, yes };
+        var command = new Command("delete", "Delete a group and all of its data. Exits with 3 if the group does not exist.")
+            { name, force, yes };
         talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
         {
             string given = parsed.GetValue(name)!;
@@ -186,9 +189,9 @@ internal static class GroupsCommand
             bool isForced = parsed.GetValue(force);
             if (group is not null && !parsed.GetValue(yes) && !IsAgreed(group, isForced)) throw new CommandException("nothing was deleted");
             bool isDone = await client.Groups.DeleteAsync(given, isForced, cancelled).ConfigureAwait(false);
-            if (!isDone) return Program.Fail($"there is no group {given}", Talking.None);
+            if (!isDone) return Program.Fail($"group {given} does not exist", Talking.None);
             if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("deleted", true));
-            else Console.WriteLine($"the group {given} is deleted; its name is free when quorate groups does not show it any more");
+            else Console.WriteLine($"deleted group {given}; the name can be reused once quorate groups no longer lists it");
             return 0;
         });
         return command;
@@ -196,13 +199,12 @@ internal static class GroupsCommand
 
     private static Command Balance(Talking talking, TimeoutOption timeout)
     {
-        var command = new Command("balance", "Lets replicas move apart, and until all members have about as many: after "
-            + "members were added, or their labels changed.");
+        var command = new Command("balance", "Rebalance replicas across members. Use it after adding members or changing their labels.");
         talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
         {
             await client.Groups.BalanceAsync(cancelled).ConfigureAwait(false);
             if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("balances", true));
-            else Console.WriteLine("replicas move where that makes members more even; quorate groups shows where they are");
+            else Console.WriteLine("rebalancing started; run quorate groups to see where the replicas are");
             return 0;
         });
         return command;
@@ -213,12 +215,12 @@ internal static class GroupsCommand
         var name = Name();
         var partition = new Option<int>("--partition")
         {
-            Description = "its number, as quorate groups shows it", HelpName = "N", Required = true,
+            Description = "Partition number, as shown by `quorate groups`", HelpName = "N", Required = true,
         };
-        var member = new Option<int>("--member") { Description = "who goes on with what it has", HelpName = "ID", Required = true };
-        var yes = new Option<bool>("--yes") { Description = "do not ask" };
-        var command = new Command("promote", "Primary-backup: lets a partition go on with a member that lacks something, when all that "
-            + "have everything are gone for good.")
+        var member = new Option<int>("--member") { Description = "Member that becomes the primary", HelpName = "ID", Required = true };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
+        var command = new Command("promote",
+            "Force an out-of-date backup to become primary. For primary-backup groups whose up-to-date members are all permanently lost.")
         {
             name, partition, member, yes,
         };
@@ -226,30 +228,30 @@ internal static class GroupsCommand
         {
             string group = parsed.GetValue(name)!;
             int number = parsed.GetValue(partition), next = parsed.GetValue(member);
-            if (next is < 1 or > byte.MaxValue) throw new CommandException("--member: must be the number of a member");
-            string lost = $"All that partition {number} of {group} answered and member {next} does not have will be lost, and so is "
-                + "every lock and session there. The members that have it must not run any more, and what they had counts for nothing when "
-                + "they come back";
+            if (next is < 1 or > byte.MaxValue) throw new CommandException("--member: must be a member ID");
+            string lost = $"All acknowledged writes to partition {number} of {group} that member {next} does not have will be lost, as "
+                + $"will every lock and session in it. The members that have those writes must be stopped, and their data is discarded if "
+                + $"they return";
             if (!parsed.GetValue(yes) && !IsAgreed(lost, "nothing was changed"))
                 throw new CommandException("nothing was changed");
             await client.Groups.PromoteAsync(group, number, next, cancelled).ConfigureAwait(false);
             if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("promoted", true));
-            else Console.WriteLine($"member {next} is the primary of partition {number}. It lets clients in when all that was held there "
-                + "has timed out");
+            else Console.WriteLine($"member {next} is the primary of partition {number}. It accepts clients once all earlier sessions "
+                + $"have expired");
             return 0;
         });
         return command;
     }
 
     private static bool IsAgreed(QuorateGroupView group, bool isForced) =>
-        IsAgreed($"All that is in the group {group.Name} will be gone, and whoever holds something there loses it"
-            + (isForced ? ". Members of it that are away must not run any more: else their clients and those of the next group of this "
-            + "name may hold the same lock" : ""), "nothing was deleted");
+        IsAgreed($"All data in group {group.Name} will be deleted, and clients will lose the locks that they hold in it"
+            + (isForced ? ". Its unreachable members must be stopped: otherwise their clients and those of a new group with this name may "
+                + "hold the same lock" : ""), "nothing was deleted");
 
     private static bool IsAgreed(string what, string otherwise)
     {
-        if (Console.IsInputRedirected) throw new CommandException($"{otherwise}: say --yes to go on");
-        Console.Write($"{what}. Go on? (yes/no) ");
+        if (Console.IsInputRedirected) throw new CommandException($"{otherwise}: pass --yes to confirm");
+        Console.Write($"{what}. Continue? (yes/no) ");
         return string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase);
     }
 
@@ -257,11 +259,11 @@ internal static class GroupsCommand
     {
         if (groups.Count == 0)
         {
-            Console.WriteLine("There is only the group that every cluster has. quorate groups create NAME makes another one.");
+            Console.WriteLine("Only the default group exists. Create another with: quorate groups create NAME");
             return;
         }
         var table = new Table().Border(TableBorder.Rounded)
-            .AddColumns("group", "protocol", "storage", "partitions", "replicas", "on members", "state", "what is wrong");
+            .AddColumns("group", "protocol", "storage", "partitions", "replicas", "on members", "state", "problems");
         foreach (var g in groups)
         {
             string on = string.Join(", ", g.Members) + (g.Labels.Length > 0 ? $" ({g.Labels})" : "");
@@ -280,9 +282,9 @@ internal static class GroupsCommand
 
     private static string WordOf(QuorateGroupState state) => state switch
     {
-        QuorateGroupState.Serving => "serves",
-        QuorateGroupState.Deleting => "is being deleted",
-        _ => "is being made",
+        QuorateGroupState.Serving => "serving",
+        QuorateGroupState.Deleting => "deleting",
+        _ => "creating",
     };
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -13,10 +13,10 @@ internal static class GroupsSetCommand
     {
         var replicas = new Option<string>("--replicas")
         {
-            Description = $"members that hold each partition; {Default}: 3, or all members until there are 3", HelpName = "N",
+            Description = $"Replicas per partition; {Default} means 3, or all members if there are fewer", HelpName = "N",
             Required = true,
         };
-        var command = new Command("set", "Changes the number of replicas of a group, and waits until every partition has them.")
+        var command = new Command("set", "Change the number of replicas of a group. Waits until every partition has that many.")
         {
             name, replicas,
         };
@@ -29,10 +29,10 @@ internal static class GroupsSetCommand
             var change = client.Groups.SetReplicasAsync(group, count, cancelled);
             await GroupsCommand.ReportWhileAsync(change, () => WaitsForAsync(client, group, cancelled), cancelled).ConfigureAwait(false);
             if (talking.IsJson(parsed)) Shown.Line(json => json.WriteNumber("replicas", count));
-            else if (count == 0) Console.WriteLine($"the group {group} follows the size of the cluster, up to 3 replicas");
+            else if (count == 0) Console.WriteLine($"the group {group} follows the cluster size, up to 3 replicas");
             else Console.WriteLine($"the group {group} has {count} {(count == 1 ? "replica" : "replicas")}");
             return 0;
-        }), static () => "the cluster continues with a change that it has accepted; quorate groups shows how far it is"));
+        }), static () => "the cluster continues with a change that it has accepted; quorate groups shows the progress"));
         return command;
     }
 

@@ -4,19 +4,20 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>`quorate holder lock`.</summary>
+/// <summary>Implements <c>quorate holder lock</c>.</summary>
 internal static class HolderCommand
 {
     public static Command Make()
     {
-        var name = new Argument<string>("NAME") { Description = "the lock" };
-        var command = new Command("lock", "Shows who holds a lock, by which fencing token, and since when. Exit code 3: nobody.") { name };
+        var name = new Argument<string>("NAME") { Description = "Name of the lock" };
+        var command = new Command("lock",
+            "Show the holder of a lock, its fencing token and the acquisition time. Exits with 3 if the lock is free.") { name };
         var talking = new Talking(command, hasGroup: true);
         talking.SetCalls(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             string asked = parsed.GetValue(name)!;
             if (await talking.GroupOf(parsed, client).GetLock(asked).GetHolderAsync(cancelled).ConfigureAwait(false) is not { } holder)
-                return Program.Fail($"nobody holds the lock {asked}", Talking.None);
+                return Program.Fail($"lock {asked} is not held", Talking.None);
             string since = holder.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
             if (!talking.IsJson(parsed))
             {
@@ -31,6 +32,6 @@ internal static class HolderCommand
             });
             return 0;
         });
-        return new Command("holder", "Shows who holds something.") { command };
+        return new Command("holder", "Show the current holder of a lock.") { command };
     }
 }

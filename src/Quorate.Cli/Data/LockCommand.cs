@@ -3,30 +3,30 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>`quorate lock`: a command that runs in one place at a time.</summary>
+/// <summary>Implements <c>quorate lock</c>, which runs a command while holding a distributed lock.</summary>
 internal static class LockCommand
 {
-    /// <summary>Codes that few commands have, since the command's own is passed on; those of env and timeout.</summary>
+    /// <summary>Exit codes that are unlikely to collide with those of the child command, in the range that env and timeout use.</summary>
     public const int Lost = 123, Taken = 124, Failed = 125;
 
     private const double MostSeconds = 1e9;
 
     public static Command Make()
     {
-        var name = new Argument<string>("NAME") { Description = "the lock" };
+        var name = new Argument<string>("NAME") { Description = "Name of the lock" };
         var words = new Argument<string[]>("COMMAND")
         {
-            Description = "what runs, with its arguments; -- stands before it", Arity = ArgumentArity.OneOrMore,
+            Description = "Command to run and its arguments, after --", Arity = ArgumentArity.OneOrMore,
         };
         var wait = new Option<double?>("--wait", "--timeout")
         {
-            Description = "gives up after so long; default: waits for ever", HelpName = "SECONDS",
+            Description = "Maximum time to wait for the lock; default: no limit", HelpName = "SECONDS",
             CustomParser = DurationOption.OptionalSeconds,
         };
         var command = new Command("lock",
-            "Runs a command while it holds a lock, and ends with the command's exit code. The command finds its fencing token in "
-                + $"{LockedProcess.FenceVariable}, and is killed when the lock is lost. Other exit codes: {Lost} the lock was lost, "
-                + $"{Taken} somebody else still held it, {Failed} no member answered, 126 and 127 the command cannot be started.")
+            $"Run a command while holding a lock. The command receives its fencing token in {LockedProcess.FenceVariable}, and is killed "
+                + $"if the lock is lost. The exit code is that of the command, or {Lost} if the lock was lost, {Taken} if --wait expired, "
+                + $"{Failed} if no member responded, and 126 or 127 if the command could not be started.")
         {
             name, words, wait,
         };
@@ -47,13 +47,13 @@ internal static class LockCommand
     private static async Task<int> RunAsync(
         QuorateClient client, QuorateLock wanted, double? seconds, string[] words, CancellationToken cancelled)
     {
-        // Whoever can cancel waits through outages of any length: that there is no member at all must be said before.
+        // A call with a token waits through any outage, so an unreachable cluster must be reported first.
         await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
         string name = wanted.Name;
         var grant = seconds is { } most
             ? await wanted.TryAcquireAsync(TimeSpan.FromSeconds(most), cancelled).ConfigureAwait(false)
             : await wanted.AcquireAsync(cancelled).ConfigureAwait(false);
-        if (grant is null) return Program.Fail($"somebody else holds the lock {name} (see: quorate holder lock {name})", Taken);
+        if (grant is null) return Program.Fail($"lock {name} is held by another client (see: quorate holder lock {name})", Taken);
         await using var given = grant.ConfigureAwait(false);
         int code = await LockedProcess.RunAsync(words, grant, cancelled).ConfigureAwait(false);
         return grant.IsHeld ? code

@@ -6,14 +6,14 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>A command that may run only while a lock is held. It has this process's terminal, input and output.</summary>
+/// <summary>Runs a child process that is killed if its lock is lost. The child inherits the terminal and standard streams.</summary>
 internal static class LockedProcess
 {
     public const string FenceVariable = EnvironmentSettings.Fence;
 
     private const int NotFound = 127, NotStarted = 126, NoSuchFile = 2;
 
-    /// <summary>Answers with its exit code; 128 and the signal's number when a signal ended it.</summary>
+    /// <summary>Runs the command and returns its exit code, or 128 plus the signal number if a signal terminated it.</summary>
     public static async Task<int> RunAsync(string[] words, ExclusiveGrant grant, CancellationToken cancelled)
     {
         var start = new ProcessStartInfo(Find(words[0]), words.Skip(1));
@@ -31,7 +31,7 @@ internal static class LockedProcess
         // Ctrl-C reaches the command by itself, from the terminal.
         using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => Tell(process, Signals.Term));
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => Tell(process, Signals.HangUp));
-        // Asking it to end would leave it at work while the next holder begins.
+        // A graceful stop would let it keep running while the next holder starts.
         using var lost = grant.Lost.Register(() => Kill(process));
         await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
         return process.ExitCode;
@@ -43,7 +43,7 @@ internal static class LockedProcess
         else if (!process.HasExited) ProcessTree.Tell(process.Id, signal);
     }
 
-    /// <summary>With all that it has started.</summary>
+    /// <summary>Kills the process and all of its descendants.</summary>
     private static void Kill(Process process)
     {
         try
@@ -56,7 +56,7 @@ internal static class LockedProcess
         }
     }
 
-    /// <summary>As a shell finds it: .NET would look into the current directory first.</summary>
+    /// <summary>Resolves a command as a shell does. .NET would search the current directory first.</summary>
     private static string Find(string word)
     {
         if (OperatingSystem.IsWindows()) return word;
@@ -64,7 +64,7 @@ internal static class LockedProcess
         string all = Environment.GetEnvironmentVariable("PATH") ?? "";
         string[] folders = all.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
         return folders.Select(folder => Path.GetFullPath(Path.Join(folder, word))).FirstOrDefault(IsProgram)
-            ?? throw new CommandException($"{word}: there is no such command", NotFound);
+            ?? throw new CommandException($"{word}: command not found", NotFound);
     }
 
     private static bool IsProgram(string path)

@@ -4,26 +4,29 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>`quorate map`: the maps of the client for .NET, with their keys written as text.</summary>
+/// <summary>Implements <c>quorate map</c>, which accesses the maps of the .NET client with keys written as text.</summary>
 internal static class MapCommand
 {
     private const string KeyType = "--key-type", RecordedType = "the type that the map has recorded, or string";
-    private const string ValueText = "JSON, or else a text: 5 and true are no texts, '\"5\"' is one";
+    private const string ValueText = "Value as JSON; anything else is stored as a string (5 is a number, '\"5\"' is a string)";
 
     public static Command Make() =>
-        new("map", "Reads, changes and watches a map, which is sorted by its keys.") { Put(), Get(), Remove(), List(), Watch() };
+        new("map", "Read, write and watch a sorted map.") { Put(), Get(), Remove(), List(), Watch() };
 
-    private static Argument<string> Name() => new("NAME") { Description = "the map" };
+    private static Argument<string> Name() => new("NAME") { Description = "Name of the map" };
 
-    private static Argument<string> Key() => new("KEY") { Description = "the entry" };
+    private static Argument<string> Key() => new("KEY") { Description = "Key of the entry" };
 
     private static Option<string> Prefix() =>
-        new("--prefix") { Description = "only keys that begin so", HelpName = "TEXT", DefaultValueFactory = _ => "" };
+        new("--prefix") { Description = "Include only keys with this prefix", HelpName = "TEXT", DefaultValueFactory = _ => "" };
 
     /// <summary>Adds the option that names the type of a map's keys.</summary>
     public static Option<string?> AddKeyType(Command command, string otherwise)
     {
-        var option = new Option<string?>(KeyType) { Description = $"{TextKeys.Types}; default: {otherwise}", HelpName = "TYPE" };
+        var option = new Option<string?>(KeyType)
+        {
+            Description = $"Type of the keys: {TextKeys.Types}; default: {otherwise}", HelpName = "TYPE",
+        };
         command.Options.Add(option);
         return option;
     }
@@ -31,9 +34,9 @@ internal static class MapCommand
     private static Command Put()
     {
         Argument<string> name = Name(), key = Key(), value = new("VALUE") { Description = ValueText };
-        var life = new Option<string?>("--ttl") { Description = "the entry goes after so long: 30s, 5m, 2h, 7d", HelpName = "TIME" };
+        var life = new Option<string?>("--ttl") { Description = "Time to live of the entry, such as 30s, 5m, 2h or 7d", HelpName = "TIME" };
         life.Validators.Add(static given => LifeOf(given.Tokens[^1].Value)); // before a member is asked
-        var command = new Command("put", "Gives an entry a value, whether it is there or not, and prints its new version.")
+        var command = new Command("put", "Create or replace an entry and print its new version.")
         {
             name, key, value, life,
         };
@@ -56,7 +59,8 @@ internal static class MapCommand
     private static Command Get()
     {
         Argument<string> name = Name(), key = Key();
-        var command = new Command("get", "Prints the value of an entry: a text without quotes, anything else as JSON. Exit code 3: none.")
+        var command = new Command("get", "Print the value of an entry. Strings are printed without quotes, other values as JSON. Exits "
+            + "with 3 if the key does not exist.")
         {
             name, key,
         };
@@ -73,7 +77,7 @@ internal static class MapCommand
     private static Command Remove()
     {
         Argument<string> name = Name(), key = Key();
-        var command = new Command("remove", "Removes an entry. Exit code 3: there was none.") { name, key };
+        var command = new Command("remove", "Remove an entry. Exits with 3 if the key does not exist.") { name, key };
         return Do(command, name, async (map, parsed, json, cancelled) =>
         {
             bool removed = await map.All.RemoveAsync(parsed.GetValue(key)!, cancelled).ConfigureAwait(false);
@@ -86,7 +90,7 @@ internal static class MapCommand
     {
         var name = Name();
         var prefix = Prefix();
-        var command = new Command("list", "Prints all entries, a line each: key, tab, value.") { name, prefix };
+        var command = new Command("list", "List the entries of a map. Each line contains a key, a tab and a value.") { name, prefix };
         return Do(command, name, async (map, parsed, json, cancelled) =>
         {
             await foreach (var entry in map.Part(parsed.GetValue(prefix)!).ReadAllAsync(cancelled).ConfigureAwait(false))
@@ -101,8 +105,8 @@ internal static class MapCommand
         var name = Name();
         var prefix = Prefix();
         var command = new Command("watch",
-            "Prints all entries, then each change as it happens; a removed entry is its key alone. "
-                + "It goes on through outages; Ctrl-C ends it.")
+            "Print all entries, then each change. A removed entry is printed as its key alone. Continues through outages until you press "
+                + "Ctrl-C.")
         {
             name, prefix,
         };
@@ -154,5 +158,5 @@ internal static class MapCommand
     }
 
     private static int Missing(TextMap map, string key) =>
-        Program.Fail($"there is no entry {key} in the map {map.Rows.Name}", Talking.None);
+        Program.Fail($"key {key} does not exist in map {map.Rows.Name}", Talking.None);
 }

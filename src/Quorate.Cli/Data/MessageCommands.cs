@@ -5,19 +5,22 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>`quorate publish` and `quorate subscribe`: messages that nobody stores.</summary>
+/// <summary>Implements <c>quorate publish</c> and <c>quorate subscribe</c>.</summary>
 internal static class MessageCommands
 {
     public static Command Publish()
     {
         var topic = Topic();
-        var message = new Argument<string>("MESSAGE") { Description = "JSON, or else a text: 5 and true are no texts, '\"5\"' is one" };
-        var one = new Option<bool>("--one") { Description = "to one of the subscribers, in turn; exit code 1: there is none" };
+        var message = new Argument<string>("MESSAGE")
+        {
+            Description = "Message as JSON; anything else is sent as a string (5 is a number, '\"5\"' is a string)",
+        };
+        var one = new Option<bool>("--one") { Description = "Send to one subscriber, chosen round-robin; exit with 1 if there is none" };
         var to = new Option<string?>("--to")
         {
-            Description = "only to this client, or to one at this member (see: quorate members --json)", HelpName = "ID",
+            Description = "Send only to this client, or to one client of this member (see `quorate members --json`)", HelpName = "ID",
         };
-        var command = new Command("publish", "Sends a message to all who subscribe to a topic now. Nobody stores it.")
+        var command = new Command("publish", "Send a message to the current subscribers of a topic. Messages are not stored.")
         {
             topic, message, one, to,
         };
@@ -38,12 +41,12 @@ internal static class MessageCommands
     {
         var topic = Topic();
         var command = new Command("subscribe",
-            "Prints each message of a topic from now on: a text without quotes, anything else as JSON. It goes on through outages; "
-                + "Ctrl-C ends it.") { topic };
+            "Print the messages published to a topic. Strings are printed without quotes, other values as JSON. Continues through outages "
+                + "until you press Ctrl-C.") { topic };
         var talking = new Talking(command);
         command.SetAction(parsed => talking.RunAsync(parsed, async client =>
         {
-            await client.ConnectAsync().ConfigureAwait(false); // that there is no member at all is said at once
+            await client.ConnectAsync().ConfigureAwait(false); // reports an unreachable cluster at once
             using var interrupt = new Interrupt();
             try
             {
@@ -59,14 +62,14 @@ internal static class MessageCommands
         return command;
     }
 
-    private static Argument<string> Topic() => new("TOPIC") { Description = "the topic" };
+    private static Argument<string> Topic() => new("TOPIC") { Description = "Name of the topic" };
 
     private static void Show(Message<byte[]> message, bool isJson)
     {
         if (!isJson)
         {
             if (message.Missed > 0)
-                Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"quorate: {message.Missed} messages are lost"));
+                Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"quorate: {message.Missed} messages were lost"));
             Shown.Value(message.Value);
             return;
         }

@@ -3,12 +3,11 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>A process with all that it has started, directly or not.</summary>
+/// <summary>Finds and signals a process and its descendants.</summary>
 internal static class ProcessTree
 {
     /// <summary>
-    /// A shell that is told to end leaves what it runs at work, so everybody is told. Only Linux says who they are; elsewhere the
-    /// first alone is told.
+    /// Signals the whole tree, because a shell that exits leaves its children running. Descendants are found on Linux only.
     /// </summary>
     public static void Tell(int process, int signal)
     {

@@ -4,12 +4,12 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>What these commands print.</summary>
+/// <summary>Formats the output of the data commands.</summary>
 internal static class Shown
 {
     public static void Line(Action<Utf8JsonWriter> content) => Line(EntryJson.Line(content));
 
-    /// <summary>A text without its quotes, anything else as it is kept. What goes to a file or to another program is whole.</summary>
+    /// <summary>Prints a string without quotes, and any other value as stored. Redirected output is not sanitized.</summary>
     public static void Value(byte[] value)
     {
         byte[] plain = JsonText.TextIn(value) is { } text ? Encoding.UTF8.GetBytes(text) : value;
@@ -21,7 +21,7 @@ internal static class Shown
     public static string Entry(Entry<string, byte[]> entry) =>
         $"{Tame(entry.Key)}\t{Tame(JsonText.TextIn(entry.Value) ?? Encoding.UTF8.GetString(entry.Value))}";
 
-    /// <summary>Nothing that somebody stored commands the terminal, or looks like another line.</summary>
+    /// <summary>Replaces control characters, so that stored data cannot control the terminal or forge a line.</summary>
     public static string Tame(string text, string kept = "") =>
         string.Concat(text.Select(c => char.IsControl(c) && !kept.Contains(c, StringComparison.Ordinal) ? '·' : c));
 

@@ -5,29 +5,32 @@ using Quorate.Commands;
 namespace Quorate.Cli.Data;
 
 /// <summary>
-/// The options of every command that uses Quorate's own client, and its exit codes: 0 done, 1 no member did it, 2 a wrong command line,
-/// 3 there is none.
+/// The options shared by commands that use the Quorate client, and their error handling. The exit codes are 0 for success, 1 for a failed
+/// request, 2 for a usage error and 3 for not found.
 /// </summary>
 internal sealed class Talking
 {
     public const int None = 3;
     private readonly Option<string> _servers = ServersOption.Create();
-    private readonly Option<bool> _json = new("--json") { Description = "an object of JSON a line" };
+    private readonly Option<bool> _json = new("--json") { Description = "Print one JSON object per line" };
 
     private readonly TlsFlags _tls;
-    private readonly Option<string?> _user = new("--user") { Description = "who asks, where members have users", HelpName = "NAME" };
+    private readonly Option<string?> _user = new("--user")
+    {
+        Description = "User name, if the cluster requires authentication", HelpName = "NAME",
+    };
     private readonly Option<string?> _password =
-        new("--password") { Description = "the user's password; default: QUORATE_PASSWORD", HelpName = "PASSWORD" };
+        new("--password") { Description = "Password of the user; default: QUORATE_PASSWORD", HelpName = "PASSWORD" };
 
     private readonly Option<string> _group = new("--group")
     {
-        Description = "the partition group (see: quorate groups)", HelpName = "NAME", DefaultValueFactory = _ => "default",
+        Description = "Partition group to use (see `quorate groups`)", HelpName = "NAME", DefaultValueFactory = _ => "default",
     };
 
-    /// <param name="command">Gets the options.</param>
-    /// <param name="hasJson">It prints something that programs read.</param>
-    /// <param name="hasGroup">It is about primitives, which live in groups.</param>
-    /// <param name="isRecursive">Its subcommands have them, too, before their name as well as behind it.</param>
+    /// <param name="command">The command to add the options to.</param>
+    /// <param name="hasJson">Whether to add --json.</param>
+    /// <param name="hasGroup">Whether to add --group.</param>
+    /// <param name="isRecursive">Whether subcommands inherit the options.</param>
     public Talking(Command command, bool hasJson = true, bool hasGroup = false, bool isRecursive = false)
     {
         _servers.Recursive = _user.Recursive = _password.Recursive = _json.Recursive = isRecursive;
@@ -39,10 +42,10 @@ internal sealed class Talking
         if (hasJson) command.Options.Add(_json);
     }
 
-    /// <summary>The client of a shell, for all its commands that do not name other servers.</summary>
+    /// <summary>Gets or sets the shell's client, which commands use unless they specify --servers.</summary>
     public static QuorateClient? Kept { get; set; }
 
-    /// <summary>Where the command's primitive lives.</summary>
+    /// <summary>Returns the group that --group selects.</summary>
     public QuorateGroup GroupOf(ParseResult parsed, QuorateClient client) => client.GetGroup(parsed.GetValue(_group)!);
 
     public QuorateGossip GossipOf(ParseResult parsed, QuorateClient client) => client.GetGossip(parsed.GetValue(_group)!);
@@ -55,10 +58,10 @@ internal sealed class Talking
     public void SetCalls(Command command, TimeoutOption timeout, Func<ParseResult, QuorateClient, CancellationToken, Task<int>> calls) =>
         command.SetAction(parsed => timeout.RunCalls(parsed, cancelled => RunAsync(parsed, client => calls(parsed, client, cancelled))));
 
-    /// <summary>Throws a <see cref="CommandException"/> with one line for whatever the client or the members refuse.</summary>
+    /// <summary>Runs a command with a client, and converts client errors to a <see cref="CommandException"/>.</summary>
     /// <param name="parsed">The command line.</param>
-    /// <param name="work">What the command does. With no token of its own a call ends when no member answers.</param>
-    /// <param name="failed">The exit code when it went wrong.</param>
+    /// <param name="work">What the command does. A call without a cancellation token fails if no member responds.</param>
+    /// <param name="failed">The exit code for a failed request.</param>
     public async Task<int> RunAsync(ParseResult parsed, Func<QuorateClient, Task<int>> work, int failed = 1)
     {
         try

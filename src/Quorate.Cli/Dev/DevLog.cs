@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>One log of many processes: each line with its member before it, each member in its colour (no colour where nobody looks, or NO_COLOR is set).</summary>
+/// <summary>
+/// Merges the output of several members, prefixing each line with the member's name. Uses color unless the output is redirected or NO_COLOR
+/// is set.
+/// </summary>
 internal sealed class DevLog(int count) : IDisposable
 {
     private static readonly string[] s_colours = ["36", "33", "35", "32", "34", "31", "96", "93", "95"];

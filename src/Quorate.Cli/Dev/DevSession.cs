@@ -4,7 +4,9 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>Starts the members, shows what they say, starts a killed one again, and ends them all, by process id, when asked to.</summary>
+/// <summary>
+/// Supervises the members of a local cluster: starts them, copies their output, restarts them when they exit, and stops them.
+/// </summary>
 internal static class DevSession
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(2);
@@ -14,18 +16,19 @@ internal static class DevSession
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         var members = new Task<int>[cluster.Count];
-        log.Line(-1, string.Create(CultureInfo.InvariantCulture, $"{cluster.Count} members, data in {cluster.Directory}; kill -9 one and it comes back in {s_pause.TotalSeconds} s; Ctrl-C ends them all"));
+        log.Line(-1, string.Create(CultureInfo.InvariantCulture, $"{cluster.Count} members, data in {cluster.Directory}; a killed member "
+            + $"restarts after {s_pause.TotalSeconds} s; press Ctrl-C to stop"));
         for (int i = 0; i < members.Length; i++)
         {
             int index = i;
             members[i] = Task.Run(() => KeepAsync(cluster, index, log, ending), CancellationToken.None);
         }
         int[] codes = await Task.WhenAll(members).ConfigureAwait(false);
-        log.Line(-1, "all ended");
+        log.Line(-1, "all members stopped");
         return codes.Max();
     }
 
-    /// <summary>Runs one member until the session ends. A member that refuses its first start (exit code 2) ends the session: the others would only wait for it.</summary>
+    /// <summary>Runs and restarts one member. A configuration error on its first start stops the whole cluster.</summary>
     private static async Task<int> KeepAsync(LocalCluster cluster, int index, DevLog log, CancellationTokenSource ending)
     {
         for (bool first = true; ; first = false)
@@ -39,7 +42,7 @@ internal static class DevSession
                 await said.ConfigureAwait(false);
             }
             if (ending.IsCancellationRequested) return code is 0 or 137 or 143 ? 0 : code;
-            log.Line(index, "ended with code " + code.ToString(CultureInfo.InvariantCulture));
+            log.Line(index, "exited with code " + code.ToString(CultureInfo.InvariantCulture));
             if (first && code == Program.Wrong)
             {
                 await ending.CancelAsync().ConfigureAwait(false);
@@ -50,7 +53,7 @@ internal static class DevSession
         }
     }
 
-    /// <summary>Waits for the end; when the session is to end first SIGTERM, then, after the grace, SIGKILL.</summary>
+    /// <summary>Waits for the process to exit. On cancellation it sends SIGTERM, and SIGKILL after the grace period.</summary>
     private static async Task<int> EndAsync(Process process, CancellationToken ending)
     {
         var ended = process.WaitForExitAsync(CancellationToken.None);

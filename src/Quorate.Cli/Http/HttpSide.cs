@@ -14,7 +14,10 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Http;
 
-/// <summary>Kestrel alone, without a host around it: it starts beside the member, and SIGTERM is ours (dotnet.md §1.3).</summary>
+/// <summary>
+/// The HTTP server of a member. It runs Kestrel without a generic host, so that it starts in parallel with the member and leaves SIGTERM to
+/// the command (dotnet.md §1.3).
+/// </summary>
 internal sealed class HttpSide : IAsyncDisposable
 {
     /// <summary>Unread input of one connection. The default of 1 MiB would let all connections together hold 512 MiB.</summary>

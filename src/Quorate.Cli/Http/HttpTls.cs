@@ -7,16 +7,13 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Http;
 
-/// <summary>
-/// TLS in front of Kestrel, with the member's own certificate as it is at that moment. Kestrel's own way would need the host that we run
-/// without.
-/// </summary>
+/// <summary>Terminates TLS in front of Kestrel with the member's current certificate. Kestrel's own TLS support requires a host.</summary>
 /// <param name="certificates">Whose files are looked at by whoever made them.</param>
 internal sealed class HttpTls(Certificates certificates)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>A connection that does not greet is closed; a browser says why, and the log is not filled by one.</summary>
+    /// <summary>Wraps a connection in TLS. A failed handshake closes the connection without a log entry.</summary>
     public ConnectionDelegate Before(ConnectionDelegate next) => async connection =>
     {
         var plain = connection.Transport;
@@ -44,7 +41,7 @@ internal sealed class HttpTls(Certificates certificates)
         }
     };
 
-    /// <summary>That there is one makes the requests `https`. Nobody is asked for a certificate here.</summary>
+    /// <summary>Marks requests as HTTPS. Client certificates are not requested.</summary>
     private sealed class Shown : ITlsConnectionFeature
     {
         public X509Certificate2? ClientCertificate { get; set; }
@@ -54,7 +51,7 @@ internal sealed class HttpTls(Certificates certificates)
 
     private sealed record Pair(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
-    /// <summary>Two pipes as the one stream that encryption wants.</summary>
+    /// <summary>Adapts a duplex pipe to the stream that TLS requires.</summary>
     private sealed class Wire(IDuplexPipe pipes) : Stream
     {
         private readonly Stream _in = pipes.Input.AsStream(leaveOpen: true), _out = pipes.Output.AsStream(leaveOpen: true);

@@ -3,7 +3,7 @@ using Quorate.Http;
 
 namespace Quorate.Cli.Http;
 
-/// <summary>Finds the route of a request without a host: `serve` starts none.</summary>
+/// <summary>Routes HTTP requests without ASP.NET Core routing, which requires a host.</summary>
 internal sealed class PlainRouter(IReadOnlyList<HttpRoute> routes)
 {
     public Task AnswerAsync(HttpContext context)
@@ -14,7 +14,7 @@ internal sealed class PlainRouter(IReadOnlyList<HttpRoute> routes)
         if (there.FirstOrDefault(r => r.Methods.Contains(context.Request.Method)) is not { } route)
         {
             context.Response.Headers.Allow = string.Join(", ", there.SelectMany(r => r.Methods));
-            return Reply.TextAsync(context, 405, "another method is needed here\n");
+            return Reply.TextAsync(context, 405, "method not allowed\n");
         }
         if (route.Folder is { } before) context.Request.RouteValues["key"] = path[before.Length..];
         return route.Answer(context);

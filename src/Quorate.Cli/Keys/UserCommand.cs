@@ -11,23 +11,24 @@ namespace Quorate.Cli.Keys;
 internal static class UserCommand
 {
     public static Command Make() =>
-        new("user", "Manages who may use locks, maps and other typed primitives (serve --users FILE).") { Add(), Remove() };
+        new("user", "Manage users and their permissions. They apply to locks, maps and other typed primitives (`serve --users FILE`).")
+            { Add(), Remove() };
 
     private static Command Add()
     {
-        var name = new Argument<string>("NAME") { Description = "the user; anyone: every client that does not log in" };
-        var file = FileOption("the users file; it is created if it does not exist");
+        var name = new Argument<string>("NAME") { Description = "User name; `anyone` stands for all unauthenticated clients" };
+        var file = FileOption("Users file; created if it does not exist");
         var certificate =
-            new Option<bool>("--certificate") { Description = "log in by a certificate with this common name instead of a password" };
+            new Option<bool>("--certificate") { Description = "Authenticate by a certificate with this common name instead of a password" };
         var rights = new (Right Right, Option<string?> Option)[]
         {
-            (Right.Read, new("--read") { Description = "name prefixes that the user may read; *: all" }),
-            (Right.Write, new("--write") { Description = "name prefixes that the user may change; *: all, and it includes --manage '*'" }),
-            (Right.Hold, new("--hold") { Description = "prefixes of the locks, elections and semaphores that the user may take" }),
-            (Right.Manage, new("--manage") { Description = "prefixes of the groups that the user may create, change and delete" }),
+            (Right.Read, new("--read") { Description = "Name prefixes that the user may read; * for all" }),
+            (Right.Write, new("--write") { Description = "Name prefixes that the user may write; * for all, which implies --manage '*'" }),
+            (Right.Hold, new("--hold") { Description = "Prefixes of the locks, elections and semaphores that the user may acquire" }),
+            (Right.Manage, new("--manage") { Description = "Prefixes of the groups that the user may create, change and delete" }),
         };
-        var command = new Command("add", "Adds or replaces a user. The password is the first line of the standard input. "
-            + "Members read the file again by themselves.")
+        var command = new Command("add",
+            "Add or replace a user. The password is read from the first line of standard input. Members reload the file automatically.")
         {
             name, file, certificate,
         };
@@ -43,7 +44,7 @@ internal static class UserCommand
             var line = new UserLine(user, SecretOf(user, parsed.GetValue(certificate)), given);
             Replace(path, user, line);
             foreach (string warning in line.Warnings()) Console.Error.WriteLine("warning: " + warning);
-            string mayNothing = given.Length > 0 ? "" : ", and may do nothing yet: see --read, --write and --hold";
+            string mayNothing = given.Length > 0 ? "" : ", and has no permissions yet: see --read, --write and --hold";
             Console.WriteLine($"{user} is in {path}{mayNothing}");
             return 0;
         });
@@ -52,9 +53,9 @@ internal static class UserCommand
 
     private static Command Remove()
     {
-        var name = new Argument<string>("NAME") { Description = "the user" };
-        var file = FileOption("the users file");
-        var command = new Command("remove", "Removes a user. Members read the file again by themselves, and disconnect the user's clients.")
+        var name = new Argument<string>("NAME") { Description = "User name" };
+        var file = FileOption("Users file");
+        var command = new Command("remove", "Remove a user. Members reload the file automatically and disconnect the user's clients.")
         {
             name, file,
         };

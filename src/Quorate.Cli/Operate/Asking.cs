@@ -5,10 +5,10 @@ using Quorate.Http;
 
 namespace Quorate.Cli.Operate;
 
-/// <summary>Who is asked, and what is sent with each question.</summary>
+/// <summary>The HTTP addresses of the members to contact, with the headers and TLS options for each request.</summary>
 internal sealed class Asking(IReadOnlyList<HttpPlace> places, IReadOnlyList<(string Name, string Value)> headers, SslClientAuthenticationOptions? tls)
 {
-    /// <summary>How https:// is judged.</summary>
+    /// <summary>Gets the TLS options for https:// addresses.</summary>
     public SslClientAuthenticationOptions Tls => tls ?? new();
 
     public IReadOnlyList<HttpPlace> Places => places;
@@ -19,27 +19,27 @@ internal sealed class Asking(IReadOnlyList<HttpPlace> places, IReadOnlyList<(str
     }
 }
 
-/// <summary>The options of every command that asks a member over HTTP.</summary>
+/// <summary>The options shared by commands that call a member's HTTP API.</summary>
 internal sealed class AskingOptions
 {
     public const int DefaultPort = 8080;
 
     private readonly Option<string> _http = new("--http")
     {
-        Description = "the HTTP side of a member, which names the others; or of several", HelpName = "HOST:PORT[/PREFIX],...",
+        Description = "HTTP address of one or more members", HelpName = "HOST:PORT[/PREFIX],...",
         DefaultValueFactory = _ => DefaultHttp,
     };
 
     private readonly Option<string[]> _header = new("--header")
     {
-        Description = "sent with each question, where an application asks for authorization", HelpName = "NAME:VALUE",
+        Description = "Header to send with each request, for example for authorization", HelpName = "NAME:VALUE",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
     private readonly TlsFlags _tls;
 
-    /// <param name="command">Gets the options.</param>
-    /// <param name="recursive">Its subcommands have them, too, before their name as well as behind it.</param>
+    /// <param name="command">The command to add the options to.</param>
+    /// <param name="recursive">Whether subcommands inherit the options.</param>
     public AskingOptions(Command command, bool recursive = false)
     {
         _http.Recursive = _header.Recursive = recursive;

@@ -11,8 +11,8 @@ using Quorate.Wire.Tls;
 namespace Quorate.Cli.Operate;
 
 /// <summary>
-/// Asks members over HTTP. One address is enough, for each member names the others; several may be given in case one is down.
-/// What only the leader can do goes on to the leader.
+/// A client of the members' HTTP API. Requests that need the leader follow the leader address in the response. Further addresses are tried
+/// if a member is down.
 /// </summary>
 internal static class Member
 {
@@ -21,14 +21,14 @@ internal static class Member
         [.. text.Split(',').Select(part =>
             HttpPlace.Parse(part.Trim(), out string reason) ?? throw new CommandException($"--http: '{part}': {reason}"))];
 
-    /// <summary>The status of one member as it came; throws <see cref="CommandException"/> when nobody answers.</summary>
+    /// <summary>Gets a member's status and its raw JSON. Throws <see cref="CommandException"/> if the member does not respond.</summary>
     public static async Task<(MemberStatus Status, string Json)> StatusAsync(Asking asking, HttpPlace place)
     {
         var found = await FindAsync(asking, place).ConfigureAwait(false);
         return found.Status is { } status ? (status, found.Body) : throw new CommandException($"{found.Place}: {ErrorOf(found.Body)}", 1);
     }
 
-    /// <summary>Asks one after another, and whom they name as leader next, until one does it; throws with what the last one said.</summary>
+    /// <summary>Posts to each member in turn, following leader hints, until one succeeds. Throws the last error otherwise.</summary>
     public static async Task DoAsync(Asking asking, string path)
     {
         var asked = new HashSet<HttpPlace>();
@@ -56,7 +56,7 @@ internal static class Member
         throw new CommandException(last, 1);
     }
 
-    /// <summary>What the first of them says that answers.</summary>
+    /// <summary>Returns the response of the first member that responds successfully.</summary>
     public static async Task<string> ReadAsync(Asking asking, string path)
     {
         string last = "";
@@ -67,7 +67,8 @@ internal static class Member
                 var place = (await FindAsync(asking, given).ConfigureAwait(false)).Place;
                 var (code, body) = await SendAsync(asking, HttpMethod.Get, place, path, null).ConfigureAwait(false);
                 if (code == HttpStatusCode.OK) return body;
-                last = code == HttpStatusCode.NotFound ? $"{place}: it has no {path}: is it of an older release, or a ring, or registers?"
+                last = code == HttpStatusCode.NotFound
+                    ? $"{place}: {path} was not found: the member runs an older release, a standalone ring or a register group"
                     : $"{place}: {ErrorOf(body)}";
             }
             catch (CommandException unreachable)
@@ -78,7 +79,7 @@ internal static class Member
         throw new CommandException(last, 1);
     }
 
-    /// <summary>What each of these members answers for itself, and whether it did what was asked.</summary>
+    /// <summary>Posts to every member, and returns each response and whether it succeeded.</summary>
     public static async Task<IReadOnlyList<(HttpPlace Member, bool Done, string Said)>> AskEachAsync(Asking asking, string path)
     {
         var said = new List<(HttpPlace, bool, string)>();
@@ -98,7 +99,7 @@ internal static class Member
         return said;
     }
 
-    /// <summary>The member at this place, or, when no prefix was given and none is at the root, where applications map theirs.</summary>
+    /// <summary>Probes an address for a member. Without a prefix, it also tries the default prefix of embedded members.</summary>
     private static async Task<(HttpPlace Place, MemberStatus? Status, string Body)> FindAsync(Asking asking, HttpPlace given)
     {
         string said = "";
@@ -110,15 +111,15 @@ internal static class Member
             if (code == HttpStatusCode.ServiceUnavailable && Read(body, ApiJson.Default.ApiError) is { Error.Length: > 0 })
                 return (place, null, body);
             if (code is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
-                throw new CommandException($"{place}: {(int)code}: the application asks for authorization (see --header)", 1);
+                throw new CommandException($"{place}: {(int)code}: the application requires authorization (see --header)", 1);
             if (said.Length == 0) said = $"{(int)code}{(code == HttpStatusCode.OK ? " and no status" : "")}";
         }
         string elsewhere = given.Prefix.Length > 0 ? ""
             : "; a member that is embedded in an application may have a prefix: --http HOST:PORT/PREFIX";
-        throw new CommandException($"{given}: that is no member's HTTP side: {said}{elsewhere}", 1);
+        throw new CommandException($"{given}: not the HTTP address of a member: {said}{elsewhere}", 1);
     }
 
-    /// <summary>A member that asks for the operator's key names the file that holds it: what this command may read, it shows.</summary>
+    /// <summary>Posts a request, and retries with the operator key if the member requires it and the key file is readable.</summary>
     private static async Task<(HttpStatusCode Code, string Body)> PostAsync(Asking asking, HttpPlace place, string path)
     {
         var answer = await SendAsync(asking, HttpMethod.Post, place, path, null).ConfigureAwait(false);
@@ -130,7 +131,7 @@ internal static class Member
     public static string? KeyAskedBy(HttpStatusCode code, string body) =>
         code == HttpStatusCode.Forbidden && Read(body, ApiJson.Default.ApiError)?.KeyFile is { } file ? KeyIn(file) : null;
 
-    /// <summary>The server names the file, so it could name any: only one that is called so and looks so is taken for a key.</summary>
+    /// <summary>Reads the operator key. The server chooses the path, so both the file name and the content are validated.</summary>
     private static string? KeyIn(string file)
     {
         try
@@ -158,7 +159,7 @@ internal static class Member
         {
             using var response = await client.SendAsync(request).ConfigureAwait(false);
             if (response.Headers.Location is { } elsewhere && (int)response.StatusCode is >= 300 and < 400)
-                throw new CommandException($"{place}: it sends the question on to {elsewhere}: ask there, or see --header", 1);
+                throw new CommandException($"{place}: the request was redirected to {elsewhere}: use that address, or see --header", 1);
             return (response.StatusCode, await response.Content.ReadAsStringAsync().ConfigureAwait(false));
         }
         catch (HttpRequestException error)
@@ -173,7 +174,7 @@ internal static class Member
         }
         catch (TaskCanceledException)
         {
-            throw new CommandException($"{place}: no answer", 1);
+            throw new CommandException($"{place}: the request timed out", 1);
         }
     }
 

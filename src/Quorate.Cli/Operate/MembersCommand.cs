@@ -19,16 +19,16 @@ internal static class MembersCommand
     public static Command Make()
     {
         var command = new Command("members",
-            "Lists who is there, members and clients; its subcommands change who belongs to the cluster. Any member is asked, and where "
-                + "somebody leads, a change goes on to the leader.");
+            "List members and clients, or change the membership. You can contact any member; changes are forwarded to the leader, if the "
+                + "protocol has one.");
         var http = new AskingOptions(command, recursive: true);
-        var json = new Option<bool>("--json") { Description = "JSON instead of the table" };
+        var json = new Option<bool>("--json") { Description = "Print JSON instead of a table" };
         command.Options.Add(json);
         command.SetAction(parsed => List(http.Of(parsed), parsed.GetValue(json)));
         command.Subcommands.Add(Add(http));
-        command.Subcommands.Add(OfOne("promote", "Gives a learner that has caught up its vote.", http));
+        command.Subcommands.Add(OfOne("promote", "Promote a learner that has caught up to a voter.", http));
         command.Subcommands.Add(Remove(http));
-        command.Subcommands.Add(OfOne("keep", "Cancels the drain that remove has started: the member may hold replicas again.", http));
+        command.Subcommands.Add(OfOne("keep", "Cancel a removal that is still moving replicas. The member can hold replicas again.", http));
         command.Subcommands.Add(Voters(http));
         command.Subcommands.Add(Approve(http));
         command.Subcommands.Add(Keys(http));
@@ -45,7 +45,7 @@ internal static class MembersCommand
             return 0;
         }
         var table = new Table().Border(TableBorder.Rounded)
-            .AddColumns("who", "state", "address", "connected to", "version", "labels", "load");
+            .AddColumns("name", "state", "address", "connected to", "version", "labels", "load");
         foreach (var p in JsonSerializer.Deserialize(text, ApiJson.Default.IReadOnlyListPeerView) ?? [])
         {
             string name = p.Name.Length > 0 ? p.Name : p.Id;
@@ -60,7 +60,7 @@ internal static class MembersCommand
         return 0;
     });
 
-    /// <summary>Has it done, and says so.</summary>
+    /// <summary>Posts a request and prints "done".</summary>
     public static int Do(Asking asking, string path) => Interrupt.Run(async _ =>
     {
         await Member.DoAsync(asking, path).ConfigureAwait(false);
@@ -68,15 +68,15 @@ internal static class MembersCommand
         return 0;
     });
 
-    private static Argument<int> Id() => new("ID") { Description = "its number" };
+    private static Argument<int> Id() => new("ID") { Description = "Member ID" };
 
     private static Command Add(AskingOptions http)
     {
         var id = Id();
-        var address = new Argument<string>("HOST:PORT") { Description = "its peer address, where it listens to the other members" };
+        var address = new Argument<string>("HOST:PORT") { Description = "Peer address of the new member" };
         var command = new Command("add",
-            "Adds a learner: it gets the log and does not vote. Then start it with the same list of members. "
-                + "In a caspaxos group it takes its vote by itself.") { id, address };
+            "Add a member as a learner. A learner receives the log but does not vote. Afterwards, start it with the same member list. In "
+                + "a caspaxos group it becomes a voter automatically.") { id, address };
         command.SetAction(parsed =>
         {
             string number = IdText(parsed.GetValue(id)), where = parsed.GetValue(address)!;
@@ -97,8 +97,8 @@ internal static class MembersCommand
     private static Command Remove(AskingOptions http)
     {
         var id = Id();
-        var command = new Command("remove", "Removes a member. Its replicas of groups move to other members first.") { id };
-        var timeout = new TimeoutOption(command, "waits so long for its replicas to move; default: reports the progress and exits with 1");
+        var command = new Command("remove", "Remove a member. Its group replicas are first moved to other members.") { id };
+        var timeout = new TimeoutOption(command, "Time to wait for the replicas to move; default: report the progress and exit with 1");
         command.SetAction(parsed =>
         {
             string path = $"{Members}remove?id={IdText(parsed.GetValue(id))}", last = "no member has answered";
@@ -126,10 +126,10 @@ internal static class MembersCommand
 
     private static Command Voters(AskingOptions http)
     {
-        var ids = new Argument<int[]>("ID") { Description = "who votes from now on", Arity = ArgumentArity.OneOrMore };
+        var ids = new Argument<int[]>("ID") { Description = "IDs of the new voters", Arity = ArgumentArity.OneOrMore };
         var command = new Command("voters",
-            "Gives exactly these members a vote, in one step (zab; the other protocols change one voter at a time). "
-                + "They have caught up; every other voter stays as a learner.") { ids };
+            "Replace the set of voters in one step (zab only). The new voters must have caught up. All other voters become learners.")
+                { ids };
         command.SetAction(parsed =>
             Do(http.Of(parsed), $"{Members}voters?ids={string.Join(',', parsed.GetValue(ids)!.Select(IdText))}"));
         return command;
@@ -141,23 +141,23 @@ internal static class MembersCommand
         return id is > 0 and < 255 ? text : throw new CommandException($"'{text}' is not allowed; an id is a number from 1 to 254");
     }
 
-    /// <summary>In a group whose members have keys: f + 1 operators say the same, each to its own member (pbft.md §17 H7).</summary>
+    /// <summary>Creates the approve command. A change needs the same approval at f + 1 members (pbft.md §17 H7).</summary>
     private static Command Approve(AskingOptions http)
     {
         var line = new Argument<string[]>("LINE")
         {
-            Description = "the new member's line as `quorate keys new` prints it: it replaces the member with that id, or is added",
+            Description = "Line printed by `quorate keys new`; adds the member, or replaces the one with the same ID",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var without = new Option<int?>("--without") { Description = "in place of a line: the member that goes", HelpName = "ID" };
+        var without = new Option<int?>("--without") { Description = "Approve the removal of this member instead", HelpName = "ID" };
         var command = new Command("approve",
-            "Approves a change of the members of a pbft group. Nothing happens until more members say the same than may be Byzantine: "
-                + "each operator tells the own member, or one operator tells several.") { line, without };
+            "Approve a membership change in a pbft cluster. The change takes effect once f + 1 members have approved it, where f is the "
+                + "number of faulty members tolerated. Send the approval to one member or to several.") { line, without };
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
             string said = string.Join(' ', parsed.GetValue(line) ?? []);
             int? gone = parsed.GetValue(without);
-            if (said.Length > 0 == gone is not null) throw new CommandException("approve: needs a member's line, or --without ID");
+            if (said.Length > 0 == gone is not null) throw new CommandException("approve: specify either a member's line or --without ID");
             if (gone is < 1 or > 254) throw new CommandException("--without: must be a number from 1 to 254");
             if (said.Length > 0 && KeysFile.ReadLine(said, out var _) is { } wrong) throw new CommandException(wrong);
             string query = gone is { } id ? "without=" + IdText(id) : "line=" + Uri.EscapeDataString(said);
@@ -168,11 +168,12 @@ internal static class MembersCommand
         return command;
     }
 
-    /// <summary>A single member could name anybody: several are asked, and must say the same.</summary>
+    /// <summary>Creates the keys command. It compares the responses of several members, because one could be Byzantine.</summary>
     private static Command Keys(AskingOptions http)
     {
         var command = new Command("keys",
-            "Prints the keys file for a member that joins now (pbft). Ask more members than may be Byzantine: they must say the same.");
+            "Print the keys file for a member that joins a pbft cluster. Pass at least f + 1 members to --http; their responses must "
+                + "match.");
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
             var answers = await Member.AskEachAsync(http.Of(parsed), Members + "keys").ConfigureAwait(false);
@@ -180,7 +181,7 @@ internal static class MembersCommand
             {
                 if (!done) throw new CommandException($"{member}: {said}", 1);
                 if (said != answers[0].Said)
-                    throw new CommandException($"{member} and {answers[0].Member} do not say the same: one is behind, or Byzantine", 1);
+                    throw new CommandException($"{member} and {answers[0].Member} returned different keys: one is behind, or Byzantine", 1);
             }
             Console.WriteLine(answers[0].Said);
             return 0;
@@ -188,39 +189,40 @@ internal static class MembersCommand
         return command;
     }
 
-    /// <summary>Asked of the damaged member itself, never passed on: what another one holds is not what is lost.</summary>
+    /// <summary>Creates the accept-loss command. It is never forwarded, because it concerns the log of one specific member.</summary>
     private static Command AcceptLoss(AskingOptions http)
     {
         var indexes = new Option<string>("--indexes")
         {
-            Description = "the damaged positions that are lost, all from the lowest on, as its status and log name them",
+            Description = "All damaged log indexes, starting at the lowest, as shown in the member's status and log",
             HelpName = "N,N-N", Required = true,
         };
         var command = new Command("accept-loss",
-            "Accepts that damaged entries of a member's log are lost for good, with everything above the lowest of them. "
-                + "Only when no leader can bring it past them: what they held may have been acknowledged.") { indexes };
+            "Discard the damaged entries of a member's log. All later entries are discarded too, and may include acknowledged writes. Use "
+                + "this only if no leader can repair the member.") { indexes };
         command.SetAction(parsed =>
         {
             string named = parsed.GetValue(indexes)!;
             if (LogIndexes.Parse(named, out string reason) is null) throw new CommandException("--indexes: " + reason);
             var asking = http.Of(parsed);
-            if (asking.Places.Count != 1) throw new CommandException("--http: name the damaged member alone: no other is asked");
+            if (asking.Places.Count != 1) throw new CommandException("--http: specify only the damaged member");
             return Do(asking, $"{Members}accept-loss?indexes={Uri.EscapeDataString(named)}");
         });
         return command;
     }
 }
 
-/// <summary>`quorate transfer-leadership`.</summary>
+/// <summary>Implements <c>quorate transfer-leadership</c>.</summary>
 internal static class TransferCommand
 {
     public static Command Make()
     {
         var to = new Option<int?>("--to")
         {
-            Description = "the member that shall lead; default: the one that is furthest", HelpName = "ID",
+            Description = "ID of the new leader; default: the most up-to-date member", HelpName = "ID",
         };
-        var command = new Command("transfer-leadership", "Hands leadership over; asked of any member, it goes on to the leader.") { to };
+        var command = new Command("transfer-leadership",
+            "Transfer leadership to another member. You can contact any member; the request is forwarded to the leader.") { to };
         var http = new AskingOptions(command);
         command.SetAction(parsed => MembersCommand.Do(http.Of(parsed),
             parsed.GetValue(to) is { } id ? string.Create(CultureInfo.InvariantCulture, $"/api/transfer?to={id}") : "/api/transfer"));

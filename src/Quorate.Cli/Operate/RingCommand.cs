@@ -7,22 +7,23 @@ using Quorate.Http;
 
 namespace Quorate.Cli.Operate;
 
-/// <summary>`quorate ring`: hears what a ring alone delivers at one member, and sends lines.</summary>
+/// <summary>Implements <c>quorate ring</c>, which prints the deliveries of a standalone Totem ring and sends lines to it.</summary>
 internal static class RingCommand
 {
     public static Command Make()
     {
         var http = new Option<string>("--http")
         {
-            Description = "the HTTP side of the member", DefaultValueFactory = _ => "127.0.0.1:8080", HelpName = "HOST:PORT",
+            Description = "HTTP address of the member", DefaultValueFactory = _ => "127.0.0.1:8080", HelpName = "HOST:PORT",
         };
-        var json = new Option<bool>("--json") { Description = "the deliveries as the member tells them, a line of JSON each" };
+        var json = new Option<bool>("--json") { Description = "Print each delivery as a line of JSON" };
         var command = new Command("ring",
-            "Shows the messages and configurations of a ring alone (serve --protocol totem --totem agreed) as they are delivered, "
-                + "and sends each line of its input. Ctrl-C ends it.") { http, json };
+            "Send and receive messages on a standalone Totem ring. Prints messages and configuration changes as they are delivered, and "
+                + "sends each line of standard input, until you press Ctrl-C. Requires `serve --protocol totem --totem agreed`.")
+                { http, json };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            if (Member.Parse(parsed.GetValue(http)!) is not [var member]) throw new CommandException("--http: one member is asked");
+            if (Member.Parse(parsed.GetValue(http)!) is not [var member]) throw new CommandException("--http: specify exactly one member");
             var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(3) };
             using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
             var where = member.UriOf("/ring");
@@ -32,7 +33,7 @@ internal static class RingCommand
                 using var heard = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled).ConfigureAwait(false);
                 if (!heard.IsSuccessStatusCode)
                     throw new CommandException(
-                        $"{member}: no ring alone runs there (serve --protocol totem --storage memory --totem agreed)", 1);
+                        $"{member}: the member does not run a standalone ring (serve --protocol totem --storage memory --totem agreed)", 1);
                 // Its own thread: nothing can take a read of the standard input back.
                 new Thread(() => Send(client, where, failed)) { IsBackground = true, Name = "input" }.Start();
                 await await Task.WhenAny(ShowAsync(heard, parsed.GetValue(json), cancelled), failed.Task).ConfigureAwait(false);
@@ -41,7 +42,7 @@ internal static class RingCommand
             {
                 throw new CommandException($"{member}: {error.Message}", 1);
             }
-            throw new CommandException($"{member}: it ended", 1);
+            throw new CommandException($"{member}: the connection was closed", 1);
         }));
         return command;
     }
@@ -58,7 +59,7 @@ internal static class RingCommand
     {
         "message" => $"{line.From}: {string.Concat(line.Text!.Select(c => char.IsControl(c) ? '·' : c))}",
         "ring" => $"-- ring {line.Ring}: members {string.Join(", ", line.Members!)}",
-        _ => $"-- going on together: {string.Join(", ", line.Members!)}",
+        _ => $"-- transitional configuration: {string.Join(", ", line.Members!)}",
     };
 
     private static (HttpStatusCode Code, string Body) Post(HttpClient client, Uri where, string line, string? key)
@@ -85,7 +86,7 @@ internal static class RingCommand
         }
         catch (Exception error) when (error is HttpRequestException or IOException or ObjectDisposedException)
         {
-            failed.TrySetException(error is ObjectDisposedException ? new IOException("it ended") : error);
+            failed.TrySetException(error is ObjectDisposedException ? new IOException("the connection was closed") : error);
         }
     }
 }

@@ -4,18 +4,18 @@ using Spectre.Console;
 
 namespace Quorate.Cli.Operate;
 
-/// <summary>`quorate status`: how the cluster is in one sentence, then a member's own view as tables, or as JSON.</summary>
+/// <summary>Implements <c>quorate status</c>, which prints a cluster summary and one member's view as tables or JSON.</summary>
 internal static class StatusCommand
 {
     public static Command Make()
     {
-        var json = new Option<bool>("--json") { Description = "JSON instead of the tables" };
-        var verbose = new Option<bool>("--verbose") { Description = "what the protocol says of itself, too" };
+        var json = new Option<bool>("--json") { Description = "Print JSON instead of tables" };
+        var verbose = new Option<bool>("--verbose") { Description = "Include protocol details" };
         var safeToStop = new Option<bool>("--safe-to-stop")
         {
-            Description = "only whether the member can be stopped now without harm to any group: exit code 0 if so, otherwise 1",
+            Description = "Only check whether the member can be stopped without affecting any group; exit with 0 if so, otherwise with 1",
         };
-        var command = new Command("status", "Shows what a member says of itself and of its cluster.") { json, verbose, safeToStop };
+        var command = new Command("status", "Show the status of a member and its cluster.") { json, verbose, safeToStop };
         var http = new AskingOptions(command);
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {

@@ -3,12 +3,12 @@ using Quorate.Http;
 
 namespace Quorate.Cli.Operate;
 
-/// <summary>The words of `quorate status`.</summary>
+/// <summary>Formats the output of <c>quorate status</c>.</summary>
 internal static class StatusText
 {
     private const string Unknown = "?";
 
-    /// <summary>The member that was asked, and its cluster.</summary>
+    /// <summary>Returns the rows that describe the member and its cluster.</summary>
     public static IEnumerable<(string Name, string Value)> About(MemberStatus s, bool verbose)
     {
         yield return ("member", $"{Text(s.Id)}, {RoleOf(s)}, up {TimeSpan.FromSeconds(Math.Round(s.UptimeSeconds)):c}");
@@ -47,7 +47,7 @@ internal static class StatusText
 
     private static string MayFail(int members) => members switch
     {
-        < 0 => "not everything serves",
+        < 0 => "not fully available",
         0 => "no member may fail",
         1 => "1 member may fail",
         _ => $"{Text(members)} members may fail",
@@ -59,16 +59,16 @@ internal static class StatusText
         .. TellsRoom(s) ? s_room : [], "http",
     ];
 
-    private static readonly string[] s_room = ["room on disk"], s_labels = ["labels"];
+    private static readonly string[] s_room = ["free space"], s_labels = ["labels"];
 
     private static bool HasLabels(MemberStatus s) => s.Members.Any(m => m.Labels.Length > 0);
 
-    /// <summary>Registers and rings alone do not tell each other of their disks.</summary>
+    /// <summary>Returns whether free space is known. Register groups and standalone rings do not exchange it.</summary>
     private static bool TellsRoom(MemberStatus s) => s.Members.Any(m => m.FreeBytes is not null);
 
     public static string[] Row(MemberStatus s, MemberView m) =>
     [
-        Text(m.Id) + (m.Id != s.Leader || !HasLeader(s) ? "" : s.Protocol == "pbft" ? " primary" : " leads"),
+        Text(m.Id) + (m.Id != s.Leader || !HasLeader(s) ? "" : s.Protocol == "pbft" ? " primary" : " leader"),
         m.Address.Length == 0 ? "none" : m.Address,
         .. HasLabels(s) ? new[] { m.Labels } : [],
         m.Voter ? "yes" : IsRingAlone(s) ? "no" : "learner",
@@ -78,7 +78,7 @@ internal static class StatusText
         m.Http.Length == 0 ? "none" : m.Http,
     ];
 
-    public static string[] GroupColumns { get; } = ["group", "state", "partitions", "held here", "led here", "what is wrong"];
+    public static string[] GroupColumns { get; } = ["group", "state", "partitions", "held here", "led here", "problems"];
 
     public static string[] Row(GroupStatus g) =>
     [
@@ -87,9 +87,9 @@ internal static class StatusText
     ];
 
     private static string SilentOf(GroupStatus g) =>
-        g.Silent == 0 ? "" : $"{Text(g.Silent)} {(g.Silent == 1 ? "does" : "do")} not serve here";
+        g.Silent == 0 ? "" : $"{Text(g.Silent)} {(g.Silent == 1 ? "does" : "do")} not serve on this member";
 
-    /// <summary>What to do about a question mark; null when there is none.</summary>
+    /// <summary>Returns a hint that explains the question marks in the table, or null if there are none.</summary>
     public static string? Hint(MemberStatus s)
     {
         bool IsWhole(MemberView m) => !m.Linked || (m.Applied is not null && (m.FreeBytes is not null || !TellsRoom(s)));
@@ -101,7 +101,7 @@ internal static class StatusText
 
     private static string RoleOf(MemberStatus s) => s.Role == "removed"
         ? "removed from the cluster: stop it, or add it again"
-        : (IsRingAlone(s) ? $"of a ring alone ({s.Protocol})" : s.Role) + (s.Serving ? ", serves" : ", does not serve");
+        : (IsRingAlone(s) ? $"standalone ring ({s.Protocol})" : s.Role) + (s.Serving ? ", serving" : ", not serving");
 
     private static string LeaderOf(MemberStatus s)
     {
@@ -111,7 +111,7 @@ internal static class StatusText
 
     private static string StateOf(MemberStatus s, MemberView m)
     {
-        if (m.Linked) return "linked";
+        if (m.Linked) return "connected";
         string since = m.Since.Length > 0 ? " since " + ClusterSummary.Clock(m.Since, s.Time) : "";
         return "missing" + since + (m.Why.Length > 0 ? ": " + m.Why : "");
     }
@@ -120,7 +120,7 @@ internal static class StatusText
     {
         string[] full = [.. s.Members.Where(m => m.LowSpace || (m.Id == s.Id && s.LowSpace)).Select(m => Text(m.Id))];
         string at = full.Length > 0 ? $" at member {string.Join(", ", full)}" : "";
-        return s.WritesRefused ? $", NO ROOM for new writes{at}" : full.Length > 0 ? $", NO ROOM{at}" : "";
+        return s.WritesRefused ? $", DISK FULL: writes are rejected{at}" : full.Length > 0 ? $", DISK FULL{at}" : "";
     }
 
     private static string DamageOf(MemberStatus s) =>
@@ -137,7 +137,7 @@ internal static class StatusText
 
     private static bool IsRingAlone(MemberStatus s) => s.Protocol.StartsWith("totem ", StringComparison.Ordinal);
 
-    /// <summary>Who totem names as its leader does what one member must do for all, and leads nobody.</summary>
+    /// <summary>Returns whether the protocol has a leader to show. Totem's nominal leader only runs cluster-wide tasks.</summary>
     private static bool HasLeader(MemberStatus s) => s.Protocol is not ("totem" or "caspaxos") && !IsRingAlone(s);
 
     private static string Text(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);

@@ -1,5 +1,6 @@
 namespace Quorate.Cli.Prompt;
 
+/// <summary>The effect of a key press on the line being edited.</summary>
 internal enum LineEnd
 {
     /// <summary>It goes on.</summary>
@@ -13,7 +14,7 @@ internal enum LineEnd
     Last,
 }
 
-/// <summary>A line as it is typed: each key changes it. It knows no terminal.</summary>
+/// <summary>The state of a line editor with history and completion, independent of any terminal.</summary>
 /// <param name="history">Earlier lines, the oldest first.</param>
 /// <param name="complete">What the word that ends this text may become.</param>
 internal sealed class LineEdit(IReadOnlyList<string> history, Func<string, IReadOnlyList<string>> complete)

@@ -6,25 +6,25 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Prompt;
 
-/// <summary>`quorate shell`: the commands for data and members, one after the other, over one connection.</summary>
+/// <summary>Implements <c>quorate shell</c>, which runs data and membership commands over one connection.</summary>
 internal static class ShellCommand
 {
     private const string Words = """
-        Here are also:
-          history  what you have entered; the arrow keys bring it back
-          exit     ends this shell, as Ctrl-D does
-        Tab completes a word. Ctrl-C ends a watch, or drops what you type.
+        Shell commands:
+          history  List previous commands; the arrow keys recall them
+          exit     Exit the shell (or press Ctrl-D)
+        Tab completes a word. Ctrl-C stops a watch or discards the current line.
         """;
 
     public static Command Make()
     {
         var command = new Command("shell",
-            "Takes commands line by line, without the word quorate: map put settings colour blue. From a pipe, too; then the exit code is "
-                + "that of the last command.");
+            "Run commands interactively over one connection. Enter them without the leading `quorate`. Commands can also be piped in; the "
+                + "exit code is then that of the last command.");
         var talking = new Talking(command, hasJson: false);
         var http = new Option<string?>("--http")
         {
-            Description = "the HTTP address for status, members and transfer; default: port 8080 of the hosts in --servers",
+            Description = "HTTP address for status, members and transfer-leadership; default: port 8080 of the hosts in --servers",
             HelpName = "HOST:PORT[/PREFIX],...",
         };
         command.Options.Add(http);
@@ -40,18 +40,18 @@ internal static class ShellCommand
     private static string DefaultHttpOf(string servers) => string.Join(',', ConnectionString.Addresses(servers.Split(';')[0])
         .Select(static server => $"{server[..server.LastIndexOf(':')]}:{AskingOptions.DefaultPort}").Distinct());
 
-    /// <param name="piped">Where lines come from; null: somebody types them.</param>
+    /// <param name="piped">Reads the next line of piped input; null for an interactive shell.</param>
     private static int Run(Func<string?>? piped)
     {
         var root = Root();
         var terminal = new Terminal("quorate> ", text => Complete(root, text));
-        if (piped is null) Console.WriteLine("help shows what there is; exit ends this.");
+        if (piped is null) Console.WriteLine("Type help for a list of commands, or exit to quit.");
         for (int code = 0; ;)
         {
             if ((piped ?? terminal.Read)() is not { } line) return code;
             switch (ShellWords.Split(line))
             {
-                case null: code = Program.Fail("a quote has no end: " + line); break;
+                case null: code = Program.Fail("unterminated quote: " + line); break;
                 case []: break;
                 case ["exit" or "quit"]: return code;
                 case ["history"]: code = Show(terminal.History); break;
@@ -67,7 +67,7 @@ internal static class ShellCommand
         return code;
     }
 
-    /// <summary>Those that ask a cluster. Whoever wants to start something has another window.</summary>
+    /// <summary>Creates the shell's command tree, which contains only commands that contact a running cluster.</summary>
     private static Command Root() => Program.WithExamples(new Command("quorate", "Commands for a running cluster.")
     {
         new System.CommandLine.Help.HelpOption(), MapCommand.Make(), CounterCommand.Make(), LockCommand.Make(), HolderCommand.Make(),
@@ -75,9 +75,9 @@ internal static class ShellCommand
         StatusCommand.Make(), MembersCommand.Make(), GroupsCommand.Make(), RingCommand.Make(), TransferCommand.Make(),
     }, ExamplesOf);
 
-    /// <summary>As they are typed here: without the program's name.</summary>
+    /// <summary>Returns the examples without the program name.</summary>
     private static IEnumerable<string> ExamplesOf(string path) => path == "quorate"
-        ? ["map put settings colour blue", "lock build -- make", "status"]
+        ? ["map put settings color blue", "lock build -- make", "status"]
         : Examples.Of(path).Select(static line => line.Replace("quorate ", "", StringComparison.Ordinal));
 
     private static IReadOnlyList<string> Complete(Command root, string text)

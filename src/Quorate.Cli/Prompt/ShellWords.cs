@@ -2,10 +2,10 @@ using System.Text;
 
 namespace Quorate.Cli.Prompt;
 
-/// <summary>Takes a line apart as a shell does: blanks end a word, but not in quotes or behind a backslash.</summary>
+/// <summary>Splits a line into arguments as a POSIX shell does, honoring quotes and backslashes.</summary>
 internal static class ShellWords
 {
-    /// <summary>Null: a quote has no end. A line that begins with # is a remark.</summary>
+    /// <summary>Returns the arguments, or null if a quote is unterminated. A line that starts with # is a comment.</summary>
     public static string[]? Split(string line)
     {
         var words = new List<string>();
@@ -34,9 +34,7 @@ internal static class ShellWords
         return quote == '\0' ? [.. words] : null;
     }
 
-    /// <summary>
-    /// What people say here as well: `lock acquire build -- make` for `lock build -- make`, and `watch map orders` for `map watch orders`.
-    /// </summary>
+    /// <summary>Rewrites the aliases <c>lock acquire</c>, <c>watch map</c> and <c>help</c> to the actual commands.</summary>
     public static string[] AsCommand(string[] words) => words switch
     {
         ["lock", "acquire", not "--", ..] => ["lock", .. words[2..]],

@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Prompt;
 
-/// <summary>Reads lines from somebody who types them.</summary>
+/// <summary>Reads lines interactively from the console.</summary>
 internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>> complete)
 {
     private const string ClearRest = "\e[K";

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Cli.Recover;
 
-/// <summary>What `quorate recover` says of partition groups.</summary>
+/// <summary>Formats the part of the <c>quorate recover</c> output that describes partition groups.</summary>
 internal static class GroupsText
 {
     /// <summary>Returns a line for each group that served, gossip groups included; empty if there is none.</summary>
@@ -12,14 +12,14 @@ internal static class GroupsText
     {
         var partitioned = groups.All.GroupBy(static p => p.Group.Name).Select(g => $"{g.Key}: {StateOf(groups, [.. g])}");
         var gossip = groups.Catalogue.Groups.Where(static g => g.Protocol == GroupRow.Gossip)
-            .Select(static g => $"{g.Name}: a gossip group keeps its entries in memory, and begins again, empty");
+            .Select(static g => $"{g.Name}: a gossip group keeps its entries in memory, and restarts empty");
         return string.Join(Environment.NewLine,
             partitioned.Concat(gossip).Select(static (line, index) => (index == 0 ? "  groups      " : "              ") + line));
     }
 
     private static string StateOf(SurvivingGroups groups, List<SurvivingPartition> group)
     {
-        if (group[0].IsInMemory) return "it was in memory, and begins again, empty";
+        if (group[0].IsInMemory) return "stored in memory, restarts empty";
         var missing = group.Where(static p => p.Copy is null).ToList();
         var behind = group.Where(p => p.Copy is not null && groups.MayLack(p)).ToList();
         long written = group.Max(static p => p.Copy?.Sessions.Table.LogTimeMillis ?? 0);
@@ -28,7 +28,7 @@ internal static class GroupsText
         if (missing.Count > 0) text += $"; no copy here of {Numbers(missing)}";
         if (missing.Count > 0 && group[0].Group.Storage == GroupRow.Mapped)
             text += " (storage level mapped is empty after a restart of the machine, and in a copy on another one)";
-        if (behind.Count > 0) text += $"; not caught up, so that much may be lost: {Numbers(behind)}";
+        if (behind.Count > 0) text += $"; not caught up, so many writes may be lost: {Numbers(behind)}";
         return text;
     }
 
@@ -38,8 +38,8 @@ internal static class GroupsText
         var missing = groups.All.Where(static p => p is { IsInMemory: false, Copy: null }).ToList();
         if (missing.Count == 0) return "";
         var holders = missing.SelectMany(static p => p.Row.Present.Members).Select(static m => m.Id.Value).Distinct().Order();
-        return $"no copy is left here of {Numbers(missing)}. If a directory of one of the members {string.Join(", ", holders)} is left, "
-            + "add --also DIR; else these partitions begin again, empty: --begin-empty. Nothing was changed";
+        return $"no copy of {Numbers(missing)} was found. If you have the directory of one of the members {string.Join(", ", holders)}, "
+            + $"add --also DIR; otherwise pass --begin-empty to restart these partitions empty. Nothing was changed";
     }
 
     private static string Numbers(List<SurvivingPartition> partitions) =>

@@ -9,9 +9,9 @@ internal static class PartitionChoice
 {
     public const string Price = """
 
-        This member will be the only voter of these partitions. The others copy them from it, and get their votes back.
+        This member will be the only voter of these partitions. The other members copy them from it and become voters again.
           - Writes that only the lost replicas had acknowledged are lost.
-          - Sessions in these partitions end, and no client is let in there before the longest session time-out has passed.
+          - Sessions in these partitions end, and no client is accepted until the longest session timeout has passed.
           - Fencing tokens and versions continue far above the old ones.
           - Never start a lost member with its old data.
           - This cannot be undone. Copy the data directory first if you may need it.

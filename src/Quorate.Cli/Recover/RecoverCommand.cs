@@ -12,38 +12,47 @@ using Quorate.Typed;
 
 namespace Quorate.Cli.Recover;
 
-/// <summary>`quorate recover`: too many members are gone for good, and one that is left has the data.</summary>
+/// <summary>Implements <c>quorate recover</c>, which restores a backup or recovers from the permanent loss of a quorum.</summary>
 internal static class RecoverCommand
 {
     public static Command Make()
     {
-        var data = new Option<string>("--data") { Description = "the data directory of a member that is left; it must not run",
+        var data = new Option<string>("--data") { Description = "Data directory of a surviving member, which must be stopped",
             HelpName = "DIR", Required = true };
-        var also = new Option<string[]>("--also") { Description = "the directory of another member that is left: partitions of groups " +
-            "go on with the copy that is further. May be said again", HelpName = "DIR" };
+        var also = new Option<string[]>("--also")
+        {
+            Description = "Data directory of another surviving member; each partition uses the most recent copy. May be repeated",
+                HelpName = "DIR",
+        };
         var empty = new Option<bool>("--begin-empty") { Description =
-            "partitions of groups of which no copy is left begin again, empty" };
-        var storage = new Option<string?>("--storage") { Description = "needed when DIR holds both", HelpName = "disk|mapped" };
+            "Restart partitions empty if no copy of them survives" };
+        var storage = new Option<string?>("--storage")
+        {
+            Description = "Storage level to recover, if DIR contains both", HelpName = "disk|mapped",
+        };
         var damage = new Option<bool>("--accept-damage") { Description =
-            "go on though a part of the log is damaged: everything behind it is lost" };
+            "Continue even if the log is damaged; all entries after the damage are lost" };
         var above = new Option<long>("--above")
         {
-            Description = "the highest fencing token, version or generated id in use: all new ones, in every group, are greater",
+            Description = "Highest fencing token, version or generated ID in use; all new ones, in every group, will be greater",
             HelpName = "TOKEN",
         };
         var high = new Option<bool>("--accept-high-token")
         {
-            Description = "accept an --above of 2^61 or more, because the cluster has issued such a token",
+            Description = "Allow an --above value of 2^61 or more, if the cluster has issued such a token",
         };
         var group = new Option<string?>("--group")
         {
-            Description = "recover only the partitions of this group that have lost their quorum; the other members keep running",
+            Description = "Recover only the partitions of this group that have lost their quorum; the other members keep running",
             HelpName = "NAME",
         };
-        var partition = new Option<int[]>("--partition") { Description = "with --group: only this one. May be repeated", HelpName = "N" };
-        var yes = new Option<bool>("--yes") { Description = "do not ask" };
-        var command = new Command("recover", "Forms a new cluster from the data of one member: to restore a backup, or when a quorum " +
-            "is lost for good. Shows first what it found, and keeps the old data.")
+        var partition = new Option<int[]>("--partition")
+        {
+            Description = "With --group, recover only this partition. May be repeated", HelpName = "N",
+        };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
+        var command = new Command("recover", "Restore a backup, or recover from the permanent loss of a quorum. Creates a new cluster "
+            + "from the data of one member. Shows what it found before asking for confirmation, and keeps the old data.")
         {
             data, also, empty, storage, damage, above, high, group, partition, yes,
         };
@@ -105,7 +114,7 @@ internal static class RecoverCommand
         string groups = wanted.Group is null ? GroupsText.Found(survivor.Groups!) : "";
         if (groups.Length > 0) Console.WriteLine(groups);
         if (survivor.Damage.Count > 0 && !wanted.AcceptsDamage)
-            throw new CommandException($"{survivor.Damage[0]}. Try the directory of another member, if there is one; or go on without " +
+            throw new CommandException($"{survivor.Damage[0]}. Try the directory of another member, if there is one; or continue without " +
                 $"the {survivor.LeftOut.ToString("#,0", CultureInfo.InvariantCulture)} entries from there on: --accept-damage. Nothing " +
                 "was changed");
         if (wanted.Group is not null) return RecoverPartitions(wanted, survivor, disk, bell);
@@ -125,7 +134,7 @@ internal static class RecoverCommand
         if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
         using var recovered = new RecoveredPartitions(survivor, partitions, wanted.Above, disk, new SystemSeed(), new Spoken());
         while (!recovered.Pump(BootClock.Now())) bell.WaitOne(10);
-        Console.WriteLine($"Done. Start member {survivor.Self.Value} as always; the other members keep their data directories.");
+        Console.WriteLine($"Done. Start member {survivor.Self.Value} as usual; the other members keep their data directories.");
         Console.WriteLine(RecoverText.AfterPartitions(wanted.Above));
         return 0;
     }
@@ -148,8 +157,8 @@ internal static class RecoverCommand
             if (other.ClusterId != survivor.ClusterId)
                 throw new CommandException($"--also {directory}: it belongs to another cluster than {survivor.Storage.DataDirectory}");
             if (other.Position > survivor.Position)
-                Console.Error.WriteLine($"member {other.Self.Value} knows more than member {survivor.Self.Value}: better begin with " +
-                    $"--data {directory} --also {survivor.Storage.DataDirectory}");
+                Console.Error.WriteLine($"member {other.Self.Value} is more up to date than member {survivor.Self.Value}: consider --data "
+                    + $"{directory} --also {survivor.Storage.DataDirectory}");
             survivor.Groups!.Add(other.Groups!);
         }
 
@@ -161,8 +170,8 @@ internal static class RecoverCommand
 
     private static bool Agreed()
     {
-        if (Console.IsInputRedirected) throw new CommandException("nothing was changed: say --yes to go on");
-        Console.Write("Go on? (yes/no) ");
+        if (Console.IsInputRedirected) throw new CommandException("nothing was changed: pass --yes to confirm");
+        Console.Write("Continue? (yes/no) ");
         return string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase);
     }
 

@@ -6,7 +6,7 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Recover;
 
-/// <summary>What `quorate recover` says: for somebody who has just lost two machines.</summary>
+/// <summary>Formats the findings, consequences and next steps that <c>quorate recover</c> prints.</summary>
 internal static class RecoverText
 {
     public static string Found(Survivor survivor)
@@ -30,23 +30,23 @@ internal static class RecoverText
 
     public static string Price(Survivor survivor, long above) => string.Create(CultureInfo.InvariantCulture, $"""
 
-        This copy does not show what was written after that position, or who has held which lock since.
+        This copy does not show what was written after that position, or which locks were granted since.
         A new cluster will begin with this data:
           - {Voters(survivor)}
           - The old data must never be started again: it would continue as the old cluster.
-          - All sessions end, and no client is let in before the longest session time-out has passed
-            (maxSessionTimeout: 40 s unless you changed it): so long a client of the old cluster may believe in its lock.
+          - All sessions end, and no client is accepted until the longest session timeout has passed
+            (maxSessionTimeout: 40 s unless you changed it): until then, a client of the old cluster may still use its lock.
           - {Tokens(above)}
-          - The old data stay where they are, and can be brought back.
+          - The old data is kept and can be restored.
         """);
 
     private static string Voters(Survivor survivor)
     {
         string first = survivor.IsOnlyVoter
             ? $"Member {survivor.Self.Value} is the only voter. Unless this directory is a restored copy, start it without recovering."
-            : $"Member {survivor.Self.Value} alone votes at first.";
+            : $"Member {survivor.Self.Value} is initially the only voter.";
         return Others(survivor) is { Length: > 0 } others
-            ? $"{first}\n    The others ({others}) come back by themselves when they are started with EMPTY data directories." : first;
+            ? $"{first}\n    The others ({others}) rejoin automatically when they are started with EMPTY data directories." : first;
     }
 
     private static string Tokens(long above) => above > 0
@@ -70,11 +70,11 @@ internal static class RecoverText
 
     public static string Done(Survivor survivor, NewCluster cluster) => string.Create(CultureInfo.InvariantCulture, $"""
 
-        Cluster 0x{cluster.ClusterId:x} is made. Start member {survivor.Self.Value} as always:
+        Cluster 0x{cluster.ClusterId:x} was created. Start member {survivor.Self.Value} as usual:
             {Serve(survivor)} --zookeeper HOST:PORT --http HOST:PORT{StartOthers(survivor)}
-        To undo it, stop the member and give the old data their name back:
+        To undo this, stop the member and restore the old data:
             mv {cluster.Former} {Path.Join(Path.GetDirectoryName(cluster.Former), "identity")}
-        When you do not need them any more, remove {cluster.Former}: the next start removes what belongs to it.
+        When you no longer need the old data, remove {cluster.Former}: the next start deletes the rest of it.
         """);
 
     private static string Serve(Survivor survivor) =>

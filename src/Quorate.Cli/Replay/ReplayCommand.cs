@@ -7,15 +7,24 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Replay;
 
-/// <summary>`quorate replay DIR`: a recorded member's life once more, offline, with every promise checked.</summary>
+/// <summary>Implements <c>quorate replay</c>, which reruns a member's recording offline and checks its invariants.</summary>
 internal static class ReplayCommand
 {
     public static Command Make()
     {
-        var command = new Command("replay", "Runs what `serve --record DIR` kept once more, offline, from the oldest whole segment: the same bytes in, the same bytes out, every promise checked after every step. Stops at the first breach or difference.");
-        var directory = new Argument<string>("DIR") { Description = "the record" };
-        var key = new Option<string>("--key") { Description = "the record's key; default: where the record says that it stood", HelpName = "FILE", DefaultValueFactory = _ => "" };
-        var trace = new Option<bool>("--trace") { Description = "one line an event: turn, milliseconds of the monotone clock, what came in" };
+        var command = new Command("replay", "Replay a member's recording offline. Starts at the oldest complete segment written by `serve "
+            + "--record DIR`, compares the output byte for byte, and checks all invariants after every step. Stops at the first violation "
+            + "or difference.");
+        var directory = new Argument<string>("DIR") { Description = "Directory of the recording" };
+        var key = new Option<string>("--key")
+        {
+            Description = "Key file of the recording; default: the path stored in the recording", HelpName = "FILE",
+                DefaultValueFactory = _ => "",
+        };
+        var trace = new Option<bool>("--trace")
+        {
+            Description = "Print each event with its turn, monotonic time in milliseconds and input",
+        };
         command.Arguments.Add(directory);
         command.Options.Add(key);
         command.Options.Add(trace);
@@ -42,7 +51,7 @@ internal static class ReplayCommand
             $"replayed {outcome.Turns:N0} turns, {(outcome.LastMillis - outcome.FirstMillis) / 1000.0:F1} s of {outcome.Segments} segments, {outcome.Bytes:N0} bytes sent{(outcome.Ended is { } why ? $"; the member ended: {why}" : "; the record ends while the member runs")}{(outcome.Torn > 0 ? $"; a torn tail of {outcome.Torn} bytes" : "")}"));
         if (outcome.IsClean)
         {
-            Console.WriteLine("clean: every byte that was sent and every write is the same, and no promise was broken");
+            Console.WriteLine("clean: all sent bytes and writes match the recording, and no invariant was violated");
             return 0;
         }
         if (outcome.Breach is { } breach) Console.WriteLine("BREACH at " + breach);

@@ -3,7 +3,7 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>A file with this process's id, whole from the moment that it can be seen; removed at an orderly end.</summary>
+/// <summary>A file that contains the process ID. It is created atomically and deleted on a clean shutdown.</summary>
 internal sealed class PidFile : IDisposable
 {
     private readonly string _path;
@@ -35,7 +35,7 @@ internal sealed class PidFile : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"quorate: --pid-file {_path} stays: {error.Message}");
+            Console.Error.WriteLine($"quorate: cannot delete --pid-file {_path}: {error.Message}");
         }
     }
 }

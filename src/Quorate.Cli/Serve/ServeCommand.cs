@@ -3,7 +3,7 @@ using System.CommandLine;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>`quorate serve`: one member.</summary>
+/// <summary>Implements <c>quorate serve</c>, which runs one member.</summary>
 internal static class ServeCommand
 {
     /// <summary>Settings that have a flag of their own; every one can be given by --set.</summary>
@@ -16,23 +16,27 @@ internal static class ServeCommand
 
     public static Command Make()
     {
-        var command = new Command("serve", "Runs one member: stores in ./quorate-data, ZooKeeper clients on 127.0.0.1:2181, HTTP on 127.0.0.1:8080.");
+        var command = new Command("serve", "Run a cluster member. By default it stores data in ./quorate-data, and listens on "
+            + "127.0.0.1:2181 for clients and on 127.0.0.1:8080 for HTTP.");
         var flags = new List<(string Key, Option<string?> Option)>();
         foreach (string key in s_flags)
         {
             var setting = Settings.Find(key)!;
-            flags.Add((key, new Option<string?>(FlagOf(key)) { Description = setting.About, HelpName = setting.Value }));
+            flags.Add((key, new Option<string?>(FlagOf(key)) { Description = HelpOf(setting), HelpName = setting.Value }));
         }
-        var config = new Option<string?>("--config") { Description = "a JSON file of settings", HelpName = "FILE" };
+        var config = new Option<string?>("--config") { Description = "JSON settings file", HelpName = "FILE" };
         var set =
-            new Option<string[]>("--set") { Description = "any setting (`quorate settings` lists them); later ones win",
+            new Option<string[]>("--set") { Description = "Set any setting listed by `quorate settings`; the last value wins",
             HelpName = "KEY=VALUE", AllowMultipleArgumentsPerToken = false, Arity = ArgumentArity.ZeroOrMore };
         var labels = Settings.Find("labels")!;
         var label = new Option<string[]>("--label", "--labels")
         {
-            Description = labels.About, HelpName = "KEY=VALUE", Arity = ArgumentArity.ZeroOrMore,
+            Description = HelpOf(labels), HelpName = "KEY=VALUE", Arity = ArgumentArity.ZeroOrMore,
         };
-        var parent = new Option<bool>("--until-input-ends") { Description = "stop when standard input ends: for whoever starts members as children", Hidden = true };
+        var parent = new Option<bool>("--until-input-ends")
+        {
+            Description = "Stop when standard input is closed; for members that run as child processes", Hidden = true,
+        };
         foreach (var (_, option) in flags) command.Options.Add(option);
         command.Options.Add(label);
         command.Options.Add(config);
@@ -50,6 +54,8 @@ internal static class ServeCommand
         });
         return command;
     }
+
+    private static string HelpOf(Setting setting) => char.ToUpperInvariant(setting.About[0]) + setting.About[1..];
 
     /// <summary>--record-size for recordSize.</summary>
     private static string FlagOf(string setting) =>

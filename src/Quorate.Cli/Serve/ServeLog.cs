@@ -10,8 +10,8 @@ using Quorate.Hosting;
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// The log of `serve` on standard output, one line an event: time (UTC), level, text; or one JSON object with event id and kind beside
-/// them. Standard error is kept for the one line that says why a command failed.
+/// Writes the log of <c>serve</c> to standard output, one event per line, as text or JSON. Standard error is reserved for the reason that
+/// the command failed.
 /// </summary>
 internal sealed class ServeLog(QuorateOptions options) : ILogger
 {

@@ -3,14 +3,12 @@ using Quorate.Commands;
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// What `serve` was told. Later layers win: defaults, the JSON file, the environment, --set, flags; one table of keys for all of them (<see
-/// cref="Settings"/>).
+/// Reads the <see cref="Settings"/> of <c>serve</c>. In increasing precedence, the sources are the defaults, the JSON file, the
+/// environment, --set and flags.
 /// </summary>
 internal static class ServeSettings
 {
-    /// <summary>
-    /// What `serve` does when nobody says anything. Its HTTP port is the operators' own, and programs of theirs change the cluster there.
-    /// </summary>
+    /// <summary>Gets the defaults of <c>serve</c>. Its HTTP port is meant for operators, so it accepts cluster changes.</summary>
     public static QuorateOptions Defaults => new() { Http = "127.0.0.1:8080", HttpChanges = "anyone" };
 
     /// <summary>Throws <see cref="CommandException"/> with one line.</summary>
@@ -33,7 +31,7 @@ internal static class ServeSettings
             reader.Take(EnvironmentSettings.Of(variables), isOurs: false);
             foreach (string set in sets) reader.Take([Parse(set)]);
             reader.Take(flags);
-            // Or whoever lacks a right at the client port would have it here.
+            // Otherwise the HTTP port would bypass the permissions of the client port.
             if (options.Users.Length > 0 && !reader.IsGiven("httpChanges")) options.HttpChanges = "operator";
             reader.Check();
             reader.Finish();

@@ -12,7 +12,8 @@ using Quorate.Wire.Tls;
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// Runs a member until it is asked to end. Whatever its caller got wrong is one line on standard error and exit code 2, before anything is touched; the log and the line `ready: ...` go to standard output.
+/// Runs a member until it is interrupted. A configuration error is reported on standard error with exit code 2, before any data is touched.
+/// The log and the <c>ready:</c> line go to standard output.
 /// </summary>
 internal static class Server
 {
@@ -40,7 +41,9 @@ internal static class Server
         }
     }
 
-    /// <summary>Null after an end that somebody asked for. After <see cref="DiskFailure.OlderCopy"/> the directory is empty.</summary>
+    /// <summary>
+    /// Runs the member once. Returns null after a requested stop. <see cref="DiskFailure.OlderCopy"/> leaves an empty directory.
+    /// </summary>
     private static async Task<Exception?> RunOnceAsync(QuorateOptions options, Interrupt interrupt)
     {
         var asked = interrupt.Token;
@@ -54,13 +57,13 @@ internal static class Server
         RequestDelegate answer = new PlainRouter(MemberHttp.RoutesOf(member)).AnswerAsync;
         await using var stopping = asked.Register(() => life.Stopping(interrupt.Reason));
         using var pid = PidFile.Write(options.PidFile);
-        // Beside the member's own start, which it need not wait for.
+        // The HTTP server starts in parallel with the member.
         var opening = http is { } at ? Task.Run(() => HttpSide.StartAsync(at, answer, certificates, notes), CancellationToken.None) : null;
         HttpSide? side = null;
         Exception? ended;
         try
         {
-            // The others are told where to ask this one; only where any free port will do must it be bound before.
+            // The member advertises its HTTP address, so port 0 must be bound first.
             if (http is { } where) member.Http = where.Address.Port == 0 ? (await opening!.ConfigureAwait(false)).Bound : where.ToString();
             member.Start();
             OperatorKey.Prepare(options);
@@ -88,7 +91,7 @@ internal static class Server
         return ended;
     }
 
-    /// <summary>Of the HTTP side. The member reads the same files, and logs what is wrong with new ones.</summary>
+    /// <summary>Reads the HTTPS certificates. The member reads the same files, and logs any problem with renewed ones.</summary>
     private static Certificates ReadCertificates(QuorateOptions options)
     {
         try
@@ -106,7 +109,7 @@ internal static class Server
         : options.IsRingAlone ? new RingGroup(options, log)
         : new QuorateMember(options, log);
 
-    /// <summary>What a start that failed elsewhere left open; null when it failed itself, which was said already.</summary>
+    /// <summary>Returns the HTTP server that a failed start left open, or null if the server itself failed to start.</summary>
     private static async Task<HttpSide?> OpenedAsync(Task<HttpSide>? opening)
     {
         if (opening is null) return null;
@@ -130,7 +133,7 @@ internal static class Server
         return asked.Task;
     }
 
-    /// <summary>For whoever started this process as a child: when its end of the pipe closes, however it went, this process ends.</summary>
+    /// <summary>Stops the member when standard input is closed, so that it does not outlive its parent process.</summary>
     private static void EndWithInput(Interrupt interrupt) => new Thread(() =>
     {
         byte[] drop = new byte[256];

@@ -6,24 +6,26 @@ using Spectre.Console;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>
-/// `quorate settings`: every setting with its value and what it is for. The page of operations has the same table with the defaults.
-/// </summary>
+/// <summary>Implements <c>quorate settings</c>, and generates the settings table of the documentation.</summary>
 internal static class SettingsCommand
 {
     public static Command Make()
     {
         var word =
-            new Argument<string?>("WORD") { Description = "only those whose name or meaning has it", Arity = ArgumentArity.ZeroOrOne };
+            new Argument<string?>("WORD")
+            {
+                Description = "Show only settings whose name or description contains this word", Arity = ArgumentArity.ZeroOrOne,
+            };
         var config = new Option<string?>("--config")
         {
-            Description = "a JSON file of settings: shows and checks what `serve` would make of it", HelpName = "FILE",
+            Description = "JSON settings file to validate and apply as `serve` would", HelpName = "FILE",
         };
         var command =
             new Command("settings",
-            "Lists every setting with the value that `serve` has here: its default, or from the environment.") { word, config };
+            "List all settings and their effective values. The values are those that `serve` would use in the current environment.")
+                { word, config };
         var markdown =
-            new Option<bool>("--markdown") { Description = "the table of the page of operations, with the defaults", Hidden = true };
+            new Option<bool>("--markdown") { Description = "Print the settings table of the documentation", Hidden = true };
         command.Options.Add(markdown);
         command.SetAction(parsed =>
         {
@@ -34,10 +36,10 @@ internal static class SettingsCommand
             }
             var options = ServeSettings.Read(parsed.GetValue(config), ServeCommand.Environment(), [], []);
             var warnings = parsed.GetValue(config) is null ? [] : SettingFiles.Check(options);
-            var table = new Table().Border(TableBorder.None).AddColumns("setting", "value", "how to write it", "what it is for");
+            var table = new Table().Border(TableBorder.None).AddColumns("setting", "value", "format", "description");
             foreach (var setting in Settings.All.Where(s => Has(s, parsed.GetValue(word) ?? "")))
                 table.AddRow([.. new[] { setting.Name, setting.Show(options), setting.Value, setting.About }.Select(Markup.Escape)]);
-            if (table.Rows.Count == 0) throw new CommandException($"no setting is about '{parsed.GetValue(word)}'", 1);
+            if (table.Rows.Count == 0) throw new CommandException($"no setting matches '{parsed.GetValue(word)}'", 1);
             AnsiConsole.Write(table);
             foreach (string line in options.Notices.Select(static n => n.Text).Concat(warnings)) Console.WriteLine(line);
             return 0;

@@ -5,7 +5,7 @@ using Quorate.Runtime.Signatures;
 
 namespace Quorate.Commands;
 
-/// <summary>N members on this machine: their addresses, their directories, and how one of them is started.</summary>
+/// <summary>The addresses and directories of a cluster on this machine. Starts its members as child processes.</summary>
 internal sealed class LocalCluster(int count, string directory, int zookeeperPort, int peerPort, int httpPort, IReadOnlyList<string> sets)
 {
     private static readonly string?[] s_ofOneMember =
@@ -43,7 +43,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
         }
     }
 
-    /// <summary>It is in the keys file, for all members, and no member is told it by itself.</summary>
+    /// <summary>Returns whether a setting is a group rule, which is stored in the keys file instead of being passed to a member.</summary>
     private bool IsRule(string set) => IsKeyed && GroupRules.Names.Contains(set.Split('=')[0]);
 
     private bool IsKeyed => LocalKeys.AreNeededBy(Of("protocol") ?? "raft");
@@ -58,14 +58,14 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
             if (System.IO.Directory.Exists(DataOf(i))) System.IO.Directory.Delete(DataOf(i), recursive: true);
     }
 
-    /// <summary>Starts a member as a child; its standard input stays open as long as this process lives, and it stops when that ends. <paramref name="under"/>: a command that starts it in its own place, with its arguments.</summary>
+    /// <summary>Starts a member that stops when this process exits. <paramref name="under"/> is an optional wrapper command.</summary>
     public Process Start(int index, params IReadOnlyList<string> under)
     {
         System.IO.Directory.CreateDirectory(directory);
         string[] command = [.. under, Environment.ProcessPath!];
         var start = new ProcessStartInfo(command[0]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
         foreach (string argument in command.Skip(1).Concat(Arguments(index))) start.ArgumentList.Add(argument);
-        // What would make every member the same one.
+        // Per-member settings must not be inherited from the environment.
         foreach (string key in start.Environment.Keys.Where(IsOfOneMember).ToArray()) start.Environment.Remove(key);
         return Process.Start(start)!;
     }

@@ -4,12 +4,12 @@ using Quorate.Shell;
 
 namespace Quorate.Commands;
 
-/// <summary>The common keys file of members that all stand on this machine. For trying only: whoever has the machine has every vote.</summary>
+/// <summary>Creates the shared keys file of a local pbft cluster. For testing only, because one machine holds every key.</summary>
 internal static class LocalKeys
 {
     public static bool AreNeededBy(string protocol) => GroupProtocol.Find(protocol, new AgreementOptions()) is { Keyed: true };
 
-    /// <summary>Makes every member's key and directory, and the file that names them, unless it is there. Rules: what the group is formed with, for its whole life.</summary>
+    /// <summary>Creates each member's key and directory and the keys file, unless it exists. The rules are fixed at bootstrap.</summary>
     public static void Make(string file, int count, string storage, Func<int, string> dataOf, Func<int, Address> dialledAt, params IReadOnlyList<string> rules)
     {
         foreach (string rule in rules)

@@ -4,9 +4,8 @@ using System.Net.Sockets;
 namespace Quorate.Commands;
 
 /// <summary>
-/// Loopback ports for members that this process starts. A port is free while its member is not started yet, or is killed, and another
-/// process that looks for ports would take it. So this process holds the UDP port of the same number until it ends, which members never
-/// use.
+/// Reserves loopback ports for local members. A TCP port is free while its member is down, so this process holds the UDP port with the same
+/// number to keep other Quorate processes from choosing it.
 /// </summary>
 internal static class PortClaims
 {

@@ -7,30 +7,54 @@ using Spectre.Console;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>`quorate bench`: loads any server of ZooKeeper's protocol; `bench failover` measures a kill.</summary>
+/// <summary>Implements <c>quorate bench</c>, a load generator for any ZooKeeper-compatible server.</summary>
 internal static class BenchCommand
 {
     private static readonly JsonSerializerOptions s_json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
     public static Command Make()
     {
-        var mode = new Argument<string>("MODE") { Description = "set, get, create or mix, with the bytes of a node behind it: set100, get1k, mix", DefaultValueFactory = _ => "set100" };
+        var mode = new Argument<string>("MODE")
+        {
+            Description = "Workload: set, get, create or mix, optionally followed by the node size, as in set100 or get1k",
+                DefaultValueFactory = _ => "set100",
+        };
         var servers = ServersOption.Create();
-        var conns = new Option<int>("--conns") { Description = "connections, spread over the servers", DefaultValueFactory = _ => 30, HelpName = "N" };
-        var pipeline = new Option<int>("--pipeline") { Description = "requests in flight on each", DefaultValueFactory = _ => 16, HelpName = "N" };
+        var conns = new Option<int>("--conns")
+        {
+            Description = "Number of connections, spread over the servers", DefaultValueFactory = _ => 30, HelpName = "N",
+        };
+        var pipeline = new Option<int>("--pipeline")
+        {
+            Description = "Requests in flight per connection", DefaultValueFactory = _ => 16, HelpName = "N",
+        };
         var seconds = new Option<double>("--seconds")
         {
-            Description = "how long to measure, after two seconds of warming up", DefaultValueFactory = _ => 10, HelpName = "S",
+            Description = "Duration of the measurement, after a 2-second warm-up", DefaultValueFactory = _ => 10, HelpName = "S",
             CustomParser = DurationOption.Seconds,
         };
-        var size = new Option<int?>("--size") { Description = "bytes of a node", HelpName = "BYTES" };
-        var keys = new Option<int>("--keys") { Description = "how many nodes", DefaultValueFactory = _ => 1000, HelpName = "N" };
-        var reads = new Option<int>("--read-pct") { Description = "reads of a hundred, for mix", DefaultValueFactory = _ => 90, HelpName = "N" };
-        var root = new Option<string>("--root") { Description = "the node under which the load works; it stays", DefaultValueFactory = _ => "/bench", HelpName = "PATH" };
-        var direct = new Option<bool>("--direct") { Description = "by clients that trust no single member of a pbft group: each request is signed and goes to all; as many clients as else requests in flight" };
-        var keysFile = new Option<string?>("--keys-file") { Description = "the group's common keys file, for --direct", HelpName = "FILE" };
-        var json = new Option<bool>("--json") { Description = "one line of JSON instead of the table" };
-        var command = new Command("bench", "Loads any server of ZooKeeper's protocol and checks every reply.") { mode, servers, conns, pipeline, seconds, size, keys, reads, root, direct, keysFile, json };
+        var size = new Option<int?>("--size") { Description = "Node size in bytes", HelpName = "BYTES" };
+        var keys = new Option<int>("--keys") { Description = "Number of nodes", DefaultValueFactory = _ => 1000, HelpName = "N" };
+        var reads = new Option<int>("--read-pct")
+        {
+            Description = "Percentage of reads in the mix workload", DefaultValueFactory = _ => 90, HelpName = "N",
+        };
+        var root = new Option<string>("--root")
+        {
+            Description = "Parent node of the test data; it is not deleted afterwards", DefaultValueFactory = _ => "/bench",
+                HelpName = "PATH",
+        };
+        var direct = new Option<bool>("--direct")
+        {
+            Description = "Use direct pbft clients, which sign each request and send it to all members; one client per request in flight",
+        };
+        var keysFile = new Option<string?>("--keys-file")
+        {
+            Description = "Shared keys file of the cluster, for --direct", HelpName = "FILE",
+        };
+        var json = new Option<bool>("--json") { Description = "Print one line of JSON instead of a table" };
+        var command = new Command("bench", "Benchmark a cluster. Works with any ZooKeeper-compatible server, and verifies every reply.")
+            { mode, servers, conns, pipeline, seconds, size, keys, reads, root, direct, keysFile, json };
         var tls = new TlsFlags(command);
         command.Subcommands.Add(FailoverCommand.Make());
         command.Subcommands.Add(ProtocolsCommand.Make());
@@ -42,7 +66,9 @@ internal static class BenchCommand
         command.Subcommands.Add(PartitionBench.Make());
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            if (LoadOptions.Parse(parsed.GetValue(mode)!) is not var (kind, bytes)) throw new CommandException($"'{parsed.GetValue(mode)}' is no mode; it must be set, get, create or mix, with the bytes of a node behind it");
+            if (LoadOptions.Parse(parsed.GetValue(mode)!) is not var (kind, bytes))
+                throw new CommandException($"unknown mode '{parsed.GetValue(mode)}'; it must be set, get, create or mix, optionally "
+                    + $"followed by the node size");
             var options = new LoadOptions
             {
                 Servers = ParseServers(parsed.GetValue(servers)!), Tls = tls.Of(parsed), Mode = kind, Size = parsed.GetValue(size) ?? bytes ?? 100, Connections = Positive(conns, parsed), Pipeline = Positive(pipeline, parsed),
@@ -84,7 +110,7 @@ internal static class BenchCommand
     private static LoadResult MeasureDirect(LoadOptions options, string? keysFile, CancellationToken cancelled)
     {
         if (options.Mode is not (LoadMode.Set or LoadMode.Get)) throw new CommandException("--direct: must be set or get");
-        if (keysFile is null) throw new CommandException("--direct: needs --keys-file, by which clients know the members");
+        if (keysFile is null) throw new CommandException("--direct: requires --keys-file to authenticate the members");
         try
         {
             var group = KeysFile.Parse(File.ReadAllText(keysFile), "pbft", out string reason) ?? throw new CommandException($"{keysFile}: {reason}");
@@ -105,7 +131,9 @@ internal static class BenchCommand
             result.OpsPerS.ToString("#,0", CultureInfo.InvariantCulture), Micros(result.P50Us), Micros(result.P99Us), Micros(result.P999Us), Micros(result.MaxUs), Micros(result.LongestGapMs * 1000));
         AnsiConsole.Write(table);
         if (!result.Clean)
-            Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"not clean: {result.Errors} errors (first {result.FirstError}), {result.LostConns} connections lost, breaches: {result.OrderBreaches} of order, {result.ZxidBreaches} of zxid, {result.SizeBreaches} of size"));
+            Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"not clean: {result.Errors} errors (first "
+                + $"{result.FirstError}), {result.LostConns} connections lost, violations: {result.OrderBreaches} of order, "
+                + $"{result.ZxidBreaches} of zxid, {result.SizeBreaches} of size"));
     }
 
     private static string Micros(double micros) => micros >= 10_000

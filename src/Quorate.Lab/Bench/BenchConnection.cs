@@ -5,7 +5,7 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>One session with a server of ZooKeeper's protocol, blocking: for setting up, and for one request at a time.</summary>
+/// <summary>A blocking ZooKeeper session, used for setup and for single requests.</summary>
 internal sealed class BenchConnection : IDisposable
 {
     private readonly ByteWriter _out = new(4096);

@@ -3,13 +3,10 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>One line of the table: what was measured, the figure, and its unit.</summary>
+/// <summary>A measured value with its description and unit.</summary>
 internal sealed record ClientFigure(string What, double Value, string Unit);
 
-/// <summary>
-/// Loads members through Quorate.Client, as programs do, and beside it through ZooKeeper's protocol, in the same run. Everything runs on
-/// this machine, the load too.
-/// </summary>
+/// <summary>Benchmarks Quorate.Client, and the ZooKeeper protocol in the same run for comparison.</summary>
 internal sealed class ClientBench(
     IReadOnlyList<Address> servers, string group, int clients, int callers, double seconds, Action<string> say)
 {
@@ -44,12 +41,12 @@ internal sealed class ClientBench(
             var alone = MapOf(all[0], 0);
             Add("one set at a time, median", await OneAsync(() => alone.SetAsync(1, _value, cancelled), cancelled)
                 .ConfigureAwait(false), "us");
-            Add("a lock taken and given back, median", await OneAsync(async () =>
+            Add("lock acquire and release, median", await OneAsync(async () =>
             {
                 await using var grant = (await In(all[0]).GetLock("bench").AcquireAsync(cancelled).ConfigureAwait(false)).ConfigureAwait(false);
             }, cancelled).ConfigureAwait(false), "us");
-            Add("a lock handed to the next one, median", await HandOverAsync(all, cancelled).ConfigureAwait(false), "us");
-            Add("10,000 followers told of a change, median", await FollowersAsync(all, cancelled).ConfigureAwait(false), "ms");
+            Add("lock handoff to the next waiter, median", await HandOverAsync(all, cancelled).ConfigureAwait(false), "us");
+            Add("10,000 followers notified of a change, median", await FollowersAsync(all, cancelled).ConfigureAwait(false), "ms");
         }
         finally
         {

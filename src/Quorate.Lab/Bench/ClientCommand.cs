@@ -6,32 +6,32 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>`quorate bench client`: maps, locks and followers through Quorate.Client.</summary>
+/// <summary>Implements <c>quorate bench client</c>.</summary>
 internal static class ClientCommand
 {
     public static Command Make()
     {
-        var dev = new Option<bool>("--dev") { Description = "start three members of its own, on free ports, in a temporary directory" };
+        var dev = new Option<bool>("--dev") { Description = "Start three temporary members on free ports" };
         var servers = ServersOption.Create();
         var group = new Option<string>("--group")
         {
-            Description = "the group to load; each client has a map of its own there", DefaultValueFactory = _ =>
+            Description = "Group to use; each client gets its own map in it", DefaultValueFactory = _ =>
                 "default", HelpName = "NAME",
         };
-        var clients = new Option<int>("--clients") { Description = "clients", DefaultValueFactory = _ => 30, HelpName = "N" };
+        var clients = new Option<int>("--clients") { Description = "Number of clients", DefaultValueFactory = _ => 30, HelpName = "N" };
         var callers = new Option<int>("--callers")
         {
-            Description = "callers of each, one operation at a time", DefaultValueFactory = _ => 16, HelpName = "N",
+            Description = "Concurrent callers per client", DefaultValueFactory = _ => 16, HelpName = "N",
         };
         var seconds = new Option<double>("--seconds")
         {
-            Description = "how long each is measured", DefaultValueFactory = _ => 5, HelpName = "S",
+            Description = "Duration of each measurement", DefaultValueFactory = _ => 5, HelpName = "S",
             CustomParser = DurationOption.Seconds,
         };
-        var writesOnly = new Option<bool>("--writes-only") { Description = "measure only the two write rates" };
-        var json = new Option<bool>("--json") { Description = "one line of JSON instead of the table" };
+        var writesOnly = new Option<bool>("--writes-only") { Description = "Measure only the two write rates" };
+        var json = new Option<bool>("--json") { Description = "Print one line of JSON instead of a table" };
         var command = new Command(
-            "client", "Loads members through Quorate.Client: maps, locks, followers; and ZooKeeper's protocol beside it.")
+            "client", "Benchmark maps, locks and followers through Quorate.Client. Also measures the ZooKeeper protocol for comparison.")
         {
             dev, servers, group, clients, callers, seconds, writesOnly, json,
         };

@@ -12,7 +12,8 @@ using Quorate.Runtime.Signatures.Cryptography;
 namespace Quorate.Lab.Bench;
 
 /// <summary>
-/// A load of clients that trust no member (pbft.md §7): each signs what it asks, sends it to all, and counts it as done when more members than may lie say the same. One operation at a time each; one thread pumps them all, over one link to each member.
+/// Generates load from direct pbft clients (pbft.md §7). Each client signs one request at a time, sends it to all members, and waits for f
+/// + 1 matching replies. One thread polls all clients, over one connection per member.
 /// </summary>
 internal sealed class DirectLoad : IDisposable
 {
@@ -88,7 +89,8 @@ internal sealed class DirectLoad : IDisposable
     }
 
     private IOException TooFew(Exception? why) =>
-        new(string.Create(CultureInfo.InvariantCulture, $"{_options.Servers.Count - _lost} of the group's {_size} members answer, and it takes {_needed}: name all of them in --servers{(why is null ? "" : $" ({why.Message})")}"));
+        new(string.Create(CultureInfo.InvariantCulture, $"{_options.Servers.Count - _lost} of the group's {_size} members responded, but "
+            + $"{_needed} are required: list all of them in --servers{(why is null ? "" : $" ({why.Message})")}"));
 
     /// <summary>Opens every client's session, makes the nodes, warms up, measures.</summary>
     public LoadResult Measure(CancellationToken cancelled)
@@ -153,7 +155,8 @@ internal sealed class DirectLoad : IDisposable
             _members.Find(m => m.Who.Id == to)?.Ask(v.Message is ClientRequest request ? Signed(asker, request) : (PbftMessage)v.Message!);
         }
         asker.Outbox.Clear();
-        if (asker.Core.IsBehind) throw new IOException("the group's members were changed: what `quorate members keys` prints has to take the place of the keys file");
+        if (asker.Core.IsBehind)
+            throw new IOException("the membership has changed: replace the keys file with the output of `quorate members keys`");
         if (answer is { } said) OnAnswer(asker, said);
     }
 
@@ -167,7 +170,7 @@ internal sealed class DirectLoad : IDisposable
     private void OnAnswer(Asker asker, ReadOnlyMemory<byte> said)
     {
         long now = Stopwatch.GetTimestamp();
-        if (DirectAnswer.Read(said) is not { } answer) throw new IOException("f + 1 members answered something that is no answer");
+        if (DirectAnswer.Read(said) is not { } answer) throw new IOException("f + 1 members returned a malformed reply");
         if (!answer.HasSession)
         {
             Ask(asker, DirectOperation.Open(SessionMillis, answer.Number));

@@ -6,7 +6,7 @@ using Quorate.Transport;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>The link of direct clients to one member, which has proven by its key that it is that member.</summary>
+/// <summary>The authenticated connection from direct clients to one pbft member.</summary>
 internal sealed class DirectMember : IDisposable
 {
     private static readonly PbftCodec s_codec = new();
@@ -63,7 +63,7 @@ internal sealed class DirectMember : IDisposable
         int at = 0;
         for (int took; (took = _link.Read(_in.AsSpan(at, _have - at), out var body)) != 0; at += took)
         {
-            if (took < 0) throw new IOException($"what {Who.Id} said was changed on its way");
+            if (took < 0) throw new IOException($"a reply from {Who.Id} failed its integrity check");
             if (s_codec.Decode(body, _chunks, default) is Reply reply) replies.Add(reply);
         }
         Drop(at);

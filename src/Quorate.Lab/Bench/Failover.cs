@@ -6,8 +6,9 @@ using Quorate.Commands;
 namespace Quorate.Lab.Bench;
 
 /// <summary>
-/// A round: (1) every server serves and one leads; (2) a client of a survivor writes, one write in flight, and a load of 100-byte writes runs at the survivors beside it; (3) kill -9 of the leader;
-/// (4) the time from kill's return to the reply to the first write that this client sent after it. Where the survivor hangs up (ZooKeeper's do) the client connects to it again until it can write, and the line says so.
+/// Measures failover time. Each round waits until all servers are available, starts a probe and a background write load on the followers,
+/// and kills the leader. It measures from the kill to the reply to the probe's next write, reconnecting if the server disconnects it, as
+/// ZooKeeper does.
 /// </summary>
 internal sealed class Failover(IVictims victims, int loadConnections, Action<string> say)
 {

@@ -6,25 +6,43 @@ using Quorate.Runtime;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>`quorate bench failover`: kills the leader again and again and measures how long a survivor's client waits.</summary>
+/// <summary>Implements <c>quorate bench failover</c>.</summary>
 internal static class FailoverCommand
 {
     public static Command Make()
     {
-        var dev = new Option<bool>("--dev") { Description = "start members of its own, on free ports, in a temporary directory" };
-        var protocol = new Option<string>("--protocol") { Description = "with --dev: how they agree", DefaultValueFactory = _ => "raft", HelpName = string.Join('|', GroupProtocol.Names) };
+        var dev = new Option<bool>("--dev") { Description = "Start temporary members on free ports" };
+        var protocol = new Option<string>("--protocol")
+        {
+            Description = "Consensus protocol, with --dev", DefaultValueFactory = _ => "raft",
+                HelpName = string.Join('|', GroupProtocol.Names),
+        };
         var servers = ServersOption.Create();
-        var pids = new Option<string?>("--pids") { Description = "files with the process ids (or the ids) of the servers, in their order", HelpName = "FILE|PID,..." };
-        var restart = new Option<string?>("--restart") { Description = "the shell command that starts a killed one again; {i} is its place in the list, from 0", HelpName = "COMMAND" };
-        var rounds = new Option<int>("--rounds") { Description = "kills", DefaultValueFactory = _ => 20, HelpName = "N" };
-        var load = new Option<int>("--conns") { Description = "connections of the load of 100-byte writes beside it; 0: none", DefaultValueFactory = _ => 6, HelpName = "N" };
-        var json = new Option<bool>("--json") { Description = "JSON instead of lines" };
-        var command = new Command("failover", "Measures a kill: from the return of kill -9 of the leader to the reply to a write at a client of a survivor, with a load beside it.") { dev, protocol, servers, pids, restart, rounds, load, json };
+        var pids = new Option<string?>("--pids")
+        {
+            Description = "Process IDs or PID files of the servers, in the order of --servers", HelpName = "FILE|PID,...",
+        };
+        var restart = new Option<string?>("--restart")
+        {
+            Description = "Shell command that restarts a killed server; {i} is its zero-based index", HelpName = "COMMAND",
+        };
+        var rounds = new Option<int>("--rounds")
+        {
+            Description = "Number of times to kill the leader", DefaultValueFactory = _ => 20, HelpName = "N",
+        };
+        var load = new Option<int>("--conns")
+        {
+            Description = "Connections for a background load of 100-byte writes; 0 for none", DefaultValueFactory = _ => 6, HelpName = "N",
+        };
+        var json = new Option<bool>("--json") { Description = "Print JSON instead of text" };
+        var command = new Command("failover", "Measure failover time under load. Reports the time from kill -9 of the leader until a "
+            + "surviving server acknowledges a write.") { dev, protocol, servers, pids, restart, rounds, load, json };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             int count = parsed.GetValue(rounds);
             if (count < 1) throw new CommandException("--rounds: must be more than 0");
-            if (!parsed.GetValue(dev) && parsed.GetValue(pids) is null) throw new CommandException("--pids or --dev: which processes may be killed?");
+            if (!parsed.GetValue(dev) && parsed.GetValue(pids) is null)
+                throw new CommandException("specify --pids or --dev to select the processes to kill");
             CommandException.Unless(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
             IVictims victims = parsed.GetValue(dev)
                 ? new DevVictims(parsed.GetValue(protocol)!)

@@ -6,7 +6,7 @@ using Quorate.Wire;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>Loads groups through Quorate.Client. Everything runs on this machine, the load too.</summary>
+/// <summary>Benchmarks partition groups through Quorate.Client on a local cluster.</summary>
 internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
 {
     private const int Clients = 30, Callers = 16, Idle = 10, Rounds = 5;
@@ -62,7 +62,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         double[] before = members.ProcessorSeconds();
         await Task.Delay(TimeSpan.FromSeconds(Idle), cancelled).ConfigureAwait(false);
         double most = members.ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
-        tell(new($"the busiest idle member's processor, {what}", 100 * most / Idle, "%"));
+        tell(new($"CPU of the busiest idle member, {what}", 100 * most / Idle, "%"));
     }
 
     private async Task SetsAsync(DevVictims members, CancellationToken cancelled)
@@ -73,7 +73,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         foreach (var (size, load) in sizes.Zip(loads))
         {
             tell(new($"map set, 100 bytes, a group of {size}", load.Sets, "/s"));
-            tell(new("    syncs of a member meanwhile", load.Syncs, "/s"));
+            tell(new("    syncs per member", load.Syncs, "/s"));
         }
         await TransactAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
     }
@@ -98,7 +98,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         foreach (var ((_, protocol, replicas), load) in kinds.Zip(loads))
         {
             tell(new($"map set, 100 bytes, {protocol} in memory, {replicas} replicas", load.Sets, "/s"));
-            tell(new("    processor time of all members for one", load.Micros, "us"));
+            tell(new("    CPU time per write, all members", load.Micros, "us"));
         }
     }
 

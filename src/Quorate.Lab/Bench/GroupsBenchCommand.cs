@@ -4,22 +4,22 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>`quorate bench groups`: what partitions cost, and what a killed member costs them.</summary>
+/// <summary>Implements <c>quorate bench groups</c>.</summary>
 internal static class GroupsBenchCommand
 {
     public static Command Make()
     {
         var seconds = new Option<double>("--seconds")
         {
-            Description = "how long each is measured", DefaultValueFactory = _ => 2, HelpName = "S",
+            Description = "Duration of each measurement", DefaultValueFactory = _ => 2, HelpName = "S",
             CustomParser = DurationOption.Seconds,
         };
         var only = new Option<string>("--only")
         {
-            Description = "one part alone: " + string.Join(", ", GroupsBench.Parts), HelpName = "PART",
+            Description = "Run only one part: " + string.Join(", ", GroupsBench.Parts), HelpName = "PART",
         };
         var command = new Command(
-            "groups", "Measures groups of 1, 8 and 32 partitions on members of its own, in a temporary directory, and kills members.")
+            "groups", "Benchmark groups of 1, 8 and 32 partitions. Uses a temporary cluster, and also measures failover.")
         {
             seconds, only,
         };
@@ -29,7 +29,7 @@ internal static class GroupsBenchCommand
             var bench = new GroupsBench(parsed.GetValue(seconds), Show);
             string? asked = parsed.GetValue(only)?.Trim().ToLowerInvariant();
             if (asked is not null && !GroupsBench.Parts.Contains(asked))
-                throw new CommandException($"--only: '{asked}' is none of {string.Join(", ", GroupsBench.Parts)}");
+                throw new CommandException($"--only: '{asked}' is not one of {string.Join(", ", GroupsBench.Parts)}");
             foreach (string part in asked is null ? GroupsBench.Parts : [asked])
                 await bench.RunAsync(part, cancelled).ConfigureAwait(false);
             return 0;

@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>Latencies in buckets of at most 1.6 % width, so that ten minutes of load need no more memory than a second of it.</summary>
+/// <summary>A latency histogram of constant size, with buckets at most 1.6% wide.</summary>
 internal sealed class LatencyTable
 {
     private const int Fine = 6;
@@ -23,12 +23,6 @@ internal sealed class LatencyTable
         for (int i = 0; i < _buckets.Length; i++) _buckets[i] += other._buckets[i];
         Count += other.Count;
         Max = Math.Max(Max, other.Max);
-    }
-
-    public void Clear()
-    {
-        Array.Clear(_buckets);
-        Count = Max = 0;
     }
 
     /// <summary>The latency in nanoseconds below which this part of all lies; 0 of nothing.</summary>

@@ -7,8 +7,8 @@ using System.Text;
 namespace Quorate.Lab.Bench;
 
 /// <summary>
-/// Puts a closed-loop load on any server of ZooKeeper's protocol and checks every reply: its xid is the oldest outstanding one, zxids never go back on a connection, a read returns as many bytes as were written.
-/// Each connection has a loop of its own: read what came, send as many new requests in one write.
+/// Generates closed-loop load on a ZooKeeper-compatible server, with one loop per connection. It verifies that replies arrive in order,
+/// that zxids never decrease, and that reads return the size that was written.
 /// </summary>
 internal sealed class Load(LoadOptions options)
 {

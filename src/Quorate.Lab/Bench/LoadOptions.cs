@@ -2,9 +2,10 @@ using System.Net.Security;
 
 namespace Quorate.Lab.Bench;
 
+/// <summary>The operations that a load performs.</summary>
 internal enum LoadMode { Set, Get, Create, Mix }
 
-/// <summary>A closed loop: so many connections, so many requests in flight on each.</summary>
+/// <summary>The parameters of a closed-loop load.</summary>
 internal sealed record LoadOptions
 {
     public required IReadOnlyList<Address> Servers { get; init; }
@@ -31,7 +32,7 @@ internal sealed record LoadOptions
     }
 }
 
-/// <summary>What a load measured.</summary>
+/// <summary>The measurements of a load.</summary>
 internal sealed record LoadResult
 {
     public required string Mode { get; init; }

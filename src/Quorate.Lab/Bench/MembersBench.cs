@@ -5,7 +5,7 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>`quorate bench members`: how soon everybody knows who comes and goes, and what that costs the members.</summary>
+/// <summary>Implements <c>quorate bench members</c>, which measures the latency and cost of membership notifications.</summary>
 internal sealed class MembersBench(int clients)
 {
     private const int Members = 3, Quiet = 10;
@@ -13,9 +13,12 @@ internal sealed class MembersBench(int clients)
 
     public static Command Make()
     {
-        var count = new Option<int>("--clients") { Description = "how many watch", DefaultValueFactory = _ => 200, HelpName = "N" };
+        var count = new Option<int>("--clients")
+        {
+            Description = "Number of watching clients", DefaultValueFactory = _ => 200, HelpName = "N",
+        };
         var command = new Command("members",
-            "Measures how soon many clients know who comes and who is killed, on members of its own, in a temporary directory.") { count };
+            "Measure how quickly clients learn of membership changes. Uses a temporary cluster.") { count };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             if (parsed.GetValue(count) is not (> 1 and <= 2_900)) throw new CommandException("--clients: must be 2 to 2900");
@@ -40,10 +43,11 @@ internal sealed class MembersBench(int clients)
                     w => w.There == clients + Members, cancelled).ConfigureAwait(false);
                 await QuietAsync(members, $"{clients} clients", cancelled).ConfigureAwait(false);
                 await all[^1].DisposeAsync().ConfigureAwait(false);
-                await TellAsync("all know that a client left", all[..^1], w => w.There == clients - 1 + Members, cancelled)
+                await TellAsync("all clients see that a client left", all[..^1], w => w.There == clients - 1 + Members, cancelled)
                     .ConfigureAwait(false);
                 Signals.Send(members.PidOf(Members - 1), Signals.Kill);
-                await TellAsync("all know that a member was killed", all[..^1], w => w.HasLost(Members), cancelled).ConfigureAwait(false);
+                await TellAsync("all clients see that a member was killed", all[..^1], w => w.HasLost(Members),
+                    cancelled).ConfigureAwait(false);
             }
             finally
             {
@@ -70,8 +74,8 @@ internal sealed class MembersBench(int clients)
         double sent = (await members.MetricAsync(Traffic, cancelled).ConfigureAwait(false))
             .Zip(bytes, static (now, then) => now - then).Max();
         double worked = members.ProcessorSeconds().Zip(times, static (now, then) => now - then).Max();
-        Show($"a member tells the others while nothing changes, {what}", sent / Quiet, "bytes/s");
-        Show($"an idle member's processor, {what}", 100 * worked / Quiet, "%");
+        Show($"membership traffic of an idle member, {what}", sent / Quiet, "bytes/s");
+        Show($"CPU of an idle member, {what}", 100 * worked / Quiet, "%");
     }
 
     private static void Show(string what, double value, string unit) =>

@@ -6,7 +6,7 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>`quorate bench memory`: fills a map through Quorate.Client, and says what each member takes then.</summary>
+/// <summary>Implements <c>quorate bench memory</c>, which fills a map and reports each member's memory use.</summary>
 internal static class MemoryCommand
 {
     private const int Clients = 8, Callers = 64;
@@ -15,12 +15,15 @@ internal static class MemoryCommand
     {
         var entries = new Option<int>("--entries")
         {
-            Description = "entries of the map", DefaultValueFactory = _ => 1_000_000, HelpName = "N",
+            Description = "Number of map entries", DefaultValueFactory = _ => 1_000_000, HelpName = "N",
         };
-        var size = new Option<int>("--size") { Description = "bytes of each value", DefaultValueFactory = _ => 100, HelpName = "BYTES" };
-        var json = new Option<bool>("--json") { Description = "one line of JSON instead of the table" };
+        var size = new Option<int>("--size")
+        {
+            Description = "Size of each value in bytes", DefaultValueFactory = _ => 100, HelpName = "BYTES",
+        };
+        var json = new Option<bool>("--json") { Description = "Print one line of JSON instead of a table" };
         var command = new Command(
-            "memory", "Fills a map on three members of its own, in a temporary directory, and says how much memory each takes.")
+            "memory", "Measure the memory use of a large map. Uses a temporary three-member cluster.")
         {
             entries, size, json,
         };

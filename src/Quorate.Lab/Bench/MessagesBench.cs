@@ -5,7 +5,7 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>`quorate bench messages`: how soon all subscribers have a message.</summary>
+/// <summary>Implements <c>quorate bench messages</c>, which measures publish-subscribe latency and throughput.</summary>
 internal sealed class MessagesBench(int clients, int messages)
 {
     private const int Warming = 200, Stream = 20_000, Ahead = 256;
@@ -18,13 +18,13 @@ internal sealed class MessagesBench(int clients, int messages)
 
     public static Command Make()
     {
-        var count = new Option<int>("--clients") { Description = "how many subscribe", DefaultValueFactory = _ => 200, HelpName = "N" };
+        var count = new Option<int>("--clients") { Description = "Number of subscribers", DefaultValueFactory = _ => 200, HelpName = "N" };
         var number = new Option<int>("--messages")
         {
-            Description = "how many are measured", DefaultValueFactory = _ => 1_000, HelpName = "N",
+            Description = "Number of messages to measure", DefaultValueFactory = _ => 1_000, HelpName = "N",
         };
         var command = new Command("messages",
-            "Measures how soon all subscribers of a topic have a message, on three members of its own, in a temporary directory.")
+            "Measure how quickly a message reaches all subscribers. Uses a temporary three-member cluster.")
         {
             count, number,
         };
@@ -105,8 +105,8 @@ internal sealed class MessagesBench(int clients, int messages)
         await _all.Task.WaitAsync(TimeSpan.FromSeconds(60), cancelled).ConfigureAwait(false);
         double heard = Stopwatch.GetElapsedTime(_began, _ended).TotalSeconds;
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"one client publishes {Stream / published:#,0} messages a second; "
-                + $"{(_wanted - _lost) / heard:#,0} a second arrive, and {100.0 * _lost / _wanted:0.0} % are lost"));
+            $"one client publishes {Stream / published:#,0} messages per second; "
+                + $"{(_wanted - _lost) / heard:#,0} per second arrive, and {100.0 * _lost / _wanted:0.0} % are lost"));
     }
 
     private async Task ListenAsync(IAsyncEnumerable<Message<int>> heard)

@@ -8,9 +8,7 @@ using Spectre.Console;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>
-/// `quorate bench partition`: the same partition and the same clients, a raft map beside a gossip map, and what each answers (CAP).
-/// </summary>
+/// <summary>Implements <c>quorate bench partition</c>, which compares a Raft map and a gossip map during a network partition.</summary>
 internal sealed class PartitionBench(double seconds, CancellationToken cancelled)
 {
     private const int Members = 3, Patience = 1_000, Pause = 100;
@@ -20,11 +18,12 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
     {
         var length = new Option<double>("--seconds")
         {
-            Description = "how long it lasts", DefaultValueFactory = _ => 6, HelpName = "S",
+            Description = "Duration of the network partition", DefaultValueFactory = _ => 6, HelpName = "S",
             CustomParser = DurationOption.Seconds,
         };
         var command = new Command("partition",
-            "Cuts one of three members off, and shows what a raft map and a gossip map answer on both sides.") { length };
+            "Compare a raft map and a gossip map during a network partition. Isolates one of three members, and shows the responses on "
+                + "both sides.") { length };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             if (parsed.GetValue(length) is not (>= 3 and <= 600)) throw new CommandException("--seconds: must be 3 to 600");

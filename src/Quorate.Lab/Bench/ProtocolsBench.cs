@@ -7,7 +7,7 @@ using Quorate.Runtime;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>What was measured of one protocol; what could not be is not a number.</summary>
+/// <summary>The measurements of one protocol. A value that could not be measured is NaN.</summary>
 internal sealed class ProtocolRow(string name)
 {
     public string Name => name;
@@ -33,8 +33,8 @@ internal sealed class ProtocolRow(string name)
 }
 
 /// <summary>
-/// Every protocol's members (three, or the four that bear a liar) run at once and are loaded in turn, round after round, so that what the machine does meanwhile strikes all alike. Then each is struck by itself: a follower stopped, a follower killed, leaders killed,
-/// a leader whose words do not arrive (through the proxies of `quorate chaos`).
+/// Compares the protocols. All clusters run at once and are loaded in turn, so that noise on the machine affects them equally. Each then
+/// faces a paused follower, a killed follower, killed leaders and a leader whose messages are dropped.
 /// </summary>
 internal static class ProtocolsBench
 {
@@ -170,7 +170,7 @@ internal static class ProtocolsBench
         }
     }
 
-    /// <summary>How many messages after one another a write takes, counted by making each of them late: at a client of each member.</summary>
+    /// <summary>Counts the sequential message delays of a write by delaying every link, for a client of each member.</summary>
     private static async Task<double[]> DelaysAsync(Address[] servers, Proxies proxies, CancellationToken cancelled)
     {
         const int LinkMillis = 20;
@@ -195,7 +195,7 @@ internal static class ProtocolsBench
                 if (from != to) each(from, to);
     }
 
-    /// <summary>Writes one at a time from two clients, and strikes after a second: the longest time in which neither had a reply. A client that is hung up stays away.</summary>
+    /// <summary>Injects a fault while two clients write, and returns the longest time in which neither received a reply.</summary>
     private static async Task<double> LongestGapAsync(IReadOnlyList<Address> servers, Action strike, CancellationToken cancelled)
     {
         var load = new Load(new LoadOptions { Servers = servers, Connections = 2, Pipeline = 1, Keys = 10, Seconds = 5, WarmSeconds = 1 });
@@ -218,7 +218,9 @@ internal static class ProtocolsBench
         return await load.MeasureAsync(null, cancelled).ConfigureAwait(false);
     }
 
-    private static LoadResult Clean(LoadResult result, ProtocolRow row) => result.Clean ? result : throw new CommandException($"{row.Name}: a load went wrong ({result.Errors.ToString(CultureInfo.InvariantCulture)} errors, {result.LostConns.ToString(CultureInfo.InvariantCulture)} connections lost)", 1);
+    private static LoadResult Clean(LoadResult result, ProtocolRow row) => result.Clean ? result
+        : throw new CommandException($"{row.Name}: the load failed ({result.Errors.ToString(CultureInfo.InvariantCulture)} errors, "
+        + $"{result.LostConns.ToString(CultureInfo.InvariantCulture)} connections lost)", 1);
 
     /// <summary>Of all members together. They publish ten times a second: what stands there a moment later holds everything.</summary>
     private static async Task<Count> CountsAsync(DevVictims group, CancellationToken cancelled)

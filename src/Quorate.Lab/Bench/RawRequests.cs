@@ -5,8 +5,8 @@ namespace Quorate.Lab.Bench;
 /// <summary>The few requests of ZooKeeper's protocol that a load needs, as bytes (zookeeper.md §1.2, §1.3). Jute is big-endian.</summary>
 internal static class RawRequests
 {
-    public const int Create = 1, GetData = 4, SetData = 5, Sync = 9, CloseSession = -11;
-    public const int NodeExists = -110, NoNode = -101;
+    public const int Create = 1, GetData = 4, SetData = 5, Sync = 9;
+    public const int NodeExists = -110;
 
     public static void Connect(ByteWriter w, int timeoutMillis)
     {
@@ -57,8 +57,6 @@ internal static class RawRequests
         Text(w, path);
         End(w, at);
     }
-
-    public static void Close(ByteWriter w, int xid) => End(w, Header(w, xid, CloseSession));
 
     /// <summary>The length of the whole first frame, prefix included; 0 when it is not all there.</summary>
     public static int FrameLength(ReadOnlySpan<byte> bytes)

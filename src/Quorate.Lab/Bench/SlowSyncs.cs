@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>A slow disk for one member, made with strace: the kernel's sync returns when it is done, and the member hears of it later. Every other call runs at its own pace (seccomp picks the one that is held).</summary>
+/// <summary>Simulates a slow disk by using strace to delay the return of each sync. Other system calls are unaffected.</summary>
 internal static class SlowSyncs
 {
     public const int Millis = 10;

@@ -5,7 +5,7 @@ using Quorate.Runtime;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>An ensemble whose members may be killed and started again.</summary>
+/// <summary>A cluster whose members a benchmark can kill and restart.</summary>
 internal interface IVictims : IAsyncDisposable
 {
     IReadOnlyList<Address> Servers { get; }
@@ -15,7 +15,7 @@ internal interface IVictims : IAsyncDisposable
     void Restart(int index);
 }
 
-/// <summary>Somebody else's ensemble: pids from files or given, restarted by a shell command.</summary>
+/// <summary>An external cluster, identified by process IDs and restarted by a shell command.</summary>
 internal sealed class ForeignVictims : IVictims
 {
     private readonly string[] _pids;
@@ -63,7 +63,7 @@ internal sealed class ForeignVictims : IVictims
     }
 }
 
-/// <summary>Members of its own, ended by their process ids when it is over.</summary>
+/// <summary>A temporary local cluster whose processes are killed on disposal.</summary>
 internal sealed class DevVictims : IVictims
 {
     /// <summary>The metric that counts a member's syncs.</summary>

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>A four-letter word and its answer; empty when nobody answers.</summary>
+/// <summary>Sends a ZooKeeper four-letter word. The response is empty if the server is unreachable.</summary>
 internal static class Word
 {
     public static string Ask(Address server, string word)

@@ -8,8 +8,8 @@ using Quorate.Runtime;
 namespace Quorate.Lab.Chaos;
 
 /// <summary>
-/// `quorate chaos`: real members (processes of this command) with real disks under a mixed load, killed, stopped, cut off and filled; what clients were told is judged by the checkers of the simulated worlds.
-/// The parts: Members/ starts and signals processes, Proxy/ stands between everybody, Clients/ asks and is told, <see cref="Hand"/> strikes members, <see cref="Weather"/> links and clients, <see cref="ChaosRun"/> is the story, <see cref="Report"/> the tables. docs/chaos.md explains what is struck and promised.
+/// Implements <c>quorate chaos</c>, which injects faults into real member processes under load and validates the clients' histories with
+/// the simulator's checkers. See docs/chaos.md.
 /// </summary>
 internal static class ChaosCommand
 {
@@ -17,18 +17,35 @@ internal static class ChaosCommand
     {
         var seconds = new Option<double?>("--seconds")
         {
-            Description = "how long to strike; without --kills: 60", HelpName = "S",
+            Description = "Duration of fault injection; default: 60 unless --kills is given", HelpName = "S",
             CustomParser = DurationOption.OptionalSeconds,
         };
-        var kills = new Option<int?>("--kills") { Description = "how many kills and pauses, at most", HelpName = "N" };
-        var nodes = new Option<int?>("--nodes") { Description = "members; with pbft 4 or 7. Default: the smaller number", HelpName = "3|5" };
-        var seed = new Option<ulong?>("--seed") { Description = "chooses what is struck and asked; the moments are the machine's. Default: drawn, and said", HelpName = "N" };
-        var clients = new Option<int>("--clients") { Description = "clients of the mixed load", DefaultValueFactory = _ => 9, HelpName = "N" };
-        var against = new Option<string?>("--against") { Description = "afterwards the same hand at Debian's ZooKeeper, and both side by side", HelpName = "zookeeper" };
-        var directory = new Option<string?>("--data") { Description = "where the members' data and logs stand; default: a temporary directory. Kept after a breach", HelpName = "DIR" };
-        var keep = new Option<bool>("--keep") { Description = "keep it whatever happens" };
-        var protocol = new Option<string>("--protocol") { Description = "how the members agree", DefaultValueFactory = _ => "raft", HelpName = string.Join('|', GroupProtocol.Names) };
-        var command = new Command("chaos", "Kills, stops, cuts off and fills real members under load, checks every promise, and measures failovers.") { seconds, kills, nodes, protocol, seed, clients, against, directory, keep };
+        var kills = new Option<int?>("--kills") { Description = "Maximum number of kills and pauses", HelpName = "N" };
+        var nodes = new Option<int?>("--nodes")
+        {
+            Description = "Number of members: 3 or 5, or 4 or 7 with pbft; default: the smaller number", HelpName = "3|5",
+        };
+        var seed = new Option<ulong?>("--seed")
+        {
+            Description = "Seed for faults and requests; timing is not reproducible. Default: random, and printed", HelpName = "N",
+        };
+        var clients = new Option<int>("--clients") { Description = "Number of clients", DefaultValueFactory = _ => 9, HelpName = "N" };
+        var against = new Option<string?>("--against")
+        {
+            Description = "Repeat the run against Debian's ZooKeeper and compare the results", HelpName = "zookeeper",
+        };
+        var directory = new Option<string?>("--data")
+        {
+            Description = "Directory for data and logs, kept after a violation; default: a temporary directory", HelpName = "DIR",
+        };
+        var keep = new Option<bool>("--keep") { Description = "Keep the data and logs even if the run passes" };
+        var protocol = new Option<string>("--protocol")
+        {
+            Description = "Consensus protocol", DefaultValueFactory = _ => "raft", HelpName = string.Join('|', GroupProtocol.Names),
+        };
+        var command = new Command("chaos", "Inject faults into a real local cluster under load. Kills, pauses and isolates members and "
+            + "fills their disks, checks all guarantees, and measures failover times.")
+            { seconds, kills, nodes, protocol, seed, clients, against, directory, keep };
         command.SetAction(parsed =>
         {
             CommandException.Unless(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
@@ -61,7 +78,8 @@ internal static class ChaosCommand
         Report.Show(runs);
         foreach (var run in runs)
             foreach (var (promise, count, first) in run.Tally.Breaches)
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{run.Ensemble.Name} breaks {promise} ({count} times), seed {options.Seed}: {Shortened(first)}"));
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+                    $"{run.Ensemble.Name} violates {promise} ({count} times), seed {options.Seed}: {Shortened(first)}"));
         bool broken = runs[0].Tally.Breaches.Count > 0;
         if (broken || keep) Console.WriteLine($"data and logs of every member are kept in {options.Directory}");
         else Directory.Delete(options.Directory, recursive: true);
@@ -80,7 +98,8 @@ internal static class ChaosCommand
     private static string Shortened(string text)
     {
         string[] lines = text.Split('\n');
-        return lines.Length <= 12 ? text : string.Join('\n', lines.Take(10)) + string.Create(CultureInfo.InvariantCulture, $"\n  and {lines.Length - 10} lines more");
+        return lines.Length <= 12 ? text : string.Join('\n', lines.Take(10))
+            + string.Create(CultureInfo.InvariantCulture, $"\n  and {lines.Length - 10} more lines");
     }
 
     private static long s_said;

@@ -1,5 +1,6 @@
 namespace Quorate.Lab.Chaos;
 
+/// <summary>The parameters of a chaos run.</summary>
 internal sealed record ChaosOptions
 {
     public required int Nodes { get; init; }
@@ -9,10 +10,10 @@ internal sealed record ChaosOptions
 
     public required ulong Seed { get; init; }
 
-    /// <summary>The hand rests after so many kills and pauses.</summary>
+    /// <summary>Gets the number of kills and pauses after which fault injection stops.</summary>
     public required int Kills { get; init; }
 
-    /// <summary>It rests after so many seconds, whatever it has done.</summary>
+    /// <summary>Gets the time after which fault injection stops.</summary>
     public required double Seconds { get; init; }
 
     public required int Clients { get; init; }

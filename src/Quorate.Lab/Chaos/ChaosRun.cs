@@ -9,7 +9,10 @@ using Quorate.Simulation.Checkers;
 
 namespace Quorate.Lab.Chaos;
 
-/// <summary>One ensemble's story: it is started behind the proxy, loaded, struck, healed; everything outstanding must complete, the sessions end, their nodes must go, every member must show the same, and what clients were told must have an order that explains it.</summary>
+/// <summary>
+/// Runs one chaos test: starts a cluster behind the proxy, applies load and faults, and heals it. It then checks that all requests
+/// complete, ephemeral nodes disappear, replicas are equal and the history is linearizable.
+/// </summary>
 internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<string> say, CancellationToken cancelled)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(90);
@@ -35,7 +38,7 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             using var clients = new ClientWorld(ensemble, Tally, options.Seed);
             for (int i = 0; i < ensemble.Count; i++) ensemble.Start(i);
             Strike(proxies, clients);
-            if (proxies.Failure is { } failure) throw new CommandException($"the proxies' strand ended: {failure}", 1);
+            if (proxies.Failure is { } failure) throw new CommandException($"the proxy event loop failed: {failure}", 1);
         }
         catch (BreachException breach)
         {
@@ -77,7 +80,7 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             foreach (string path in (string[])["", "/r", "/seq", "/locks", "/flags", "/probe", "/bulk"]) clients.Steward.Want(ClientWorld.Root + path, []);
             clients.Start();
         });
-        WaitFor(() => clients.Ask(() => clients.Steward.Idle), "the first nodes are not there");
+        WaitFor(() => clients.Ask(() => clients.Steward.Idle), "the initial nodes were not created");
         clients.Do(() =>
         {
             for (int i = 0; i < ensemble.Count; i++) clients.Steward.Want(Probe.PathOf(i), []);
@@ -85,7 +88,8 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             clients.Parents.Prepare();
             foreach (var probe in probes) clients.Add(probe);
         });
-        WaitFor(() => clients.Ask(() => clients.Steward.Idle && clients.Registers.IsReady && clients.Parents.IsReady), "the first nodes are not there");
+        WaitFor(() => clients.Ask(() => clients.Steward.Idle && clients.Registers.IsReady && clients.Parents.IsReady),
+            "the initial nodes were not created");
         clients.Do(() =>
         {
             for (int i = 0; i < options.Clients; i++) clients.AddClient();
@@ -96,7 +100,7 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
     /// <summary>Everything outstanding completes; half of the sessions are closed, the others left to die.</summary>
     private void Finish(ClientWorld clients, List<Probe> probes)
     {
-        say($"{ensemble.Name}: everything outstanding must complete");
+        say($"{ensemble.Name}: waiting for outstanding requests");
         clients.Do(() =>
         {
             clients.Loaded = false;
@@ -110,7 +114,7 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
                 if (!client.Gone) client.Leave(orderly: client.Number % 2 == 0);
             foreach (var probe in probes) probe.Leave(orderly: true);
         });
-        WaitFor(() => clients.Ask(() => clients.Steward.Idle), "the steward is not done");
+        WaitFor(() => clients.Ask(() => clients.Steward.Idle), "node creation did not finish");
         WaitFor(() => LookAt(clients, 0, ClientWorld.Root + "/locks").Count == 1, "nodes of sessions that ended are still there", "EphemeralGone");
     }
 
@@ -128,7 +132,7 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
 
     private List<SortedDictionary<string, string>> LookAtAll(ClientWorld clients)
     {
-        say($"{ensemble.Name}: reading what every member shows");
+        say($"{ensemble.Name}: reading every replica");
         return [.. Enumerable.Range(0, ensemble.Count).Select(i => LookAt(clients, i, ClientWorld.Root))];
     }
 
@@ -153,9 +157,9 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             for (int i = 0; i < trees.Count; i++)
                 clients.FlagHistory.Add(new Operation { Client = -1 - i, Key = key, Kind = PresenceModel.Look, Called = clients.NextOrder(), Returned = clients.NextOrder(), Output = trees[i].ContainsKey(ClientWorld.FlagPath(key)) ? 1 : 0 });
         JudgeOrder(new VersionedModel(), registers, clients.Registers.End, "registers");
-        JudgeOrder(new PresenceModel(), clients.FlagHistory, clients.Flags.End, "nodes made and deleted");
+        JudgeOrder(new PresenceModel(), clients.FlagHistory, clients.Flags.End, "nodes created and deleted");
         Try(clients.Ephemerals.Judge);
-        Tally.Checked.Add(("EphemeralLives, EphemeralGone", Words(clients.Ephemerals.Looks, "looks behind a sync")));
+        Tally.Checked.Add(("EphemeralLives, EphemeralGone", Words(clients.Ephemerals.Looks, "reads after a sync")));
         Tally.Checked.Add(("LockExclusion, FencingGrows", Words(clients.LockOwners.Owned, "ownerships")));
         Tally.Checked.Add(("EventOnce, EventBeforeReply, EventNotEarly, EventInOrder", Words(clients.Clients.Sum(c => c.Events), "events")));
         Tally.Checked.Add(("ZxidMonotone, VersionMonotone, ReadsAfterOwnWrites", Words(Tally.Acknowledged, "replies")));

@@ -7,19 +7,19 @@ using Quorate.Simulation;
 namespace Quorate.Lab.Chaos;
 
 /// <summary>
-/// The hand that strikes members: SIGKILL and SIGSTOP of the leader, of another, of a quorum, of all; a full disk. After each it waits until every member serves again. A strike at the leader is measured: from the signal to the first acknowledgement of a later write at a client of another member;
-/// six of ten of them with every link in order, so that there is a distribution of failovers alone.
+/// Injects process faults: SIGKILL or SIGSTOP of the leader, a follower, a quorum or all members, and a full disk. It waits for all members
+/// to recover after each. Leader faults are timed, and 60% of them run without network faults, to measure failover in isolation.
 /// </summary>
 internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList<Probe> probes, Weather weather, Tally tally, ChaosOptions options, Action<string> say, CancellationToken cancelled)
 {
-    /// <summary>In which a member must serve again after its last fault, and a failover must be over.</summary>
+    /// <summary>The time limit for a failover, and for a member to recover from a fault.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
 
     private readonly long _began = Stopwatch.GetTimestamp();
     private Prng _prng = new(options.Seed ^ 0xA4D);
     private bool _fullDiskLeftOut;
 
-    /// <summary>Kills and pauses so far, each strike one, however many members it met.</summary>
+    /// <summary>Gets the number of kills and pauses. A fault that affects several members counts once.</summary>
     public int Strikes { get; private set; }
 
     /// <summary>Signals sent: a strike at all members is several.</summary>
@@ -45,7 +45,7 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
         }
     }
 
-    /// <summary>Throws a breach when they do not.</summary>
+    /// <summary>Waits until every member is available. Throws <see cref="BreachException"/> on a timeout.</summary>
     public void WaitUntilAllServe()
     {
         for (long start = Stopwatch.GetTimestamp(); ; Thread.Sleep(20))
@@ -53,7 +53,8 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
             int leaders = 0, followers = 0;
             for (int i = 0; i < ensemble.Count; i++)
             {
-                if (ensemble.ExitCodeOf(i) is { } code) throw new BreachException("MemberLives", string.Create(CultureInfo.InvariantCulture, $"member {i + 1} ended by itself with code {code}:\n{ensemble.LastWordsOf(i)}"));
+                if (ensemble.ExitCodeOf(i) is { } code) throw new BreachException("MemberLives", string.Create(CultureInfo.InvariantCulture,
+                    $"member {i + 1} exited unexpectedly with code {code}:\n{ensemble.LastWordsOf(i)}"));
                 string role = ensemble.RoleOf(i);
                 if (role == "leader") leaders++;
                 else if (role.Length > 0) followers++;
@@ -85,7 +86,7 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
                 Strike("SIGSTOP of a follower for a while", [other], kill: false);
                 break;
             case < 17:
-                Strike("SIGSTOP of the leader for less than it takes to lose it", [leader], kill: false, (int)_prng.Between(10, 200));
+                Strike("SIGSTOP of the leader for less than the election timeout", [leader], kill: false, (int)_prng.Between(10, 200));
                 break;
             case < 18:
                 Strike("kill -9 of a quorum, the leader among it", [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: true);
@@ -113,7 +114,7 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
             leader = Leader();
             probe = probes[(leader + 1) % ensemble.Count];
         }
-        WaitFor(() => clients.Ask(() => probe.Ready), "the client that is to measure is not connected");
+        WaitFor(() => clients.Ask(() => probe.Ready), "the probe client is not connected");
         tally.Struck(kill ? "kill -9 of the leader" : "SIGSTOP of the leader");
         Strikes++;
         Signalled++;
@@ -121,7 +122,8 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
         try
         {
             var found = probe.FirstAcknowledgementAfter(since);
-            if (!found.Wait(s_patience)) throw new BreachException("Progress", $"no write is acknowledged {s_patience.TotalSeconds} s after the leader was struck");
+            if (!found.Wait(s_patience)) throw new BreachException("Progress",
+                $"no write is acknowledged {s_patience.TotalSeconds} s after the leader was killed or paused");
             tally.Failed(new FailoverTime(kill ? "kill -9" : "SIGSTOP", calm, found.Result.Millis, found.Result.Reconnected));
             if (calm) weather.Blow();
             Thread.Sleep((int)_prng.Between(20, 800));
@@ -170,7 +172,7 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
     /// <summary>What a full disk has again when it has room: a few segments, and a snapshot.</summary>
     private const int SpareMebibytes = 160;
 
-    /// <summary>A member's data moves to a small tmpfs while it is down; the room is taken away, large writes go on until they are refused or a while is over, the room comes back, writes must be taken again, and the data moves back.</summary>
+    /// <summary>Moves a member's data to a small tmpfs, fills it, frees the space again, and checks that writes resume.</summary>
     private void FillDisk()
     {
         int member = _prng.Chance(0.5) ? Leader() : (int)_prng.Below(ensemble.Count);
@@ -197,7 +199,7 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
             if (clients.Ask(() => bulk.Refused) > 0) tally.Struck("a full disk: writes refused");
             Thread.Sleep(500);
             disk.Empty();
-            WaitFor(() => clients.Ask(() => bulk.LastTaken), "the disk has room again, and writes are not taken");
+            WaitFor(() => clients.Ask(() => bulk.LastTaken), "writes are still rejected after disk space was freed");
             clients.Do(bulk.Clear);
             WaitFor(() => clients.Ask(() => bulk.Cleared), "the large nodes could not be deleted");
         }
@@ -227,7 +229,8 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
     private int Leader()
     {
         int leader = -1;
-        WaitFor(() => (leader = Enumerable.Range(0, ensemble.Count).Cast<int?>().FirstOrDefault(i => ensemble.RoleOf(i!.Value) == "leader") ?? -1) >= 0, "nobody leads");
+        WaitFor(() => (leader = Enumerable.Range(0, ensemble.Count).Cast<int?>().FirstOrDefault(i => ensemble.RoleOf(i!.Value) == "leader")
+            ?? -1) >= 0, "no leader was elected");
         return leader;
     }
 

@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace Quorate.Lab.Chaos;
 
-/// <summary>The tables at the end: one column an ensemble.</summary>
+/// <summary>Prints the result tables of a chaos run, with one column per cluster.</summary>
 internal static class Report
 {
     public static void Show(IReadOnlyList<ChaosRun> runs)
@@ -13,12 +13,12 @@ internal static class Report
             Row(table, what, runs, r => r.Tally.Faults.FirstOrDefault(f => f.What == what).Count is var n and > 0 ? Number(n) : "");
         table.AddEmptyRow();
         Row(table, "kills and pauses", runs, r => $"{Number(r.Strikes)} ({Number(r.Signalled)} signals)");
-        Row(table, "faults in all", runs, r => Number(r.Tally.Faults.Sum(f => f.Count)));
+        Row(table, "total faults", runs, r => Number(r.Tally.Faults.Sum(f => f.Count)));
         Row(table, "operations acknowledged", runs, r => Number(r.Tally.Acknowledged));
         Row(table, "outcome unknown (connection lost)", runs, r => Number(r.Tally.Unknown));
         Row(table, "refused", runs, r => Number(r.Tally.Refused));
         Row(table, "seconds", runs, r => r.Seconds.ToString("0", CultureInfo.InvariantCulture));
-        Row(table, "left out", runs, r => r.LeftOut ?? "");
+        Row(table, "skipped", runs, r => r.LeftOut ?? "");
         AnsiConsole.Write(table);
         ShowPromises(runs);
         ShowFailovers(runs);
@@ -32,18 +32,23 @@ internal static class Report
         var table = Columns("promises", runs);
         foreach (string promise in runs.SelectMany(r => r.Tally.Checked.Select(c => c.Promise)).Distinct())
             Row(table, Markup.Escape(promise), runs, r => r.Tally.Checked.FirstOrDefault(c => c.Promise == promise).Judged ?? "");
-        Row(table, "breaches", runs, r => r.Tally.Breaches.Count == 0 ? "none" : string.Join(", ", r.Tally.Breaches.Select(b => $"{b.Promise} {Number(b.Count)}")));
+        Row(table, "violations", runs, r => r.Tally.Breaches.Count == 0 ? "none"
+            : string.Join(", ", r.Tally.Breaches.Select(b => $"{b.Promise} {Number(b.Count)}")));
         AnsiConsole.Write(table);
     }
 
     private static void ShowFailovers(IReadOnlyList<ChaosRun> runs)
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("failover, ms", "of", "strikes", "median", "p99", "worst", "least", "client hung up");
+        var table = new Table().Border(TableBorder.Rounded).AddColumns("failover, ms", "cluster", "count", "median", "p99", "max", "min",
+            "reconnects");
         foreach (var run in runs)
             foreach (var group in run.Tally.Failovers.GroupBy(f => (f.What, f.Calm)).OrderBy(g => g.Key.What, StringComparer.Ordinal).ThenByDescending(g => g.Key.Calm))
             {
                 double[] sorted = [.. group.Select(f => f.Millis).Order()];
-                table.AddRow($"{group.Key.What} of the leader{(group.Key.Calm ? "" : ", links suffering too")}", run.Ensemble.Name, Number(sorted.Length), Millis(Quantile(sorted, 0.5)), Millis(Quantile(sorted, 0.99)), Millis(sorted[^1]), Millis(sorted[0]), Number(group.Count(f => f.Reconnected)));
+                table.AddRow($"{group.Key.What} of the "
+                    + $"leader{(group.Key.Calm ? "" : ", with network faults")}", run.Ensemble.Name, Number(sorted.Length),
+                    Millis(Quantile(sorted, 0.5)), Millis(Quantile(sorted, 0.99)), Millis(sorted[^1]), Millis(sorted[0]),
+                    Number(group.Count(f => f.Reconnected)));
             }
         if (table.Rows.Count > 0) AnsiConsole.Write(table);
     }

@@ -2,14 +2,14 @@ using Quorate.Simulation;
 
 namespace Quorate.Lab.Chaos;
 
-/// <summary>A failover: from the moment at which the signal to the leader had been sent to the first acknowledgement of a later write at a client of another member.</summary>
+/// <summary>The time from a signal to the leader until another member acknowledges a later write.</summary>
 /// <param name="What">kill or pause.</param>
-/// <param name="Calm">Nothing else was wrong meanwhile.</param>
+/// <param name="Calm">Whether no other fault was active.</param>
 /// <param name="Millis">How long.</param>
-/// <param name="Reconnected">The client was hung up and came back to the same member.</param>
+/// <param name="Reconnected">Whether the client had to reconnect.</param>
 internal readonly record struct FailoverTime(string What, bool Calm, double Millis, bool Reconnected);
 
-/// <summary>What was struck, asked, told and judged in a run. Written by several threads.</summary>
+/// <summary>Thread-safe counts of the faults, requests and violations of a run.</summary>
 internal sealed class Tally
 {
     private readonly Lock _lock = new();

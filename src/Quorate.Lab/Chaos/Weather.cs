@@ -5,8 +5,9 @@ using Quorate.Lab.Chaos.Proxy;
 namespace Quorate.Lab.Chaos;
 
 /// <summary>
-/// What befalls links and clients, one thing after the other on a thread of its own, while the hand strikes members. Bytes that are held are delivered only when less than a third of a session's time-out late; what is held longer ends in a cut,
-/// for a client counts its session from the moment at which it hears, as ZooKeeper's clients do, and an answer that was under way for longer would make it believe for too long.
+/// Injects network and client faults from its own thread. Stalled bytes are delivered only within a third of the session timeout; a longer
+/// stall cuts the connection. A client measures its session from the receipt of a reply, so a later reply would make it overestimate its
+/// session.
 /// </summary>
 internal sealed class Weather(Proxies proxies, ClientWorld clients, Tally tally, ulong seed) : IDisposable
 {
@@ -86,7 +87,7 @@ internal sealed class Weather(Proxies proxies, ClientWorld clients, Tally tally,
             case 5:
                 return Hold("both ways between members stalled", one, other, both: true);
             case 6:
-                return Hold(_prng.Chance(0.5) ? "a member's clients not heard" : "a member's clients not answered", 0, one, turned: _prng.Chance(0.5));
+                return Hold(_prng.Chance(0.5) ? "client requests stalled" : "client replies stalled", 0, one, turned: _prng.Chance(0.5));
             case 7:
                 return Isolate(one);
             case 8:
@@ -94,7 +95,7 @@ internal sealed class Weather(Proxies proxies, ClientWorld clients, Tally tally,
                 clients.Do(() => clients.Any()?.Client.Drop());
                 return 0;
             case 9:
-                tally.Struck("a client vanishes, another comes");
+                tally.Struck("a client abandoned and replaced");
                 clients.Do(() =>
                 {
                     clients.Any()?.Vanish();

@@ -5,7 +5,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Lab.Sim;
 
-/// <summary>`quorate sim --coverage`: which numbered rule, and which message in which role, was exercised by how many seeds; what never was, last.</summary>
+/// <summary>Implements <c>quorate sim --coverage</c>, which reports how many seeds exercised each rule, fault and message.</summary>
 internal static class CoverageReport
 {
     public static int Run(ulong from, ulong to, SimOptions options, int workers, CancellationToken cancelled)
@@ -40,7 +40,8 @@ internal static class CoverageReport
         TellRules(tally, options, never);
         if (tally.Book is not null) TellMessages(tally, never);
         TellFaults(tally, never);
-        Console.WriteLine($"\n## Never\n\n{(never.Count == 0 ? "nothing of the above was never reached" : string.Join('\n', never.Select(n => "- " + n)))}");
+        Console.WriteLine($"\n## "
+            + $"Never\n\n{(never.Count == 0 ? "everything above was reached" : string.Join('\n', never.Select(n => "- " + n)))}");
         foreach (var outcome in broken) Console.WriteLine($"seed {outcome.Seed.ToString(CultureInfo.InvariantCulture)}: {outcome.Broken}: {outcome.Detail.Split('\n')[0]}");
         return broken.Count == 0 ? 0 : 1;
     }

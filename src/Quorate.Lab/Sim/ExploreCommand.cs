@@ -6,31 +6,48 @@ using Quorate.Simulation.Explore;
 
 namespace Quorate.Lab.Sim;
 
-/// <summary>`quorate explore`: every interleaving of a small world of the very cores that serve.</summary>
+/// <summary>Implements <c>quorate explore</c>, a bounded model checker for the production protocol cores.</summary>
 internal static class ExploreCommand
 {
     private static readonly Dictionary<string, Reductions> s_reductions = new() { ["all"] = Reductions.All, ["order"] = Reductions.Order, ["none"] = Reductions.None };
 
     private sealed class Options
     {
-        public readonly Option<string> Protocol = new("--protocol") { Description = "whose core", DefaultValueFactory = _ => "raft", HelpName = string.Join('|', ExploreBounds.Protocols) };
-        public readonly Option<int> Members = Number("--members", "voters, 1 to 5; of pbft 4 unless told otherwise, and one of them lies", 3);
-        public readonly Option<int> Proposals = Number("--proposals", "commands proposed in all", 1);
-        public readonly Option<int> Crashes = Number("--crashes", "crashes in all, each followed by a start", 0);
-        public readonly Option<int> Timeouts = Number("--timeouts", "election time-outs in all; of pbft 0 unless told otherwise: a primary that lies is left without any", 1);
-        public readonly Option<int> Beats = Number("--beats", "beats of leaders in all", 0);
-        public readonly Option<int> Doubles = Number("--doubles", "deliveries in all that leave their message on its way", 0);
-        public readonly Option<int> Snapshots = Number("--snapshots", "snapshots begun in all", 0);
-        public readonly Option<int> Reads = Number("--reads", "linearizable reads in all, at any member", 0);
-        public readonly Option<int> Changes = Number("--changes", "changes of the membership in all; with any, one more member stands by", 0);
-        public readonly Option<int> Transfers = Number("--transfers", "transfers of leadership in all", 0);
-        public readonly Option<int> Resets = Number("--resets", "resets of a link in all, each seen by one end", 0);
-        public readonly Option<bool> Led = new("--led") { Description = "begins where member 1 leads its first term, and everybody knows that it is open" };
-        public readonly Option<int> Depth = Number("--depth", "steps from the begin", 1000);
-        public readonly Option<long> States = new("--states") { Description = "stops when so many states are known", DefaultValueFactory = _ => 20_000_000, HelpName = "N" };
-        public readonly Option<string> Reduction = new("--reduction") { Description = "what is left out because something else shows the same: order (of two neighbouring steps that commute one order), all (steps that change nothing, too), none", DefaultValueFactory = _ => "all", HelpName = "all|order|none" };
-        public readonly Option<string?> File = new("--file") { Description = "writes the shortest way to a broken promise here, for --replay", HelpName = "FILE" };
-        public readonly Option<string?> Replay = new("--replay") { Description = "plays such a file against the core, and searches nothing", HelpName = "FILE" };
+        public readonly Option<string> Protocol = new("--protocol")
+        {
+            Description = "Protocol to check", DefaultValueFactory = _ => "raft", HelpName = string.Join('|', ExploreBounds.Protocols),
+        };
+        public readonly Option<int> Members = Number("--members", "Number of voters, 1 to 5; pbft defaults to 4, one of them Byzantine", 3);
+        public readonly Option<int> Proposals = Number("--proposals", "Maximum number of proposals", 1);
+        public readonly Option<int> Crashes = Number("--crashes", "Maximum number of crashes, each followed by a restart", 0);
+        public readonly Option<int> Timeouts = Number("--timeouts", "Maximum number of election timeouts; pbft defaults to 0", 1);
+        public readonly Option<int> Beats = Number("--beats", "Maximum number of leader heartbeats", 0);
+        public readonly Option<int> Doubles = Number("--doubles", "Maximum number of duplicated messages", 0);
+        public readonly Option<int> Snapshots = Number("--snapshots", "Maximum number of snapshots", 0);
+        public readonly Option<int> Reads = Number("--reads", "Maximum number of linearizable reads", 0);
+        public readonly Option<int> Changes = Number("--changes", "Maximum number of membership changes; adds a spare member if above 0",
+            0);
+        public readonly Option<int> Transfers = Number("--transfers", "Maximum number of leadership transfers", 0);
+        public readonly Option<int> Resets = Number("--resets", "Maximum number of connection resets, each seen by one end", 0);
+        public readonly Option<bool> Led = new("--led") { Description = "Start with member 1 as the established leader of its first term" };
+        public readonly Option<int> Depth = Number("--depth", "Maximum search depth in steps", 1000);
+        public readonly Option<long> States = new("--states")
+        {
+            Description = "Maximum number of states to visit", DefaultValueFactory = _ => 20_000_000, HelpName = "N",
+        };
+        public readonly Option<string> Reduction = new("--reduction")
+        {
+            Description = "State-space reduction: order (skip reorderings of commuting steps), all (also skip steps without effect) or "
+                + "none", DefaultValueFactory = _ => "all", HelpName = "all|order|none",
+        };
+        public readonly Option<string?> File = new("--file")
+        {
+            Description = "Write the shortest counterexample to this file, for --replay", HelpName = "FILE",
+        };
+        public readonly Option<string?> Replay = new("--replay")
+        {
+            Description = "Replay a counterexample file instead of searching", HelpName = "FILE",
+        };
 
         private static Option<int> Number(string name, string description, int value) => new(name) { Description = description, DefaultValueFactory = _ => value, HelpName = "N" };
     }
@@ -38,7 +55,8 @@ internal static class ExploreCommand
     public static Command Make()
     {
         var o = new Options();
-        var command = new Command("explore", "Searches every order of deliveries, losses, disk completions, crashes and timers of a small world, breadth first, and checks every promise in each state.")
+        var command = new Command("explore", "Model-check a protocol within small bounds. Searches all orders of deliveries, losses, disk "
+            + "completions, crashes and timers breadth first, and checks all invariants in each state.")
         {
             o.Protocol, o.Members, o.Proposals, o.Crashes, o.Timeouts, o.Beats, o.Doubles, o.Snapshots, o.Reads, o.Changes, o.Transfers, o.Resets, o.Led, o.Depth, o.States, o.Reduction, o.File, o.Replay,
         };
@@ -64,7 +82,7 @@ internal static class ExploreCommand
             Snapshots = UpTo(o.Snapshots), Reads = UpTo(o.Reads), Changes = UpTo(o.Changes), Transfers = UpTo(o.Transfers), Resets = UpTo(o.Resets), Led = parsed.GetValue(o.Led), Depth = Within(o.Depth, 1, 1_000_000), Reductions = reductions,
             States = parsed.GetValue(o.States) is var most and > 0 ? most : throw new CommandException("--states: must be more than 0"),
         };
-        return bounds.Meaningless is not { } nothing ? bounds : throw new CommandException($"--{nothing}: means nothing to {protocol}");
+        return bounds.Meaningless is not { } nothing ? bounds : throw new CommandException($"--{nothing}: does not apply to {protocol}");
     }
 
     private static int Run(ExploreBounds bounds, string? file, CancellationToken cancelled)
@@ -74,7 +92,10 @@ internal static class ExploreCommand
         var found = new Explorer(bounds).Run(e => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{e.Depth,6} {e.States,14:#,0} {e.Steps,14:#,0} {e.LeftOut,14:#,0} {e.Frontier,14:#,0} {e.States / Seconds(),10:#,0} {GC.GetTotalMemory(false) >> 20,7:#,0}")), () => cancelled.IsCancellationRequested);
         double Seconds() => Math.Max(Stopwatch.GetElapsedTime(start).TotalSeconds, 0.001);
         var r = found.Reached;
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{r.States:#,0} states, {r.Steps:#,0} steps, depth {r.Depth}, {r.States / Seconds():#,0} states a second in {Seconds():0.0} s: {(found.Detail is { } broken ? broken : cancelled.IsCancellationRequested ? "stopped when asked; no promise breaks so far" : found.Whole ? "nothing is left within these bounds, and no promise breaks" : "stopped at a bound; no promise breaks so far")}"));
+        string result = found.Detail ?? (cancelled.IsCancellationRequested ? "interrupted; no violation found so far"
+            : found.Whole ? "search complete within these bounds; no violation found" : "stopped at a bound; no violation found so far");
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{r.States:#,0} states, {r.Steps:#,0} steps, depth {r.Depth}, "
+            + $"{r.States / Seconds():#,0} states per second in {Seconds():0.0} s: {result}"));
         for (int i = 0; i < found.Trace.Count; i++) Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{i + 1,4}  {found.Trace[i]}"));
         if (found.Broken is null) return 0;
         if (file is not null) Write(file, ExploredWay.Write(bounds, found.Trace));
@@ -91,7 +112,7 @@ internal static class ExploreCommand
         {
             throw new CommandException($"--file: {e.Message}");
         }
-        Console.WriteLine($"written to {file}; again: quorate explore --replay {file}");
+        Console.WriteLine($"written to {file}; to replay: quorate explore --replay {file}");
     }
 
     private static int Replay(string file)
@@ -100,7 +121,7 @@ internal static class ExploreCommand
         {
             int steps = 0;
             var played = ExploredWay.Play(File.ReadAllText(file), line => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{++steps,4}  {line}")));
-            Console.WriteLine(played.Detail ?? "no promise breaks on this way");
+            Console.WriteLine(played.Detail ?? "no violation found in this trace");
             return played.Broken is null ? 0 : 1;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)

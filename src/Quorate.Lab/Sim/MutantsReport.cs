@@ -7,7 +7,7 @@ using System.Diagnostics;
 
 namespace Quorate.Lab.Sim;
 
-/// <summary>`quorate sim --mutants`: every planted bug in the worlds, and how many seeds each one took.</summary>
+/// <summary>Implements <c>quorate sim --mutants</c>, which reports how many seeds it takes to detect each planted bug.</summary>
 internal static class MutantsReport
 {
     /// <param name="name">One bug, or empty: all of them.</param>
@@ -26,7 +26,7 @@ internal static class MutantsReport
         var caught = new (Catch? Catch, double Seconds)[bugs.Count];
         var told = new Lock();
         int next = -1, shown = 0, missed = 0, simulated = 0, stories = 0;
-        Console.WriteLine($"{"mutant",-28} {"seeds",5} {"seconds",7}  {"caught by",-42} {"promise that broke; whose bug it was"}");
+        Console.WriteLine($"{"mutant",-28} {"seeds",5} {"seconds",7}  {"caught by",-42} {"violated invariant; origin of the bug"}");
         void Work()
         {
             int at;
@@ -59,7 +59,8 @@ internal static class MutantsReport
         }
         foreach (var thread in threads) thread.Join();
         cancelled.ThrowIfCancellationRequested();
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{bugs.Count} planted bugs: {simulated} caught by the simulator, {stories} by tests that tell their schedule, {missed} not caught; {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s"));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{bugs.Count} planted bugs: {simulated} caught by the simulator, "
+            + $"{stories} by scripted tests, {missed} not caught; {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s"));
         return missed == 0 ? 0 : 1;
     }
 

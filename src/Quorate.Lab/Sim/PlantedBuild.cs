@@ -4,7 +4,10 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Sim;
 
-/// <summary>The configuration with planted bugs and counted rules (-p:Mutants=true): no release has it, so it is built beside, from the checkout that this command was built from, into .build/mutants, and takes the command over.</summary>
+/// <summary>
+/// Builds and runs the configuration with planted bugs and rule coverage (-p:Mutants=true). Releases do not include it, so it is built from
+/// the source checkout into .build/mutants.
+/// </summary>
 internal static class PlantedBuild
 {
     /// <summary>Whether this very build is that configuration.</summary>

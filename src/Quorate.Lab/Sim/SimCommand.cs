@@ -8,40 +8,76 @@ using Quorate.Simulation.Shrink;
 
 namespace Quorate.Lab.Sim;
 
-/// <summary>`quorate sim`: worlds from seeds, one a core; a seed and its options make the same world every time. Without anything it shows worlds of all kinds going by.</summary>
+/// <summary>
+/// Implements <c>quorate sim</c>, which runs seeded simulations in parallel. The same seed and options always produce the same run.
+/// </summary>
 internal static class SimCommand
 {
     public static Command Make()
     {
-        var seed = new Option<ulong?>("--seed") { Description = "one world, with a line for each event (docs/simulator.md has the legend)", HelpName = "N" };
-        var seeds = new Option<string>("--seeds") { Description = "many worlds: from..to (to is left out)", DefaultValueFactory = _ => "0..400", HelpName = "FROM..TO" };
-        var protocol = new Option<string>("--protocol") { Description = "only worlds of this protocol; default: of raft and caspaxos", HelpName = string.Join('|', SimWorlds.Protocols) };
-        var world = new Option<string>("--world") { Description = "core: protocol and storage, message by message; calm, busy: Raft's with few faults, at 100 operations a second or as many as go; served: whole members and their clients; default: one of four is served", HelpName = string.Join('|', SimWorlds.Names) };
+        var seed = new Option<ulong?>("--seed")
+        {
+            Description = "Run one seed and print each event (see docs/simulator.md)", HelpName = "N",
+        };
+        var seeds = new Option<string>("--seeds")
+        {
+            Description = "Range of seeds to run, excluding TO", DefaultValueFactory = _ => "0..400", HelpName = "FROM..TO",
+        };
+        var protocol = new Option<string>("--protocol")
+        {
+            Description = "Protocol to simulate; default: raft and caspaxos", HelpName = string.Join('|', SimWorlds.Protocols),
+        };
+        var world = new Option<string>("--world")
+        {
+            Description = "Kind of world: core (protocol and storage), calm or busy (few faults, at 100 operations per second or at full "
+                + "load), served (complete members with clients), and others; default: a mix in which one in four is served",
+                HelpName = string.Join('|', SimWorlds.Names),
+        };
         var seconds = new Option<double>("--fault-seconds")
         {
-            Description = "simulated seconds of faults in each world", DefaultValueFactory = _ => 3, HelpName = "S",
+            Description = "Simulated seconds of fault injection per world", DefaultValueFactory = _ => 3, HelpName = "S",
             CustomParser = DurationOption.Seconds,
         };
-        var workers = new Option<int>("--workers") { Description = "worlds at once; default: one a core", DefaultValueFactory = _ => Environment.ProcessorCount, HelpName = "N" };
-        var scenario = new Option<FileInfo>("--scenario") { Description = "plays a scenario file and prints what comes of it", HelpName = "FILE" };
-        var trace = new Option<bool>("--trace") { Description = "every event, of a scenario too" };
-        var picture = new Option<FileInfo>("--picture") { Description = "draws the one world into this HTML page", HelpName = "FILE" };
-        var output = new Option<DirectoryInfo>("--out") { Description = "where a failing world's scenario and picture are written", DefaultValueFactory = _ => new DirectoryInfo("quorate-sim"), HelpName = "DIR" };
+        var workers = new Option<int>("--workers")
+        {
+            Description = "Number of worlds to run in parallel; default: one per CPU core",
+                DefaultValueFactory = _ => Environment.ProcessorCount, HelpName = "N",
+        };
+        var scenario = new Option<FileInfo>("--scenario") { Description = "Run a scenario file and print the result", HelpName = "FILE" };
+        var trace = new Option<bool>("--trace") { Description = "Print every event, also for a scenario" };
+        var picture = new Option<FileInfo>("--picture")
+        {
+            Description = "Write a diagram of a single run to this HTML file", HelpName = "FILE",
+        };
+        var output = new Option<DirectoryInfo>("--out")
+        {
+            Description = "Directory for the scenario and diagram of a failed run",
+                DefaultValueFactory = _ => new DirectoryInfo("quorate-sim"), HelpName = "DIR",
+        };
         var shrink = new Option<double>("--shrink-seconds")
         {
-            Description = "how long a failing world may be made smaller; 0: not at all", DefaultValueFactory = _ => 60, HelpName = "S",
+            Description = "Time limit for shrinking a failed run; 0 disables shrinking", DefaultValueFactory = _ => 60, HelpName = "S",
             CustomParser = DurationOption.Seconds,
         };
-        var mutants = new Option<string?>("--mutants") { Description = "hunts planted bugs (all, or one by its name) in a build of its own and prints how many seeds each took", HelpName = "NAME", Arity = ArgumentArity.ZeroOrOne };
-        var coverage = new Option<bool>("--coverage") { Description = "which numbered rule, message, role and fault the seeds exercised (in a build of its own), and what never was" };
-        var command = new Command("sim", "Runs simulated worlds (crashes, partitions, lost and torn disks) and checks every promise in them.") { seed, seeds, protocol, world, seconds, workers, scenario, trace, picture, output, shrink, mutants, coverage };
+        var mutants = new Option<string?>("--mutants")
+        {
+            Description = "Build with planted bugs (all, or the named one) and report how many seeds it takes to detect each",
+                HelpName = "NAME", Arity = ArgumentArity.ZeroOrOne,
+        };
+        var coverage = new Option<bool>("--coverage")
+        {
+            Description = "Build with coverage counters and report which rules, messages, roles and faults the seeds exercised",
+        };
+        var command = new Command("sim", "Run deterministic simulations. Each simulated cluster (a world) suffers crashes, network "
+            + "partitions, and lost or torn disk writes, while all invariants are checked.")
+            { seed, seeds, protocol, world, seconds, workers, scenario, trace, picture, output, shrink, mutants, coverage };
         command.SetAction(parsed => Interrupt.Run(cancelled =>
         {
             if (parsed.GetResult(mutants) is not null) return Task.FromResult(MutantsReport.Run(parsed.GetValue(mutants) ?? "", Math.Max(1, parsed.GetValue(workers)), cancelled));
             var wanted = new SimWorlds(parsed.GetValue(protocol), parsed.GetValue(world));
             bool tracing = parsed.GetValue(trace);
             if (parsed.GetValue(seconds) is not (> 0 and < 100_000)) throw new CommandException("--fault-seconds: must be more than 0");
-            if (parsed.GetValue(shrink) is not (>= 0 and < 1_000_000)) throw new CommandException("--shrink-seconds: must not be less than 0");
+            if (parsed.GetValue(shrink) is not (>= 0 and < 1_000_000)) throw new CommandException("--shrink-seconds: must not be negative");
             if (parsed.GetValue(workers) < 1) throw new CommandException("--workers: must be more than 0");
             var (from, to) = parsed.GetValue(seed) is { } one ? (one, one + 1) : ParseSeeds(parsed.GetValue(seeds)!);
             bool single = parsed.GetValue(seed) is not null || tracing;
@@ -78,7 +114,7 @@ internal static class SimCommand
         if (picture is not null) Draw(file, script, picture);
         var (text, broken) = Scenario.Play(script, trace ? Console.WriteLine : null);
         Console.Write(text);
-        if (broken is not null) Console.Error.WriteLine($"{file.Name} does not play to its end: {broken.Split('\n')[0]}");
+        if (broken is not null) Console.Error.WriteLine($"{file.Name} failed: {broken.Split('\n')[0]}");
         return broken is null ? 0 : 1;
     }
 

@@ -8,8 +8,8 @@ using Quorate.Simulation.Shrink;
 namespace Quorate.Lab.Sim;
 
 /// <summary>
-/// What becomes of a failing world: it is told by the promise's name with the command that shows it again, at once; then it is made smaller and written as a scenario and as a picture. Whatever goes wrong on the way is told, and takes nothing from the breach.
-/// A promise that breaks in many seeds is made smaller once.
+/// Reports a failed simulation with the command that reproduces it, then shrinks it and writes a scenario and a diagram. Each violated
+/// invariant is shrunk once, and a failure to shrink does not hide the violation.
 /// </summary>
 internal sealed class SimFailures(DirectoryInfo folder, double seconds, CancellationToken cancelled)
 {
@@ -32,7 +32,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
     public void Take(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
     {
         tell(string.Create(CultureInfo.InvariantCulture, $"seed {outcome.Seed}: {outcome.Broken} is broken: {WithoutName(outcome)}"));
-        tell($"  to see it again: {CommandOf(outcome, options)}");
+        tell($"  to reproduce: {CommandOf(outcome, options)}");
         if (seconds == 0) return;
         lock (_lock)
             if (_seen.Count >= MostShrunk || !_seen.Add($"{options.World} {outcome.Broken}")) return;
@@ -44,7 +44,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            tell($"  it could not be made smaller: {e.GetType().Name}: {e.Message}");
+            tell($"  it could not be shrunk: {e.GetType().Name}: {e.Message}");
         }
         finally
         {
@@ -77,17 +77,19 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
         var (shrunk, name) = (Shrink(outcome, options, () => cancelled.IsCancellationRequested || Stopwatch.GetElapsedTime(start).TotalSeconds > seconds, Progress), NameOf(outcome, options));
         if (shrunk is null)
         {
-            tell("  it could not be made smaller: what its seed drew, said outright, does not break the same promise");
+            tell("  it could not be shrunk: the equivalent scenario does not violate the same invariant");
             Draw(outcome, options, CommandOf(outcome, options), name, tell);
             return;
         }
         string scenario = Path.Combine(folder.FullName, name + ".txt");
         Write(scenario, shrunk.Play.Write(string.Create(CultureInfo.InvariantCulture, $"{SimWorlds.NameOf(options)} seed {outcome.Seed}: {outcome.Broken}; {shrunk.Before.To(shrunk.After)}")));
-        tell(string.Create(CultureInfo.InvariantCulture, $"  smaller, in {shrunk.Tries} worlds{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"));
+        tell(string.Create(CultureInfo.InvariantCulture,
+            $"  shrunk in {shrunk.Tries} worlds{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"));
         tell($"  as a scenario: ./quorate sim --scenario {Relative(scenario)}");
         Draw(shrunk.Outcome, shrunk.Play.Options, $"./quorate sim --scenario {Relative(scenario)} --trace", name, tell);
 
-        void Progress(WorldSize size, int tries) => doing(string.Create(CultureInfo.InvariantCulture, $"seed {outcome.Seed} becomes smaller: {size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s after {tries} worlds"));
+        void Progress(WorldSize size, int tries) => doing(string.Create(CultureInfo.InvariantCulture, $"shrinking seed {outcome.Seed}: "
+            + $"{size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s after {tries} worlds"));
     }
 
     private void Draw(SimOutcome outcome, SimOptions options, string command, string name, Action<string> tell)

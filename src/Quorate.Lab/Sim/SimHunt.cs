@@ -5,7 +5,9 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Lab.Sim;
 
-/// <summary>Many worlds, one a core, and what came of all of them so far. A failing one is made smaller by the worker that met it, while the others go on.</summary>
+/// <summary>
+/// Runs a range of seeds in parallel and aggregates the results. A worker shrinks its own failure while the others continue.
+/// </summary>
 internal sealed class SimHunt(ulong from, ulong to, SimWorlds worlds, SimOptions options, SimFailures failures, CancellationToken cancelled)
 {
     private readonly Lock _lock = new();

@@ -4,7 +4,9 @@ using Spectre.Console.Rendering;
 
 namespace Quorate.Lab.Sim;
 
-/// <summary>How worlds go by: a table that is drawn anew on a terminal, a line now and then elsewhere; and what came of them at the end.</summary>
+/// <summary>
+/// Shows simulation progress, as a live table on a terminal and as periodic lines otherwise, and prints the final summary.
+/// </summary>
 internal sealed class SimProgress(SimHunt hunt)
 {
     private const int BarWidth = 32, KindsShown = 10;
@@ -65,11 +67,13 @@ internal sealed class SimProgress(SimHunt hunt)
         var rows = new List<IRenderable>
         {
             new Markup(string.Create(CultureInfo.InvariantCulture, $"[green]{new string('━', full)}[/][grey]{new string('━', BarWidth - full)}[/] {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {(f.Broken == 0 ? "none broken" : $"[red]{f.Broken} broken[/]")}, {Span(left)} left")),
-            new Markup(string.Create(CultureInfo.InvariantCulture, $"{f.Micros / 1e6:#,0} simulated seconds ({f.Micros / 1e6 / Math.Max(f.Seconds, 0.1):#,0} a second), {f.Operations:#,0} operations checked, {f.Faults:#,0} faults")),
+            new Markup(string.Create(CultureInfo.InvariantCulture, $"{f.Micros / 1e6:#,0} simulated seconds "
+                + $"({f.Micros / 1e6 / Math.Max(f.Seconds, 0.1):#,0} per second), {f.Operations:#,0} operations checked, {f.Faults:#,0} "
+                + $"faults")),
             new Markup("[grey]" + Markup.Escape(string.Join(", ", f.FaultsByKind.Take(KindsShown).Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}"))) + (f.FaultsByKind.Count > KindsShown ? $" and {f.FaultsByKind.Count - KindsShown} kinds more" : "")) + "[/]"),
         };
         if (f.Doing.Length > 0) rows.Add(new Markup("[yellow]" + Markup.Escape(f.Doing) + "[/]"));
-        rows.Add(new Markup("[grey]Ctrl-C ends it[/]"));
+        rows.Add(new Markup("[grey]Press Ctrl-C to stop[/]"));
         return new Rows(rows);
     }
 

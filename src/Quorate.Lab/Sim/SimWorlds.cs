@@ -3,7 +3,7 @@ using Quorate.Simulation;
 
 namespace Quorate.Lab.Sim;
 
-/// <summary>Which world a seed is: what the command line says, and where it says nothing a mixture, in which each seed always is the same kind.</summary>
+/// <summary>Maps a seed to a kind of world. Unless the command line selects one, the seed determines the kind.</summary>
 internal sealed class SimWorlds
 {
     private readonly Func<ulong, WorldKind> _kindOf;
@@ -13,17 +13,18 @@ internal sealed class SimWorlds
     {
         if (protocol is not null && Array.IndexOf(Protocols, protocol) < 0) throw new CommandException($"--protocol: '{protocol}' is not allowed; it must be {string.Join(" or ", Protocols)}");
         if (world is not null && Array.IndexOf(Names, world) < 0) throw new CommandException($"--world: '{world}' is not allowed; it must be {string.Join(" or ", Names)}");
-        if (protocol == "caspaxos" && world is not (null or "core")) throw new CommandException("--protocol: 'caspaxos' stands in the core world only");
+        if (protocol == "caspaxos" && world is not (null or "core"))
+            throw new CommandException("--protocol: 'caspaxos' supports only the core world");
         if (protocol == "pbft" && world is not (null or "served" or "typed" or "queues" or "busy"))
-            throw new CommandException("--protocol: 'pbft' has a world of its own; leave --world out, or say busy, served, typed or queues");
+            throw new CommandException("--protocol: 'pbft' has a world of its own; omit --world, or use busy, served, typed or queues");
         if (protocol == "primary-backup" && world is not (null or "core" or "calm" or "busy"))
-            throw new CommandException("--protocol: 'primary-backup' has no served worlds yet; say core, calm or busy, or nothing");
+            throw new CommandException("--protocol: 'primary-backup' has no served worlds yet; omit --world, or use core, calm or busy");
         if (protocol is "2pc" or "3pc" or "3pc-cut" && world is not null)
-            throw new CommandException($"--protocol: '{protocol}' has one world; leave --world out");
+            throw new CommandException($"--protocol: '{protocol}' has one world; omit --world");
         if (protocol is "swim" or "gossip" && world is not null)
-            throw new CommandException($"--protocol: '{protocol}' has a world of its own; leave --world out");
+            throw new CommandException($"--protocol: '{protocol}' has a world of its own; omit --world");
         if (protocol is not null && world == "tree")
-            throw new CommandException("--world: 'tree' stands on no protocol; leave --protocol out");
+            throw new CommandException("--world: 'tree' does not use a protocol; omit --protocol");
         _core = protocol is null or "caspaxos" or "swim" or "gossip" || (protocol == "pbft" && world is null) ? "raft" : protocol;
         _kindOf = (protocol, world) switch
         {

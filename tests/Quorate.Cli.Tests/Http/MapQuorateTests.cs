@@ -154,7 +154,7 @@ public class MapQuorateTests
             // Refused by the member, for it is the last one: it was asked.
             Assert.Equal(409, await CodeAsync(client, HttpMethod.Post, "/ops/cluster/api/members/remove?id=1", token));
             var (code, _, error) = Command.Run("status", "--http", address + "/ops/cluster");
-            Assert.Equal((1, true), (code, error.Contains("asks for authorization (see --header)", StringComparison.Ordinal)));
+            Assert.Equal((1, true), (code, error.Contains("requires authorization (see --header)", StringComparison.Ordinal)));
             Assert.Equal(0, Command.Run("status", "--http", address + "/ops/cluster", "--header", "Authorization: Bearer ours").Code);
         }
     }
@@ -204,7 +204,7 @@ public class MapQuorateTests
             {
                 var (code, _, error) = Command.Run([.. command, "--http", address]);
                 Assert.Equal(1, code);
-                Assert.StartsWith($"quorate: {address}: that is no member's HTTP side: 404; ", error, StringComparison.Ordinal);
+                Assert.StartsWith($"quorate: {address}: not the HTTP address of a member: 404; ", error, StringComparison.Ordinal);
             }
     }
 

@@ -35,8 +35,8 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
         string put = member.Run("map", "put", "gone", "a", "true").Out.Trim();
         Is($"{{\"key\":\"a\",\"version\":\"{put}\",\"value\":true}}\n", "map", "get", "gone", "a", "--json");
         Is("", "map", "remove", "gone", "a");
-        Assert.Equal((3, "", "quorate: there is no entry a in the map gone\n"), member.Run("map", "get", "gone", "a"));
-        Assert.Equal((3, "", "quorate: there is no entry a in the map gone\n"), member.Run("map", "remove", "gone", "a"));
+        Assert.Equal((3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "get", "gone", "a"));
+        Assert.Equal((3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "remove", "gone", "a"));
         Is("", "map", "list", "gone");
     }
 

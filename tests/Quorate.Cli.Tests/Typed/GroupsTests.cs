@@ -52,7 +52,7 @@ public sealed class GroupsTests : IDisposable
     {
         var made = Run("groups", "create", " orders ", "--protocol", "Raft", "--storage",
             "DISK"); // on a slow machine it also says what it waits for
-        Assert.Equal((0, "the group orders serves\n"), (made.Code, made.Out));
+        Assert.Equal((0, "created group orders\n"), (made.Code, made.Out));
         var options = new QuorateClientOptions { ConnectionString = Servers };
         await using var one = QuorateClient.Create(options);
         await using var two = QuorateClient.Create(options);
@@ -101,7 +101,7 @@ public sealed class GroupsTests : IDisposable
     [Fact]
     public async Task A_member_that_is_left_alone_answers_for_what_every_member_has()
     {
-        Assert.Equal((0, "the group presence serves\n", ""), Run("groups", "create", "presence", "--protocol", "Gossip"));
+        Assert.Equal((0, "created group presence\n", ""), Run("groups", "create", "presence", "--protocol", "Gossip"));
         Assert.Equal((0, "", ""), Run("gossip", "put", "rooms", "kitchen", "Ada", "--group", "presence"));
         WaitForAt(2, "Ada\n", "gossip", "get", "rooms", "kitchen");
         Assert.Equal((0, "Ada\n", ""), Run("gossip", "get", "rooms", "kitchen", "--group", " Presence "));

@@ -28,7 +28,7 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
         var holder = JsonDocument.Parse(member.Run("holder", "lock", "turns", "--json").Out).RootElement;
         Assert.Equal(token, holder.GetProperty("token").GetString());
         Assert.Contains($"process {first.Pid}", holder.GetProperty("name").GetString(), StringComparison.Ordinal);
-        Assert.Equal((124, "", "quorate: somebody else holds the lock turns (see: quorate holder lock turns)\n"),
+        Assert.Equal((124, "", "quorate: lock turns is held by another client (see: quorate holder lock turns)\n"),
             member.Run("lock", "turns", "--wait", "0", "--", "echo", "ran"));
 
         using var second = Command.Start(member.Asking(["lock", "turns", "--", "sh", "-c", "echo $QUORATE_FENCE"]));
@@ -38,7 +38,7 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
         Assert.True(HasEnded(int.Parse(said[0], CultureInfo.InvariantCulture)));
         Assert.Equal(0, second.WaitForEnd(12));
         Assert.True(long.Parse(second.Out, CultureInfo.InvariantCulture) > long.Parse(token, CultureInfo.InvariantCulture));
-        Assert.Equal((3, "", "quorate: nobody holds the lock turns\n"), member.Run("holder", "lock", "turns"));
+        Assert.Equal((3, "", "quorate: lock turns is not held\n"), member.Run("holder", "lock", "turns"));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
     }
 
     [Theory]
-    [InlineData("no-such-command-here", 127, "no-such-command-here: there is no such command")]
+    [InlineData("no-such-command-here", 127, "no-such-command-here: command not found")]
     [InlineData("/no/such/command", 127, "/no/such/command: ")]
     [InlineData("/etc/passwd", 126, "/etc/passwd: ")]
     public void A_command_that_cannot_start_is_said_as_a_shell_does(string command, int code, string what)

@@ -48,9 +48,9 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
         Assert.Equal(["it's blue", "a key\tit's blue", "brief\t1", "held", "{\"value\":3}"], said);
         Assert.Equal(
             [
-                "quorate: there is no entry none in the map piped",
-                "quorate: there is no command got; did you mean get? (see: quorate map --help)",
-                "quorate: a quote has no end: map get 'piped", "quorate: there is no entry none in the map piped",
+                "quorate: key none does not exist in map piped",
+                "quorate: unknown command got; did you mean get? (see: quorate map --help)",
+                "quorate: unterminated quote: map get 'piped", "quorate: key none does not exist in map piped",
             ], shell.Error.TrimEnd().Split('\n'));
     }
 

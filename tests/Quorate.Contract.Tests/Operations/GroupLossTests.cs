@@ -42,10 +42,10 @@ public sealed class GroupLossTests
         var grant = await holder.GetGroup("orders").GetLock("night").AcquireAsync();
         Assert.Equal("lock@orders/night", grant.Fence.Name);
         var waiting = waiter.GetGroup("orders").GetLock("night").AcquireAsync();
-        cluster.Command("groups delete orders").Expect(2, "say --yes");
-        cluster.Command("groups delete unknown --yes").Expect(3, "there is no group unknown");
+        cluster.Command("groups delete orders").Expect(2, "pass --yes");
+        cluster.Command("groups delete unknown --yes").Expect(3, "group unknown does not exist");
 
-        cluster.Command("groups delete orders --yes").Expect(0, "the group orders is deleted");
+        cluster.Command("groups delete orders --yes").Expect(0, "deleted group orders");
         await Wait.UntilAsync(() => grant.Lost.IsCancellationRequested);
         await Assert.ThrowsAnyAsync<QuorateException>(() => waiting.WaitAsync(Wait.Timeout));
         await cluster[0].UntilAsync(Entry("orders"), response => response.Body.Contains("there is no such entry"));

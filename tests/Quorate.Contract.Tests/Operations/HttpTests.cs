@@ -40,7 +40,7 @@ public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)
         (await Cluster[2].SendAsync($"POST {path}")).Expect(409);
         (await Cluster[2].SendAsync($"GET {path}")).Expect(200, "\"holder\":\"cron\"");
         Assert.Null(await sameLock.TryAcquireAsync(TimeSpan.Zero, Stop));
-        Commands.Run($"lock {Name} --group {group} --servers {Cluster.Servers} --timeout 0.1 -- true").Expect(124, "somebody else holds");
+        Commands.Run($"lock {Name} --group {group} --servers {Cluster.Servers} --timeout 0.1 -- true").Expect(124, "another client");
 
         (await Cluster[2].SendAsync($"DELETE {path}&fence={fence}")).Expect(204);
         (await Cluster[0].SendAsync($"PUT {path}&fence={fence}")).Expect(404);

@@ -126,7 +126,7 @@ public sealed class MembershipTests
         await cluster[3].UntilHoldsAsync("orders", count => count == 0);
         cluster.Command("groups create wide --partitions 1 --replicas 4").Expect(1, "Member 4 is being drained");
         await cluster[0].RepeatAsync("members keep 4", "done");
-        cluster.Command("groups create wide --partitions 1 --replicas 4 --timeout 60").Expect(0, "the group wide serves");
+        cluster.Command("groups create wide --partitions 1 --replicas 4 --timeout 60").Expect(0, "created group wide");
         Assert.Equal([1, 2, 3], (await client.GroupAsync("orders")).Members); // replicas that have moved stay
 
         cluster[3].Terminate();

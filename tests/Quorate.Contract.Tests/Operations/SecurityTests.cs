@@ -20,7 +20,7 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         Assert.False(await MayReadAsync(secured.Connect("machine7")));
         Assert.False(await MayReadAsync(secured.Connect(null)));
         Commands.Run($"map get settings theme --servers {secured.Member.Address} --user billing --timeout 60",
-            ("QUORATE_PASSWORD", SecuredMember.Password)).Expect(3, "there is no entry");
+            ("QUORATE_PASSWORD", SecuredMember.Password)).Expect(3, "does not exist in map");
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
         var (code, text, error) = Child.Run(directory, [Mode.Quorate, "chaos", "--protocol", protocol, "--kills", kills.ToString(CultureInfo.InvariantCulture), "--seed", Amounts.Full ? "2" : "1", "--data", Path.Combine(directory, "members")], Amounts.Full ? 1500 : 300);
         output.WriteLine(text + error);
         Assert.True(code == 0, text + error);
-        Assert.Contains("breaches", text, StringComparison.Ordinal);
+        Assert.Contains("violations", text, StringComparison.Ordinal);
         Assert.InRange(Number(KillsLine(), text), kills, 2 * kills);
         // A run in which nothing was asked would hold every promise as well.
         Assert.True(Number(AcknowledgedLine(), text) > 100 * kills, text);

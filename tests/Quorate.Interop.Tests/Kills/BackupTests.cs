@@ -25,7 +25,7 @@ public sealed class BackupTests
 
         string said = Restore(member, backup);
         Assert.Contains("presence: a gossip group", said, StringComparison.Ordinal);
-        Assert.Contains("cache: it was in memory", said, StringComparison.Ordinal);
+        Assert.Contains("cache: stored in memory", said, StringComparison.Ordinal);
         Assert.Matches(@"data +[1-5] znodes, \d+ other rows", said);
         long[] recovered = Tokens(all);
         Assert.All(recovered, token => Assert.True(token > original.Max(), $"{token} after {original.Max()}"));

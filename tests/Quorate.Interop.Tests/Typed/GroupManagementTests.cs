@@ -12,7 +12,7 @@ public sealed class GroupManagementTests
         string[] servers = ["--servers", all.Servers], http = ["--http", $"127.0.0.1:{((QuorateMember)all[0]).HttpPort}"];
         try
         {
-            Run(0, "serves", ["groups", "create", "orders", "--partitions", "1", .. servers]);
+            Run(0, "created group", ["groups", "create", "orders", "--partitions", "1", .. servers]);
             Run(0, "", ["map", "put", "stock", "bolts", "17", "--group", "orders", .. servers]);
             Run(1, "nothing was changed", ["members", "remove", "3", .. http]);
             Run(1, "do not fit", ["groups", "create", "large", "--partitions", "64", .. servers]);
@@ -25,11 +25,11 @@ public sealed class GroupManagementTests
             Run(0, "follows", ["groups", "set", "orders", "--replicas", "default", .. servers]);
 
             all[2].Kill();
-            Run(0, "serves", ["groups", "create", "next", "--partitions", "1", "--timeout", "50", .. servers]);
+            Run(0, "created group", ["groups", "create", "next", "--partitions", "1", "--timeout", "50", .. servers]);
             Run(0, "done", ["members", "remove", "3", "--timeout", "50", .. http]);
             Run(0, "17", ["map", "get", "stock", "bolts", "--group", "orders", .. servers]);
 
-            Run(0, "is deleted", ["groups", "delete", "next", "--yes", .. servers]); // its name stays taken for 40 s
+            Run(0, "deleted group", ["groups", "delete", "next", "--yes", .. servers]); // its name stays taken for 40 s
             Run(1, "timed out after 0.5 s", ["groups", "create", "next", "--timeout", "0.5", .. servers]);
         }
         catch (Exception e)

@@ -2,7 +2,10 @@ using Quorate.Simulation.ZooKeeperClients;
 
 namespace Quorate.Lab.Chaos.Clients;
 
-/// <summary>Somebody with a session of ZooKeeper's wire (the pumped client of Quorate.ZooKeeper, the one of the simulated worlds). Lives on the clients' strand.</summary>
+/// <summary>
+/// The base class of the chaos clients. Each has one session of the simulator's deterministic ZooKeeper client, and runs on the clients'
+/// event loop.
+/// </summary>
 internal abstract class Actor : IClientListener
 {
     protected Actor(ClientWorld world, ClientOptions options)

@@ -6,8 +6,8 @@ using Quorate.ZooKeeper;
 namespace Quorate.Lab.Chaos.Clients;
 
 /// <summary>
-/// Fills disks: large nodes, one write in flight, past the proxy, so that logs grow and snapshots too; says when one is refused and when one is taken again, and deletes them all when told to.
-/// There are so many that a member's small disk still holds two snapshots of them: one that could not would wait for a larger disk, and rightly.
+/// Fills disks by writing large nodes, bypassing the proxy, and tracks whether writes are rejected. The node count is limited so that a
+/// small disk still holds two snapshots; otherwise the member could not recover.
 /// </summary>
 internal sealed class Bulk(ClientWorld world, IReadOnlyList<string> servers) : Actor(world, new ClientOptions { Servers = servers, SessionTimeoutMillis = 15_000, LongestPauseMillis = 100 })
 {

@@ -7,6 +7,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Lab.Chaos.Clients;
 
+/// <summary>Handles replies and watch events, and passes them to the checkers.</summary>
 internal sealed partial class ChaosClient
 {
     public override void OnState(ZooKeeperClient client, ClientState state)

@@ -7,7 +7,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Lab.Chaos.Clients;
 
-/// <summary>How a real client library behaves where its connection is lost.</summary>
+/// <summary>The client library whose behavior after a lost connection is imitated.</summary>
 internal enum Habit
 {
     /// <summary>Java's own: watches come along with setWatches; what was lost is lost.</summary>
@@ -21,8 +21,8 @@ internal enum Habit
 }
 
 /// <summary>
-/// One client of the mixed load: versioned registers written and read, nodes made, deleted and looked at, numbered nodes, ephemeral locks, watches of all three kinds. All that it is told goes to the checkers.
-/// This part: what it asks; the other: what it makes of the answers.
+/// A client of the mixed workload: versioned registers, node creation and deletion, sequential nodes, ephemeral locks and all three kinds
+/// of watches. This part sends the requests.
 /// </summary>
 internal sealed partial class ChaosClient : Actor
 {

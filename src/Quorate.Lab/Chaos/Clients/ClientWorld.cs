@@ -8,7 +8,8 @@ using Quorate.Transport.Sockets;
 namespace Quorate.Lab.Chaos.Clients;
 
 /// <summary>
-/// All clients of a run on one strand, so that what they are told has one order, and the checkers of the simulated worlds over it. Everything but <see cref="Do"/> and <see cref="Ask"/> is the strand's.
+/// Runs all clients and checkers on one event loop, so that their observations are totally ordered. Only <see cref="Do"/> and
+/// <see cref="Ask"/> may be called from other threads.
 /// </summary>
 internal sealed class ClientWorld : IPumped, INotes, IDisposable
 {
@@ -55,9 +56,6 @@ internal sealed class ClientWorld : IPumped, INotes, IDisposable
     public bool Loaded { get; set; }
     public IEnumerable<ChaosClient> Clients => _actors.OfType<ChaosClient>();
 
-    /// <summary>What ended the strand, when something did.</summary>
-    public Exception? Failure => _strand.Failure;
-
     public long NextOrder() => ++_order;
 
     public long NextValue() => ++_value;
@@ -75,7 +73,7 @@ internal sealed class ClientWorld : IPumped, INotes, IDisposable
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         _strand.Post(() => answer.SetResult(question()));
         while (!answer.Task.Wait(100))
-            if (_strand.Failure is { } failure) throw new CommandException($"the clients' strand ended: {failure}", 1);
+            if (_strand.Failure is { } failure) throw new CommandException($"the clients' event loop failed: {failure}", 1);
         return answer.Task.Result;
     }
 

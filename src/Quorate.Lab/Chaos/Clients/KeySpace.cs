@@ -3,11 +3,11 @@ using System.Globalization;
 namespace Quorate.Lab.Chaos.Clients;
 
 /// <summary>
-/// A few keys at a time, each used so often and then left for a new one, so that every key's history stays short enough for the search of an order that explains it.
+/// A rotating set of keys. Each is retired after a number of uses, to keep its history short enough for the linearizability check.
 /// </summary>
 /// <param name="width">Keys in use at once.</param>
 /// <param name="uses">How often each is used, about.</param>
-/// <param name="under">The parent below the root under which the steward makes each key's node before it is used, with a slash; null: they begin absent.</param>
+/// <param name="under">The parent path, with a slash, under which nodes are created in advance; null for none.</param>
 /// <param name="steward">Makes the nodes.</param>
 internal sealed class KeySpace(int width, int uses, string? under, Steward steward)
 {

@@ -5,7 +5,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Lab.Chaos.Clients;
 
-/// <summary>Reads everything below a node from one member, behind a sync, over one connection; begins anew when that is lost.</summary>
+/// <summary>Reads a subtree from one member after a sync, and starts over if the connection is lost.</summary>
 internal sealed class Look : Actor
 {
     private const int Most = 400;

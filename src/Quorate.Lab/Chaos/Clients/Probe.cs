@@ -7,8 +7,8 @@ using Quorate.ZooKeeper;
 namespace Quorate.Lab.Chaos.Clients;
 
 /// <summary>
-/// A client of one member, past the proxy, that writes when it is asked to measure: one write in flight, the next at once when one is answered with an error or its connection is lost, until the first acknowledgement of a write that it sent after the moment.
-/// Where its member hangs up it connects to the same one again, until it can write.
+/// Measures failover time by writing directly to one member until a write sent after the fault is acknowledged. It retries at once after an
+/// error, and reconnects to the same member.
 /// </summary>
 internal sealed class Probe(ClientWorld world, int index, string server)
     : Actor(world, new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 16, ConnectMillis = 2_000 })

@@ -3,7 +3,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Lab.Chaos.Clients;
 
-/// <summary>Makes the nodes that the others need, as often as it takes. It connects past the proxy.</summary>
+/// <summary>Creates the nodes that the other clients need, retrying as necessary. It bypasses the proxy.</summary>
 internal sealed class Steward(ClientWorld world, IReadOnlyList<string> servers) : Actor(world, new ClientOptions { Servers = servers, SessionTimeoutMillis = 10_000, LongestPauseMillis = 200 })
 {
     private const int Most = 200;

@@ -5,7 +5,7 @@ using Quorate.Lab.Chaos.Proxy;
 
 namespace Quorate.Lab.Chaos.Members;
 
-/// <summary>Members of one kind as processes on loopback, each behind the proxy; index from 0, place in the proxy from 1.</summary>
+/// <summary>A cluster of local processes behind the proxy. Member indexes start at 0, and their proxy endpoints at 1.</summary>
 internal abstract class Ensemble : IDisposable
 {
     private readonly MemberProcess?[] _processes;

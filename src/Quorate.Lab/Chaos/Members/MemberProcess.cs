@@ -4,7 +4,8 @@ using Quorate.Commands;
 namespace Quorate.Lab.Chaos.Members;
 
 /// <summary>
-/// A member's process: its words go to a file, its signals by its own id. Started by the thread that lives as long as the run, it is killed by the kernel when that thread ends, stopped or not (setpriv --pdeathsig), so that a run which is itself killed leaves nothing behind.
+/// A member process whose output goes to a file. The kernel kills it when the thread that started it exits (setpriv --pdeathsig), so an
+/// aborted run leaves no processes behind.
 /// </summary>
 internal sealed class MemberProcess : IDisposable
 {

@@ -7,8 +7,8 @@ using Quorate.Transport;
 namespace Quorate.Lab.Chaos.Members;
 
 /// <summary>
-/// Our own members: this very command with `serve`, real directories, fsync. Their --members list names the proxy's ports, so the recorded configuration does too, and --peer says where each really listens.
-/// Segments and snapshots are small, so that both change often under the hand.
+/// A cluster of <c>quorate serve</c> processes. The member list contains the proxy's ports, and --peer the real ones. Segments and
+/// snapshots are small, so that they roll over often.
 /// </summary>
 internal sealed class QuorateEnsemble : Ensemble
 {

@@ -4,7 +4,7 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Chaos.Members;
 
-/// <summary>A small tmpfs (root only) on which a member's data stands while its disk is to be full.</summary>
+/// <summary>A small tmpfs that holds a member's data during a full-disk fault. Mounting it requires root.</summary>
 internal sealed class SmallDisk : IDisposable
 {
     private readonly string _path, _ballast;

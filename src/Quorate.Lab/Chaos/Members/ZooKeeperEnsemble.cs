@@ -5,7 +5,10 @@ using Quorate.Lab.Chaos.Proxy;
 
 namespace Quorate.Lab.Chaos.Members;
 
-/// <summary>Debian's ZooKeeper under the same hand. Each server's file names the proxy's ports for the others, a pair of ports each, and its own for itself; a server that calls back after an election connection may know the true port and go past the proxy.</summary>
+/// <summary>
+/// A cluster of Debian's ZooKeeper, for comparison. Each server reaches the others through a pair of proxy ports, although a server that
+/// calls back after an election connection may bypass the proxy.
+/// </summary>
 internal sealed class ZooKeeperEnsemble : Ensemble
 {
     /// <summary>A follower that is refused by a new leader which does not listen yet tries again; one whose connection stands and ends begins another election, and the leader waits initLimit for it.</summary>

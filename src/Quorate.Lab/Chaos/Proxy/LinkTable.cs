@@ -1,6 +1,9 @@
 namespace Quorate.Lab.Chaos.Proxy;
 
-/// <summary>What is wrong with each direction between two places at this moment. Place 0 is every client, places from 1 are the members. The strand of the proxies alone touches it.</summary>
+/// <summary>
+/// The current faults of each directed link. Endpoint 0 stands for all clients, and members start at 1. Only the proxy's event loop uses
+/// it.
+/// </summary>
 internal sealed class LinkTable(int members)
 {
     private readonly long[,] _delay = new long[members + 1, members + 1];

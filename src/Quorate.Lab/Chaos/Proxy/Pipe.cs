@@ -1,6 +1,6 @@
 namespace Quorate.Lab.Chaos.Proxy;
 
-/// <summary>One connection through the proxy: what comes at one end leaves at the other, later, in order, or not at all.</summary>
+/// <summary>One proxied connection. It forwards bytes in order, and can delay or drop them.</summary>
 internal sealed class Pipe : IConnectionOwner
 {
     /// <summary>Above so many bytes on their way nothing more is read, so that a stopped member's peers feel it.</summary>

@@ -3,7 +3,7 @@ using Quorate.Transport.Sockets;
 
 namespace Quorate.Lab.Chaos.Proxy;
 
-/// <summary>A port of the proxy: who is expected there, and whom it leads to.</summary>
+/// <summary>A listening port of the proxy and the member that it forwards to.</summary>
 /// <param name="Port">Where it listens on loopback.</param>
 /// <param name="From">The place of those who dial: 0 clients, 1.. a member; -1: their first bytes say so.</param>
 /// <param name="To">The member that it leads to.</param>
@@ -12,8 +12,8 @@ namespace Quorate.Lab.Chaos.Proxy;
 internal sealed record Route(int Port, int From, int To, int Target, int DialsMillis = 0);
 
 /// <summary>
-/// The network between everybody, on loopback and on a strand of its own: every connection of members with one another and of clients with members goes through it, is cut, delayed, or held in one direction.
-/// It stands on the very sockets that members stand on (Quorate.Transport's doors).
+/// A loopback proxy for all peer and client connections, which can cut, delay or stall each direction. It runs on its own event loop and
+/// uses the sockets of Quorate.Transport.
 /// </summary>
 internal sealed class Proxies : IPumped, INotes, IDisposable
 {

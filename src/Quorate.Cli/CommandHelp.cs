@@ -1,0 +1,59 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+
+namespace Quorate.Cli;
+
+/// <summary>Prints help. A list of commands shows only the first sentence of each description, and the root's list is grouped.</summary>
+internal static class CommandHelp
+{
+    /// <summary>Gets the top-level commands by group, in the order in which they are listed.</summary>
+    public static IReadOnlyList<(string Title, string[] Commands)> Groups { get; } =
+    [
+        ("Run", ["serve", "dev", "settings"]),
+        ("Data", ["lock", "holder", "map", "counter", "gossip", "publish", "subscribe", "ring", "shell"]),
+        ("Operate", ["status", "members", "groups", "transfer-leadership", "user", "keys", "recover"]),
+        ("Test", ["bench", "sim", "explore", "chaos", "replay"]),
+    ];
+
+    /// <summary>Returns the first sentence of a command's description, without the period.</summary>
+    public static string SummaryOf(Command command) => (command.Description ?? "").Split(". ")[0].TrimEnd('.');
+
+    /// <summary>Prints the help of the parsed command and returns the exit code.</summary>
+    public static int Show(HelpAction standard, ParseResult parsed)
+    {
+        var command = parsed.CommandResult.Command;
+        if (parsed.CommandResult.Parent is null)
+        {
+            WriteRoot(command, Console.Out);
+            return 0;
+        }
+        // The standard layout cannot be customized. The descriptions are restored because a shell reuses its commands.
+        var originals = command.Subcommands.Select(static child => (child, child.Description)).ToList();
+        foreach (var child in command.Subcommands) child.Description = SummaryOf(child);
+        try
+        {
+            return standard.Invoke(parsed);
+        }
+        finally
+        {
+            foreach (var (child, description) in originals) child.Description = description;
+        }
+    }
+
+    /// <summary>Writes the help of the root command, or of the shell, which has only some of the commands.</summary>
+    public static void WriteRoot(Command root, TextWriter output)
+    {
+        output.WriteLine($"{root.Description}\n\nUsage:\n  {root.Name} <command> [options]\n");
+        foreach (var (title, names) in Groups)
+        {
+            var commands = names.SelectMany(name => root.Subcommands.Where(command => command.Name == name)).ToList();
+            if (commands.Count == 0) continue;
+            output.WriteLine(title + ":");
+            foreach (var command in commands) output.WriteLine($"  {command.Name,-20} {SummaryOf(command)}");
+            output.WriteLine();
+        }
+        output.WriteLine("Options:");
+        foreach (var option in root.Options) output.WriteLine($"  {option.Name,-20} {option.Description}");
+        output.WriteLine("\nAdd --help to a command for its details and options.\n");
+    }
+}
