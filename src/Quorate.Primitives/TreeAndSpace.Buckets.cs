@@ -1,8 +1,8 @@
 namespace Quorate.Primitives;
 
 /// <summary>
-/// For groups in which members may lie: the same rows in the same bytes everywhere. In a bucket the space's rows stand behind the tree's,
-/// after a length that no row of the tree has. Direct clients, who are known by their keys, ask the tree.
+/// Exposes the state as buckets that are identical on all replicas, for Byzantine groups. In a bucket, the store's rows follow the tree's,
+/// after a length that no tree row has. Direct clients, which are identified by their keys, query the tree.
 /// </summary>
 internal sealed partial class TreeAndSpace : IBucketedMachine, IDirectMachine
 {

@@ -1,5 +1,6 @@
 namespace Quorate.Primitives;
 
+/// <summary>Reports and compacts the memory of both state machines.</summary>
 internal sealed partial class TreeAndSpace : IMeasuredState
 {
     public MemoryUse Memory => tree.Memory + Space.Memory;

@@ -1,8 +1,8 @@
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Snapshots: the tree's pieces, and between and behind them the space's. Each piece is one machine's alone: a row of the tree never has
-/// the number <see cref="RowSpace.SliceMark"/>, by which those of the space begin.
+/// Interleaves the snapshot slices of the tree and the row store. The store's slices begin with <see cref="RowSpace.SliceMark"/>, which is
+/// never the number of a tree row.
 /// </summary>
 internal sealed partial class TreeAndSpace
 {

@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// The state machine of a partition: ZooKeeper's tree and the space of typed primitives, in one log. A request belongs to one of them by
-/// how it begins. As long as the space is empty everything is the tree's own, byte for byte: digest, snapshots and transactions.
+/// The state machine of a partition: the ZooKeeper tree and the row store of typed primitives, in one log. The first bytes of a request
+/// select one of them. While the row store is empty, digest, snapshots and transactions are byte for byte those of the tree.
 /// </summary>
 internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine, IPreparingMachine, IFencingMachine,
@@ -18,7 +18,7 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     /// <param name="notes">For people.</param>
     /// <param name="own">Functions of users' own primitives, by their kind.</param>
     /// <param name="views">Of the protocol primary-backup.</param>
-    /// <param name="limits">The limits of the space; by default those of the product.</param>
+    /// <param name="limits">The limits of the row store; by default those of the product.</param>
     public TreeAndSpace(TreeOptions? options = null, INotes? notes = null, IReadOnlyDictionary<string, OwnFunction>? own = null,
         IViewRules? views = null, SpaceLimits? limits = null)
         : this(new DataTree(options, notes), new RowSpace(PrimitiveKinds.All(own, views), limits))
@@ -86,7 +86,7 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
 
     public bool Settle(ReadOnlySpan<byte> settings) => tree.Settle(settings);
 
-    /// <summary>Skips the tree's numbers. Versions and generated ids in the space follow the epoch instead.</summary>
+    /// <summary>Skips the tree's numbers. Versions and generated ids in the row store follow the epoch instead.</summary>
     public void SkipNumbers(int count) => tree.SkipNumbers(count);
 
     public void SetFirstEpoch(uint epoch) => Space.SetFirstEpoch(epoch);

@@ -1,13 +1,13 @@
 namespace Quorate.Primitives.Convergent;
 
 /// <summary>
-/// Which entries of a replica changed last, for whoever watches. Nothing is kept before somebody does. Who comes too late for a change has
-/// to look at everything again.
+/// Records the keys that changed most recently at a replica, for watchers. Recording starts with the first watcher. A watcher whose
+/// position is too old must list all entries again.
 /// </summary>
 /// <param name="first">Positions begin here. No other replica has the same ones, and none is 0.</param>
 internal sealed class ChangedKeys(long first)
 {
-    /// <summary>So many changes back.</summary>
+    /// <summary>The number of changes that are kept.</summary>
     public const int Most = 8 * 1024;
 
     /// <summary>The most bytes of long keys that are kept. Beyond it, fewer changes are kept.</summary>
@@ -19,10 +19,10 @@ internal sealed class ChangedKeys(long first)
     private (byte[] Bytes, int Length)[] _keys = [];
     private long _first = first;
 
-    /// <summary>Behind the last change.</summary>
+    /// <summary>Gets the position after the last change.</summary>
     public long End { get; private set; } = first;
 
-    /// <summary>From now on changes are kept.</summary>
+    /// <summary>Starts recording changes.</summary>
     public void Begin()
     {
         if (_keys.Length == 0) _keys = new (byte[], int)[Most];

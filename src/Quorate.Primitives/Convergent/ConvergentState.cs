@@ -5,10 +5,10 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Convergent;
 
 /// <summary>
-/// Entries that every replica changes at once, and that become the same everywhere (README.md). An entry has a sibling for each writer that
-/// did not know of the others. Maps, registers, sets, flags and counters are all such entries.
+/// Holds entries that any replica may change concurrently and that converge (README.md). An entry has one sibling for each concurrent
+/// writer. Maps, registers, sets, flags and counters are all stored as such entries.
 /// <code>
-/// change: Sized key; Int32 a count, and so often the Dot of a sibling that it replaces; Bool whether it adds one; then that Sibling
+/// change: Sized key; Int32 a count, then the Dot of each sibling that it replaces; Bool whether it adds one; then that Sibling
 /// </code>
 /// </summary>
 /// <param name="replica">The own name in dots.</param>
@@ -18,7 +18,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>Bytes of the longest key.</summary>
     public const int MaxKeyBytes = SpaceKeys.MaxKeyBytes;
 
-    /// <summary>Of an entry, by the writes of one replica.</summary>
+    /// <summary>The maximum number of siblings that local writes may leave in an entry.</summary>
     public const int MostSiblings = 100;
 
     private readonly RowTable _rows = MakeRows();
@@ -53,7 +53,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return rows;
     }
 
-    /// <summary>Its siblings, one behind the other; empty: there is no such entry.</summary>
+    /// <summary>Returns the concatenated siblings of an entry, or an empty span if the entry does not exist.</summary>
     public ReadOnlySpan<byte> Find(ReadOnlySpan<byte> key) => _rows.Find(key) is not 0 and var row ? _rows.Value(row) : default;
 
     /// <summary>The first entry from this key on; false: there is none behind it.</summary>
@@ -80,10 +80,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return Take();
     }
 
-    /// <summary>
-    /// Whoever writes again and again over what he saw long ago leaves a sibling behind each time. False: there are so many that they have
-    /// to be merged first.
-    /// </summary>
+    /// <summary>Checks whether a write stays within the sibling limit. Each write that is based on a stale read adds a sibling.</summary>
     public bool HasRoom(ReadOnlySpan<byte> key, IReadOnlyList<Dot>? over)
     {
         if (over is null) return true;
@@ -180,7 +177,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     }
 
     /// <summary>
-    /// Takes in how an entry stands elsewhere. What the other one has seen and does not hold was removed there.
+    /// Merges another replica's copy of an entry. A sibling that the other replica has seen but does not hold was removed there.
     /// </summary>
     /// <param name="key">The entry's.</param>
     /// <param name="theirs">Its siblings there; empty: it is not there.</param>
@@ -266,7 +263,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     }
 
     /// <summary>
-    /// The entry keeps some of its siblings and may get one more. They stand in the order of their dots: equal ones are equal bytes.
+    /// Filters the siblings of an entry and optionally adds one. They are ordered by dot, so equal entries have equal bytes.
     /// </summary>
     private void Store(ReadOnlySpan<byte> key, Predicate<Dot> keeps, Sibling added)
     {

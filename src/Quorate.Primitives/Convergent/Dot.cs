@@ -1,7 +1,7 @@
 namespace Quorate.Primitives.Convergent;
 
-/// <summary>Names one change for ever.</summary>
-/// <param name="Replica">The member and its life: what a process forgets with its memory no other one goes on counting.</param>
+/// <summary>Identifies one change uniquely across all replicas and restarts.</summary>
+/// <param name="Replica">The member and its incarnation. A restarted process never continues an earlier sequence.</param>
 /// <param name="Number">From 1, in the order in which that replica changed something.</param>
 internal readonly record struct Dot(long Replica, long Number) : IComparable<Dot>
 {
@@ -12,7 +12,7 @@ internal readonly record struct Dot(long Replica, long Number) : IComparable<Dot
 
     /// <param name="member">Whose process it is.</param>
     /// <param name="life">
-    /// Drawn by chance when it began: a number on its disk would come again with another disk, or an older copy.
+    /// A random number drawn at startup. A counter on disk could repeat after the disk is replaced or restored.
     /// </param>
     public static long ReplicaOf(ReplicaId member, ulong life) => (long)member.Value << 48 | (long)(life & 0xFFFF_FFFF_FFFF);
 

@@ -56,6 +56,7 @@ internal enum GossipMessage : byte
     Stopping = 15,
 }
 
+/// <summary>Provides extension methods for writing gossip messages.</summary>
 internal static class GossipMessages
 {
     /// <summary>Begins a message of this kind.</summary>

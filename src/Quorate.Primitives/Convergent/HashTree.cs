@@ -1,8 +1,8 @@
 namespace Quorate.Primitives.Convergent;
 
 /// <summary>
-/// Sums over all entries, by the first bits of their keys' hashes: two replicas find where they differ by comparing some of them. Each
-/// change costs three additions.
+/// A fixed-depth Merkle tree of sums over all entries, indexed by the first bits of the key hashes. Two replicas compare sums to locate
+/// their differences. Each change costs three additions.
 /// </summary>
 internal sealed class HashTree
 {

@@ -24,7 +24,7 @@ internal readonly record struct StoredMark(long Token, bool IsConfirmed)
 internal readonly record struct EvictedMarks(long HighestToken, long NewestVersion);
 
 /// <summary>
-/// Stores a bounded number of marks as rows of the space, so that they are in the same log as the data that they protect. The mark that
+/// Stores a bounded number of marks as rows of the row store, so that they are in the same log as the data that they protect. The mark that
 /// was written longest ago is evicted first.
 /// <code>
 /// (the empty key): Int64 highest evicted token; Int32 marks; optionally Int64 version of the newest evicted mark

@@ -1,10 +1,10 @@
 namespace Quorate.Primitives.Groups;
 
 /// <summary>
-/// The catalogue's head row: which numbers partitions have had, and which of them are over for ever. Every change of the catalogue writes
-/// it, so that its version tells whether anything is new.
+/// The catalog's header row, which records the partition numbers that were allocated and those that are permanently retired. Every change
+/// to the catalog rewrites it, so its version shows whether anything changed.
 /// <code>
-/// Byte format; Int32 next number; Int32 groups; Int32 a count, and so often Int32 first, Int32 last of the numbers that are gone
+/// Byte format; Int32 next number; Int32 groups; Int32 a count, then Int32 first, Int32 last for each range of retired numbers
 /// </code>
 /// </summary>
 internal sealed class CatalogueHead
@@ -42,13 +42,13 @@ internal sealed class CatalogueHead
         return w.Written.ToArray();
     }
 
-    /// <summary>Between the numbers that are known to be lost and the next one: who is away may have some more.</summary>
+    /// <summary>The gap left above numbers that are known to be lost, because absent members may hold higher ones.</summary>
     private const int Apart = 1_000_000;
 
-    /// <summary>Numbers that nobody has had; the first of them.</summary>
+    /// <summary>Allocates partition numbers that were never used, and returns the first.</summary>
     /// <param name="count">So many.</param>
     /// <param name="held">
-    /// Above every number that members hold and this catalogue does not know: it was set back, and gave them out before that
+    /// Above every number that members hold and this catalog does not know: it was set back, and gave them out before that
     /// (partitions.md §4.4). 0: there is none.
     /// </param>
     public int Take(int count, int held = 0)
@@ -73,7 +73,9 @@ internal sealed class CatalogueHead
         _gone.Insert(at, (first, last));
     }
 
-    /// <summary>A number that was never given out is not gone, either: this state may be an old one (partitions.md §4.4).</summary>
+    /// <summary>
+    /// Checks whether a number is retired. An unallocated number is not, because this state may be stale (partitions.md §4.4).
+    /// </summary>
     public bool IsGone(int partition)
     {
         bool isGone = false;

@@ -5,13 +5,13 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Groups;
 
 /// <summary>
-/// The catalogue's rows. Names are in keys in small letters, so that two that differ in these alone are one.
+/// Reads and writes the catalog's rows. Group names are lowercased in keys, so they are unique regardless of case.
 /// <code>
 /// (the empty key): CatalogueHead
 /// 1, name: GroupRow
 /// 2, name: UInt32 the highest epoch that any group of this name has named; it stays when the group goes. Without a name: of all names
 /// 3, first number of an offer (big-endian): the group's name; once one of its partitions was renewed, there is a row for each of them
-/// 4, number of a primary-backup partition (big-endian): who is primary, and who is in sync, as that protocol has it
+/// 4, number of a primary-backup partition (big-endian): its view (the primary and the in-sync replicas)
 /// </code>
 /// </summary>
 internal static class CatalogueRows

@@ -3,9 +3,9 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Groups;
 
 /// <summary>
-/// Replicas move (partitions.md §4.3). A partition has one move at a time, from <see cref="GroupOperation.Move"/> to
-/// <see cref="GroupOperation.Moved"/>. One that was called off ends in the same way before the next begins: a word of the first that is
-/// still on its way would else be taken for one of the second.
+/// Moves replicas (partitions.md §4.3). A partition has one move at a time, from <see cref="GroupOperation.Move"/> to
+/// <see cref="GroupOperation.Moved"/>. A canceled move must also end that way before the next begins; otherwise, a delayed message about
+/// the first could be attributed to the second.
 /// </summary>
 internal sealed partial class GroupCatalogue
 {
@@ -15,7 +15,7 @@ internal sealed partial class GroupCatalogue
         long version = r.Int64();
         var coming = ClusterConfiguration.Decode(r.Sized());
         var going = new ReplicaId(r.Byte());
-        if (r.Failed || coming is not { Members.Length: <= 1 }) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed || coming is not { Members.Length: <= 1 }) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.FindListed(rows, partition) is not { } group || group.Version != version) return AnswerCode.No;
         var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
         bool mayResize = rows.Level >= RulesLevel.V1;
@@ -65,7 +65,7 @@ internal sealed partial class GroupCatalogue
         int partition = r.Int32(), move = r.Int32();
         long index = r.Int64();
         var present = ClusterConfiguration.Decode(r.Sized());
-        if (r.Failed || present is null) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed || present is null) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
         if (group.Protocol == GroupRow.PrimaryBackup) return AnswerCode.No; // its row says who holds it
         var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
@@ -80,8 +80,8 @@ internal sealed partial class GroupCatalogue
     }
 
     /// <summary>
-    /// A member that lost its directory while it was to go: the row knows the old one, and no word named the new one. Its own state of
-    /// the catalogue may be old, so it asks, and is judged by this one.
+    /// Records the new directory of a member that lost its data while it was being removed. The member's own copy of the catalog may be
+    /// stale, so the leader's copy decides.
     /// </summary>
     private static AnswerCode Stray(ref ByteReader r, Rows rows)
     {
@@ -101,7 +101,7 @@ internal sealed partial class GroupCatalogue
     {
         byte member = r.Byte();
         bool drains = r.Bool();
-        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         foreach (var group in CatalogueRows.All(rows))
         {
             if (group.Drained.Contains(member) == drains) continue;
@@ -135,7 +135,7 @@ internal sealed partial class GroupCatalogue
     private static AnswerCode Balance(ref ByteReader r, Rows rows)
     {
         bool balances = r.Bool();
-        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         foreach (var group in CatalogueRows.All(rows))
             if (group.Balances != balances) Change(rows, group with { Balances = balances });
         return AnswerCode.Done;
@@ -146,7 +146,7 @@ internal sealed partial class GroupCatalogue
         string name = r.Text();
         long version = r.Int64();
         string why = r.Text();
-        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.Find(rows, name) is not { State: GroupState.Listed or GroupState.Leaving } group || group.Version != version)
             return AnswerCode.No;
         if (why != group.Trouble) Change(rows, group with { Trouble = why });

@@ -3,18 +3,18 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Groups;
 
 /// <summary>
-/// A new cluster begins with what one member of a lost one has (partitions.md §4.7).
+/// Recovers the catalog when a new cluster is created from one surviving member of a lost cluster (partitions.md §4.7).
 /// <code>
-/// 1. What the lost members did last nobody knows. So numbers and epochs go on above all that they can have given out, also under names
+/// 1. The last actions of the lost members are unknown, so numbers and epochs continue above any that they can have issued, even for names
 ///    that are not known here.
-/// 2. A partition of which there is a copy goes on with that, under its number: it has the new cluster's first configuration.
-/// 3. Any other one is left by all its members, none of whom can come back. It begins again, empty, as one that was lost from memory.
-/// 4. Nobody is left either who could end a deleted group. A founding that was under way is offered anew.
+/// 2. A partition with a surviving copy keeps that copy and its number, and takes the new cluster's initial configuration.
+/// 3. Any other partition is abandoned, because none of its members can return. It restarts empty, like one lost from memory.
+/// 4. The partitions of deleted groups are abandoned too. A group that was being created is offered again.
 /// </code>
 /// </summary>
 internal sealed partial class GroupCatalogue
 {
-    /// <summary>More epochs than a partition can have begun that nobody here has heard of.</summary>
+    /// <summary>An upper bound on the epochs that a partition can have started without this member's knowledge.</summary>
     private const uint UnknownEpochs = 1 << 17;
 
     private AnswerCode BeginAnew(ref ByteReader r, Rows rows, ByteWriter answer)
@@ -43,7 +43,7 @@ internal sealed partial class GroupCatalogue
     private static AnswerCode BeginNumbers(ref ByteReader r, Rows rows, int leftOut, ByteWriter answer)
     {
         uint highest = r.UInt32(), epochs = r.UInt32();
-        if (r.Failed || leftOut < 0) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed || leftOut < 0) return AnswerCode.Invalid; // the caller reports it
         foreach (var group in CatalogueRows.All(rows))
             foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
         highest = Math.Max(highest, CatalogueRows.HighestEpochOfAll(rows));

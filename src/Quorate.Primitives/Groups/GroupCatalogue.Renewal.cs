@@ -3,13 +3,13 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Groups;
 
 /// <summary>
-/// Partitions of the levels mapped and memory that all have forgotten begin anew, empty (partitions.md §4.6).
+/// Restarts, empty, a partition of storage level <c>mapped</c> or <c>memory</c> whose data all replicas have lost (partitions.md §4.6).
 /// <code>
-/// 1. Whoever leads the root hears that nobody can go on, and says Lost. From then on the partition is leaving: no member begins it again.
-/// 2. Each member ends what it has of it and says Over, also one whose directory is not known here.
-/// 3. When nobody is left who could confirm anything, and one longest session time-out later, whoever leads the root says Renew: the same
+/// 1. The root's leader learns that no replica can continue, and submits Lost. The partition is now leaving, and no member restarts it.
+/// 2. Each member stops its replica and submits Over, even a member whose directory is not known here.
+/// 3. One maximum session timeout after the partition has become unable to commit, the root's leader submits Renew: the same
 ///    slots get a partition under a new number, above every epoch that the old one can have named.
-/// 4. Its members write down that they hold it, as at the first founding. Then it is listed, and begins.
+/// 4. Its members persist their replica assignments, as for a new group. The partition is then listed, and starts.
 /// </code>
 /// </summary>
 internal sealed partial class GroupCatalogue
@@ -24,7 +24,7 @@ internal sealed partial class GroupCatalogue
         return AnswerCode.Done;
     }
 
-    /// <summary>By primary-backup's row. Who is being removed from the cluster, and does not run, is not waited for.</summary>
+    /// <summary>Checks whether the view has an in-sync replica. A member that is being removed and is not running does not count.</summary>
     private bool SomebodyHasAll(Rows rows, GroupRow group, GroupPartition at) => !IsLeft(rows, group, at with { Said = [] })
         && views?.IsLeft(ViewOf(rows, group, at), id => !group.Drained.Contains(id.Value)) != false; // somebody else is among them
 
@@ -80,14 +80,14 @@ internal sealed partial class GroupCatalogue
         if (last > CatalogueRows.HighestEpoch(rows, group.Name)) CatalogueRows.PutEpoch(rows, group.Name, last);
     }
 
-    /// <summary>Nobody can confirm anything in this partition any more.</summary>
+    /// <summary>Checks whether the partition can no longer commit anything.</summary>
     private bool IsLeft(Rows rows, GroupRow group, GroupPartition at) =>
         group.Protocol != GroupRow.PrimaryBackup || views is null ? at.IsLeft
         : views.IsLeft(ViewOf(rows, group, at), at.HasSaidOver);
 
     /// <summary>
-    /// A member has ended a partition that it may have forgotten, with another directory than the one that is known: nobody has that any
-    /// more. Null: there is no such member, or the partition is on disks, where the known directory may come back.
+    /// Records that a member stopped a non-durable partition under a new directory, which proves that the known one is gone. Returns null
+    /// if the member does not hold the partition, or if the partition is on disk and the known directory may return.
     /// </summary>
     private static GroupRow? SayEmptied(GroupRow group, int partition, byte member)
     {

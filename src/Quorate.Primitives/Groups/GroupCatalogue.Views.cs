@@ -3,17 +3,17 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Groups;
 
 /// <summary>
-/// The rows of primary-backup partitions, which say who is primary and who is in sync. Such a row is the partition's configuration, too:
-/// a replica moves by changes of it (partitions.md §7).
+/// Stores the view of each primary-backup partition: its primary and its in-sync replicas. The view is also the partition's configuration,
+/// so replicas move by view changes (partitions.md §7).
 /// </summary>
 internal sealed partial class GroupCatalogue
 {
-    /// <summary>What is refused may change the row as well: the answer is the row, and nobody waits for another one.</summary>
+    /// <summary>Applies a view change. A rejected request may also change the view; the resulting view is the only response.</summary>
     private AnswerCode ChangeView(ref ByteReader r, Rows rows)
     {
         int partition = r.Int32();
         var request = r.Sized();
-        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.FindListed(rows, partition) is not { Protocol: GroupRow.PrimaryBackup } group) return AnswerCode.No;
         var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
         if (Views.Judge(ViewOf(rows, group, at), request) is not { } next) return AnswerCode.No;
@@ -31,7 +31,7 @@ internal sealed partial class GroupCatalogue
         string name = r.Text();
         int partition = r.Int32();
         var member = new ReplicaId(r.Byte());
-        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.FindListed(rows, partition) is not { } group || group.Name != name)
             throw new FunctionException($"the group \"{name}\" has no partition {partition}: quorate groups names those that wait");
         if (group.Protocol != GroupRow.PrimaryBackup)
@@ -45,8 +45,7 @@ internal sealed partial class GroupCatalogue
     }
 
     /// <summary>
-    /// Writes a row. Who is to go leaves with the first one that does not need him any more: so nobody has to ask for it, and between two
-    /// rows nothing can go wrong.
+    /// Stores a view. A departing replica is removed in the first view that no longer needs it, so removal takes no separate step.
     /// </summary>
     private void Seat(Rows rows, GroupRow group, GroupPartition at, byte[] view)
     {

@@ -3,9 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Groups;
 
 /// <summary>
-/// The catalogue of partition groups (partitions.md §4): which there are, and where each is in its life. <see cref="GroupOperation"/> says
-/// what its commands mean, <see cref="CatalogueRows"/> what it writes.
-/// This part: how groups begin and end. Others: .Moves, .Views, .Renewal, .Recovery.
+/// The catalog of partition groups and their lifecycle states (partitions.md §4). <see cref="GroupOperation"/> defines its commands and
+/// <see cref="CatalogueRows"/> its rows. This file creates and deletes groups.
 /// </summary>
 internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimitive
 {
@@ -59,10 +58,10 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
 
     public void Ended(in Row row, Rows rows)
     {
-        // Its rows belong to nobody.
+        // Its rows have no owner.
     }
 
-    /// <summary>There is one catalogue: a second one would give out the same numbers.</summary>
+    /// <summary>There is one catalog: a second one would give out the same numbers.</summary>
     private static void ThrowIfElsewhere(Rows rows)
     {
         if (!rows.Name.SequenceEqual(GroupRow.CatalogueKey))
@@ -72,7 +71,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     private static AnswerCode Create(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         var arguments = r;
-        if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // whoever called says so
+        if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // the caller reports it
         string name = wanted.Name, protocol = wanted.Protocol;
         var head = CatalogueRows.Head(rows);
         if ((Refusal(name, protocol, wanted.PartitionCount, wanted.Replicas) ?? RefusalOf(wanted.Storage)) is { } refusal)
@@ -105,7 +104,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         return AnswerCode.Done;
     }
 
-    /// <summary>Why there can be no such group, in a line; null when there can.</summary>
+    /// <summary>Returns the reason why a group with these settings is invalid, or null if it is valid.</summary>
     internal static string? Refusal(string name, string protocol, int partitions, int replicas)
     {
         bool isName = name.Length is > 0 and <= GroupRow.MostNameBytes;
@@ -135,7 +134,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     {
         string name = r.Text();
         bool isForced = !r.AtEnd && r.Bool();
-        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (name.Equals(GroupRow.DefaultName, StringComparison.OrdinalIgnoreCase))
             throw new FunctionException($"\"{GroupRow.DefaultName}\" is the group that every cluster has: it cannot be deleted");
         if (CatalogueRows.Find(rows, name) is not { } group) return AnswerCode.No;
@@ -174,7 +173,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         }
         string why = planned.Length == 0 ? r.Text() : "";
         int held = r.AtEnd ? 0 : r.Int32();
-        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
         if (group.State is not (GroupState.Wanted or GroupState.Offered))
             throw new FunctionException($"the group \"{name}\" has its partitions: only one that has not begun is offered");
@@ -222,7 +221,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         byte member = r.Byte();
         ulong directory = r.UInt64();
         uint epoch = r.UInt32();
-        if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.Find(rows, partition) is not { } group)
         {
             return CatalogueRows.Head(rows).IsGone(partition) ? AnswerCode.Done
@@ -270,8 +269,8 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     }
 
     /// <summary>
-    /// The group when this member has said it, too; the same one when it had. Null: it is no member of the partition, or its directory is
-    /// another one than that which was chosen, and what the chosen one wrote down may be lost (storage.md §6.3).
+    /// Records a member's report and returns the updated group, or the same instance if it was already recorded. Returns null if the member
+    /// does not hold the partition or has a different data directory, whose predecessor's promises may be lost (storage.md §6.3).
     /// </summary>
     private static GroupRow? Say(GroupRow group, int partition, byte member, ulong directory)
     {

@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Locks;
 
 /// <summary>
-/// Locks for callers without a session: what is held belongs to nobody from then on, ends by its time, and is known by its token alone. So
-/// any member can answer its holder (primitives.md §3).
+/// Implements leased locks for callers without a session. A leased entry has no owner, expires by its time to live, and is identified by
+/// its token alone, so any member can serve its holder (primitives.md §3).
 /// </summary>
 internal sealed partial class Line
 {
@@ -41,7 +41,7 @@ internal sealed partial class Line
         return AnswerCode.Done;
     }
 
-    /// <summary>A lock has one holder, who came first.</summary>
+    /// <summary>Finds the leased entry with this token. A lock's only holder is its first entry.</summary>
     private static bool TryFindLeased(long token, Rows rows, out ReadOnlySpan<byte> key, out Row row)
     {
         key = default;

@@ -3,24 +3,23 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Locks;
 
 /// <summary>
-/// Locks, read-write locks, semaphores and elections (primitives.md §3): entries in the order in which they came, let in from the head on
-/// as long as the next one fits. The first that does not fit stops it, or a heavy one would starve.
-/// Each entry has a weight, and all holders together may weigh as much as the line's capacity: so an exclusive entry weighs all of it,
-/// and one rule serves every kind.
+/// Implements locks, read-write locks, semaphores and elections as one FIFO wait queue (primitives.md §3). Each entry has a weight, and the
+/// holders' total must not exceed the capacity; an exclusive entry weighs the full capacity. If the first waiter does not fit, the waiters
+/// after it also wait, which prevents starvation.
 /// </summary>
 internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
 {
     /// <summary>
-    /// Entries that one transaction lets in; the next one goes on. A hundred thousand readers may wait behind one writer.
+    /// The maximum number of grants in one transaction. The next transaction continues; 100,000 readers may wait for one writer.
     /// </summary>
     private const int MostAtOnce = 500;
 
-    /// <summary>A reader weighs 1 of it, a writer all.</summary>
+    /// <summary>The capacity of a read-write lock and the weight of a writer. A reader weighs 1.</summary>
     private const long Everybody = long.MaxValue;
 
     private const int MaxWhoBytes = 1024;
 
-    /// <summary>Of the answer that names all holders. A larger frame would break its client's connection, again and again.</summary>
+    /// <summary>The maximum size of a list of holders. A larger frame would break the client's connection on every retry.</summary>
     private const int MostHoldersBytes = 1024 * 1024;
 
     private readonly ByteWriter _entry = new(128);
@@ -39,7 +38,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         (LineOperation)operation == LineOperation.Holders ? Holders(rows, answer) : Refuse(answer, "a line has no such read");
 
-    /// <summary>An entry went with its session, or more of them can be let in.</summary>
+    /// <summary>Removes the entry of an ended session or lease, and continues granting.</summary>
     public void Ended(in Row row, Rows rows)
     {
         if (!TryReadHead(rows, out var head)) return;
@@ -140,7 +139,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         return AnswerCode.Done;
     }
 
-    /// <summary>Lets in from the head on whoever fits.</summary>
+    /// <summary>Grants waiters in order for as long as they fit.</summary>
     private void LetIn(ref LineHead head, Rows rows)
     {
         Span<byte> from = stackalloc byte[LineKeys.PlaceBytes];
@@ -155,7 +154,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
             if (!rows.TryGetFrom(from, out var place)) return;
             head.FirstWaiting = LineKeys.PlaceOf(place.Key);
 
-            // Its session ended, and the line has not been told yet. When it is, it goes on from here.
+            // Its session ended. Granting resumes here when the due list reports that.
             if (!rows.TryGet(place.Value, out var row)) return;
             var entry = Decode(row.Value);
             long weight = WeightOf(entry.Permits, entry.Shared);
@@ -163,7 +162,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
             Mutants.Swap(Mutant.LineHeavyWaitsForever, ref neverFits, false);
             if (neverFits)
             {
-                // The capacity fell below it: it would wait for ever, and everybody behind it
+                // The capacity fell below its weight, so it would block the queue forever.
                 head.Waiting--;
                 rows.Delete(place.Value);
                 rows.Delete(place.Key);
@@ -188,7 +187,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         return With(entry, rows.Version, rows.TimeMillis, entry.Shared);
     }
 
-    /// <summary>The entry gives back what it holds, or its place.</summary>
+    /// <summary>Removes a holder or a waiter from the counts and from the order.</summary>
     private void TakeOut(ref LineHead head, in Row row, Rows rows)
     {
         var entry = Decode(row.Value);

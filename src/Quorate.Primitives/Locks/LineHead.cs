@@ -3,23 +3,23 @@ using System.Buffers.Binary;
 namespace Quorate.Primitives.Locks;
 
 /// <summary>
-/// What a line knows of itself, in a row of its own (the empty key), so that nobody walks along the line. It goes with the last entry.
-/// Entries of ended sessions count until the line was told of their end.
+/// The counters of a wait queue, stored under the empty key so that no command has to scan the queue. The row is deleted with the last
+/// entry. Entries of ended sessions count until the queue is notified.
 /// </summary>
 internal record struct LineHead
 {
     public const int Bytes = 40;
 
-    /// <summary>What all holders together may weigh: a semaphore's permits as somebody said them last.</summary>
+    /// <summary>The maximum total weight of the holders. For a semaphore, the most recently specified number of permits.</summary>
     public long Capacity;
 
-    /// <summary>What the holders weigh. Never more than the capacity was when the last of them was let in.</summary>
+    /// <summary>The total weight of the holders. It never exceeds the capacity at the time of the last grant.</summary>
     public long Held;
 
     /// <summary>Entries that hold, and that wait.</summary>
     public long Holders, Waiting;
 
-    /// <summary>Whoever waits came at this version or later; whoever came before it holds.</summary>
+    /// <summary>The version that separates holders, which arrived earlier, from waiters.</summary>
     public long FirstWaiting;
 
     public readonly bool IsEmpty => Holders == 0 && Waiting == 0;
@@ -41,8 +41,8 @@ internal record struct LineHead
 }
 
 /// <summary>
-/// Keys within a line: the head has the empty one. An entry has its name, the session and the number of its Join. Beside each entry
-/// stands its place, by the version at which it came, with the entry's key as its value: that is the order of the line.
+/// Encodes the keys of a wait queue. The head has the empty key. An entry's key is its session and the number of its Join command. Each
+/// entry also has a position row, keyed by its arrival version, whose value is the entry's key; these rows order the queue.
 /// </summary>
 internal static class LineKeys
 {

@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Maps;
 
 /// <summary>
-/// Countdowns (primitives.md §9): a number that falls to zero and stays there. Its row also tells at which version it came to zero last:
-/// whoever waits so hears of a zero that is over already.
+/// Implements countdowns (primitives.md §9): a number that decreases to zero and stays there. The row also records the version at which it
+/// last reached zero, so a waiter does not miss a zero that was followed by a reset.
 /// </summary>
 internal sealed class Countdown(KeyedData data) : IPrimitive
 {
@@ -37,6 +37,6 @@ internal sealed class Countdown(KeyedData data) : IPrimitive
 
     public void Ended(in Row row, Rows rows)
     {
-        // Its row belongs to nobody.
+        // Its row has no owner.
     }
 }

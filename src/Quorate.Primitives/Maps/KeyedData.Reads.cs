@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Maps;
 
-/// <summary>Reads of data: what was applied here.</summary>
+/// <summary>Implements reads of keyed data against the applied state.</summary>
 internal sealed partial class KeyedData
 {
     /// <summary>Rows that one answer counts: about a millisecond.</summary>

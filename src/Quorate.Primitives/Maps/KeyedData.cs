@@ -4,12 +4,12 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Maps;
 
 /// <summary>
-/// Maps, variables, counters and all else that is a row by key (<see cref="DataOperation"/>). What a key or a value means is the client's
-/// alone, so one set of functions serves every kind. This part changes; beside it are the reads.
+/// Implements maps, variables, counters and all other primitives that store one row per key (<see cref="DataOperation"/>). Only the client
+/// interprets keys and values, so one implementation serves every kind. This file has the writes.
 /// </summary>
 internal sealed partial class KeyedData : IPrimitive
 {
-    /// <summary>Rows that one RemoveRange removes: the watchers of a million would all wait for one version.</summary>
+    /// <summary>The maximum number of rows that one RemoveRange deletes, which bounds the watch events of one version.</summary>
     private const int MostRemoved = 5_000;
 
     /// <summary>A thousand years.</summary>
@@ -31,10 +31,10 @@ internal sealed partial class KeyedData : IPrimitive
 
     public void Ended(in Row row, Rows rows)
     {
-        // No row of data is put so that its end is told.
+        // None of its rows requests a notification.
     }
 
-    /// <summary>Whatever was asked for is not looked at.</summary>
+    /// <summary>Skips the remaining arguments and rejects the request as fenced.</summary>
     private static AnswerCode Fenced(ref ByteReader arguments)
     {
         arguments.Bytes(arguments.Remaining);
@@ -42,8 +42,8 @@ internal sealed partial class KeyedData : IPrimitive
     }
 
     /// <summary>
-    /// Conditions are judged on what was there before any of these changes: a client that read some rows says what it read, whatever it
-    /// then changes, and however often.
+    /// Applies all changes or none. Conditions are evaluated against the state before the first change, so a client can state the versions
+    /// that it read regardless of what it then writes.
     /// </summary>
     private static AnswerCode Change(ref ByteReader r, Rows rows, ByteWriter answer)
     {
@@ -92,7 +92,7 @@ internal sealed partial class KeyedData : IPrimitive
             ? null : $"a time to live has 1 to {LongestLifeMillis} milliseconds; 0 is for ever";
     }
 
-    /// <summary>Why it cannot be done; else null.</summary>
+    /// <summary>Applies one change. Returns the reason for a rejection, or null on success.</summary>
     private static string? Do(in DataChange change, Rows rows, out long number)
     {
         number = 0;
@@ -119,7 +119,7 @@ internal sealed partial class KeyedData : IPrimitive
     }
 
     /// <summary>
-    /// Value, owner and end are the change's from now on: else what this one was told is there would go with another's session.
+    /// Replaces the value, owner and expiry. Keeping the old owner would delete this write when another client's session ends.
     /// </summary>
     private static void Put(in DataChange change, ReadOnlySpan<byte> value, Rows rows)
     {

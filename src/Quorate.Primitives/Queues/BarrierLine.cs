@@ -4,13 +4,12 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Queues;
 
 /// <summary>
-/// Barriers (primitives.md §9): whoever arrives waits until there are as many as take part, and they go on together.
-/// Arrivals are rows of their sessions. That enough are there is judged behind everything that is due already: so whoever's session ended
-/// before the last one arrived is not counted.
+/// Implements barriers (primitives.md §9): participants wait until enough have arrived, and are then released together. Arrivals are rows
+/// owned by their sessions. Completeness is checked through the due list, so a session that ended before the last arrival does not count.
 /// </summary>
 internal sealed class BarrierLine : IPrimitive
 {
-    /// <summary>All of a phase go on in one transaction: then nobody can leave in the middle of it.</summary>
+    /// <summary>The maximum number of participants. One transaction releases a whole phase, so none can leave partway through.</summary>
     private const int MostParticipants = 1_000;
 
     private const byte Head = 1, Arrival = 2, Place = 3;
@@ -26,7 +25,7 @@ internal sealed class BarrierLine : IPrimitive
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         Refuse(answer, "a barrier has no reads");
 
-    /// <summary>Somebody's session ended, or enough may have arrived.</summary>
+    /// <summary>Handles the end of a participant's session, or checks whether the phase is complete.</summary>
     public void Ended(in Row row, Rows rows)
     {
         if (row.Key[0] == Head) OpenIfComplete(rows);
@@ -60,7 +59,7 @@ internal sealed class BarrierLine : IPrimitive
         return AnswerCode.Done;
     }
 
-    /// <summary>Unless it went on already, together with others.</summary>
+    /// <summary>Removes a waiter, unless it was already released.</summary>
     private static void StopWaiting(long came, Rows rows)
     {
         Span<byte> place = stackalloc byte[PlaceBytes];
@@ -71,7 +70,7 @@ internal sealed class BarrierLine : IPrimitive
         WriteHead(waiting - 1, participants, rows);
     }
 
-    /// <summary>The first ones go on, as many as take part.</summary>
+    /// <summary>Releases the earliest arrivals if there are enough for a phase.</summary>
     private static void OpenIfComplete(Rows rows)
     {
         var (waiting, participants) = ReadHead(rows);

@@ -4,15 +4,15 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Queues;
 
 /// <summary>
-/// What a part of a queue knows of itself, so that nobody walks along it. Takers of ended sessions count until the queue was told of their
-/// end.
+/// The counters of one part of a queue, stored so that no command has to scan it. Consumers of ended sessions count until the queue is
+/// notified.
 /// </summary>
 internal record struct QueueHead
 {
     public const int Bytes = 40;
 
     /// <summary>
-    /// All that are not completed, and those of them that can be taken now. Where adders wait for room: 0, and the queue's capacity.
+    /// The number of uncompleted items, and of those available now. In the part for waiting producers: 0, and the queue's capacity.
     /// </summary>
     public long Items, Ready;
 
@@ -43,7 +43,7 @@ internal record struct QueueHead
     }
 }
 
-/// <summary>What is known of an item that was taken at least once.</summary>
+/// <summary>The delivery state of an item that was delayed or taken at least once.</summary>
 internal readonly record struct ItemState(int Attempts, long Token, long Session, long Number)
 {
     public const int Bytes = 28;
@@ -63,7 +63,7 @@ internal readonly record struct ItemState(int Attempts, long Token, long Session
     }
 }
 
-/// <summary>What the rows of a queue are: the first byte of their keys.</summary>
+/// <summary>The kinds of row in a queue, stored as the first byte of the key.</summary>
 internal enum QueueRow : byte
 {
     /// <summary>Part: <see cref="QueueHead"/>.</summary>

@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Queues;
 
 /// <summary>
-/// Logs and topics (primitives.md §9): data whose keys are positions, which only members can count. A topic keeps no more than its last
-/// message, since that has the position from which the next one goes on.
+/// Implements logs and topics (primitives.md §9): keyed data whose positions the members assign. A topic keeps only its last message, which
+/// carries the position from which numbering continues.
 /// </summary>
 internal sealed class Records(KeyedData data, bool keepsAll) : IPrimitive
 {
@@ -30,7 +30,7 @@ internal sealed class Records(KeyedData data, bool keepsAll) : IPrimitive
 
     public void Ended(in Row row, Rows rows)
     {
-        // None of these rows is put so that its end is told.
+        // None of its rows requests a notification.
     }
 
     private long Append(ReadOnlySpan<byte> value, Rows rows)

@@ -2,12 +2,11 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Queues;
 
-/// <summary>How items come to takers, and back; and reads.</summary>
+/// <summary>Assigns items to consumers, requeues them, and implements reads.</summary>
 internal sealed partial class WorkQueue
 {
     /// <summary>
-    /// Items that one transaction gives out; the next one goes on. They gather while the queue has not been told that the first taker's
-    /// session ended.
+    /// The maximum number of assignments in one transaction. Items accumulate while the end of the first waiter's session is unreported.
     /// </summary>
     private const int MostAtOnce = 500;
 
@@ -61,7 +60,7 @@ internal sealed partial class WorkQueue
         SetHead(part, head, rows);
     }
 
-    /// <summary>Gives items to those who wait, both from the first on.</summary>
+    /// <summary>Assigns available items to waiting consumers, both in FIFO order.</summary>
     private void GiveOut(ref QueueHead head, QueuePart part, Rows rows)
     {
         for (int most = MostAtOnce; head.Ready > 0 && head.Waiting > 0; most--)
@@ -77,7 +76,7 @@ internal sealed partial class WorkQueue
         }
     }
 
-    /// <summary>The first item is this taker's from now on.</summary>
+    /// <summary>Assigns the first available item to a consumer.</summary>
     private void Give(ref QueueHead head, ReadOnlySpan<byte> taker, long session, in TakeTerms terms, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
@@ -102,9 +101,9 @@ internal sealed partial class WorkQueue
         rows.Put(taker, _taken.Written, session, tellsEnd: true, lifeMillis: terms.LifeMillis);
     }
 
-    /// <summary>Who had the item has it no more, and did not complete it.</summary>
+    /// <summary>Requeues or dead-letters an item that its consumer did not complete.</summary>
     /// <param name="taken">What the taker's row said; it is gone.</param>
-    /// <param name="hasFailed">Else the item is as if nobody had taken it.</param>
+    /// <param name="hasFailed">Whether the attempt counts.</param>
     /// <param name="rows">The queue's.</param>
     /// <param name="delayMillis">Until the next attempt; below 0: as the terms say.</param>
     private void GoBack(scoped in TakenItem taken, bool hasFailed, Rows rows, long delayMillis = -1)
@@ -179,7 +178,7 @@ internal sealed partial class WorkQueue
         head.Items--;
     }
 
-    /// <summary>Where the item is, if nobody got it behind this token.</summary>
+    /// <summary>Finds an item, unless it was reassigned after this token was issued.</summary>
     private static bool TryFind(long id, long token, Rows rows, out QueuePart part, out ItemState state)
     {
         part = QueuePart.Items;
@@ -189,7 +188,7 @@ internal sealed partial class WorkQueue
         return isIts;
     }
 
-    /// <summary>The row of whoever holds the item under this token, and its key.</summary>
+    /// <summary>Finds the row and key of the consumer that holds the item with this token.</summary>
     private static bool TryFindTaker(long id, long token, Span<byte> key, Rows rows, out Row row)
     {
         row = default;

@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Queues;
 
 /// <summary>
-/// Queues with a capacity: whoever adds to a full one waits in a line of its own, with the value in the row that waits. One of them is let
-/// in by each transaction, since an item's id is the version at which it came.
+/// Implements bounded queues. A producer that finds the queue full waits in a separate wait queue, with its value in its row. Each
+/// transaction admits one producer, because an item's id is the version at which it was added.
 /// </summary>
 internal sealed partial class WorkQueue
 {
@@ -35,7 +35,7 @@ internal sealed partial class WorkQueue
         return AnswerCode.Done;
     }
 
-    /// <summary>The first of those who wait for room gets it, if there is any.</summary>
+    /// <summary>Admits the first waiting producer if the queue has capacity.</summary>
     private void LetIn(Rows rows)
     {
         var line = HeadOf(QueuePart.Room, rows);

@@ -3,10 +3,9 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Queues;
 
 /// <summary>
-/// Work queues (primitives.md §9). An item is given to one taker at a time, the oldest item to whoever waits longest. The taker's row is
-/// owned by its session and has a time to live; the item's rows are nobody's, and so outlive whoever works on it. When the taker's row ends
-/// before the item was completed the due list brings it here, and the item is tried again.
-/// This part: what takers and workers ask for. Beside it: how items are given out, and reads.
+/// Implements work queues (primitives.md §9). An item is assigned to one consumer (taker) at a time, the oldest item to the longest waiter.
+/// The consumer's row belongs to its session and has a time to live; the item's rows have no owner. If the consumer's row ends before the
+/// item is completed, the due list reports it and the item is retried. This file has the commands.
 /// </summary>
 internal sealed partial class WorkQueue : IPrimitive
 {
@@ -24,7 +23,7 @@ internal sealed partial class WorkQueue : IPrimitive
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        // Whoever gives up or gives back is never too late for that.
+        // Canceling a wait or returning an item is never fenced.
         if ((QueueOperation)operation == QueueOperation.Leave) return Leave(arguments.Int64(), arguments.Bool(), rows, answer);
         var mark = FenceMark.Read(ref arguments);
         if ((QueueOperation)operation == QueueOperation.Mark && mark.Kind != default)
@@ -43,7 +42,7 @@ internal sealed partial class WorkQueue : IPrimitive
         }
     }
 
-    /// <summary>A taker's time or its session is over, a delay is, or there is more to give out than fitted into one transaction.</summary>
+    /// <summary>Handles an expired consumer or session, the end of a delay, or assignments that did not fit into one transaction.</summary>
     public void Ended(in Row row, Rows rows)
     {
         switch ((QueueRow)row.Key[0])
@@ -147,8 +146,8 @@ internal sealed partial class WorkQueue : IPrimitive
     }
 
     /// <summary>
-    /// The token alone decides. It is the item's as long as nobody else got it, whatever has become of the session under which it was given
-    /// out: work that is done need not be done again.
+    /// Completes an item. The token stays valid until the item is reassigned, even if its session has ended, so finished work is not
+    /// repeated.
     /// </summary>
     private AnswerCode Complete(long id, long token, Rows rows)
     {

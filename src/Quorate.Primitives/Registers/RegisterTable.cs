@@ -3,8 +3,10 @@ using System.Runtime.InteropServices;
 namespace Quorate.Primitives.Registers;
 
 /// <summary>
-/// The newest durable record of every register at one replica: what a CASPaxos acceptor must not forget (paxos.md §8). A record is a key (UTF-8, sized; the empty one is the replica's own) and then bytes that only the protocol reads; nothing behind the key: the register is erased.
-/// A snapshot is written in slices while records change (storage.md §4.1). Not thread-safe; deterministic.
+/// Holds the newest durable record of each register at one replica: the state of a CASPaxos acceptor (paxos.md §8). A record is a
+/// length-prefixed UTF-8 key followed by bytes that only the protocol reads; a key without such bytes erases the register, and the empty
+/// key is the replica's own. Snapshots are written in slices while records change (storage.md §4.1). The class is deterministic and not
+/// thread-safe.
 /// </summary>
 internal sealed class RegisterTable
 {
@@ -18,7 +20,7 @@ internal sealed class RegisterTable
     private uint _snapshot;
     private bool _frozen;
 
-    /// <summary>A record's place. An erased one keeps it until the table is restored, so that no row ever moves under a snapshot.</summary>
+    /// <summary>The slot of a record. An erased record keeps its slot until a restore, so no row moves during a snapshot.</summary>
     private struct Row
     {
         public Payload Record;

@@ -3,24 +3,24 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// A kind of primitive: functions over its rows, without a state of their own. Commands run once, at the leader, and what they change and
-/// answer is replicated, not the code; so a rule may be mended in any release (README.md). Where nobody leads they run at every member
-/// alike. Arguments that are too short read as zeros: the space refuses such a request afterwards, and takes back what was changed.
+/// A kind of primitive: stateless functions over its rows. A command runs once, at the leader, and its changes and response are replicated,
+/// so any release may fix its logic (README.md). Without a leader, every member runs it. Missing arguments read as zeros; the row store
+/// then rejects the request and rolls back its changes.
 /// </summary>
 internal interface IPrimitive
 {
     /// <summary>
-    /// Changes rows. What belongs behind the returned code goes to <paramref name="answer"/>. With <see cref="AnswerCode.Invalid"/>,
-    /// which a Text follows that says why, whatever was changed is taken back.
+    /// Runs a command and writes the response payload to <paramref name="answer"/>. If it returns <see cref="AnswerCode.Invalid"/>, the
+    /// payload is the reason as text, and all changes are rolled back.
     /// </summary>
     AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer);
 
-    /// <summary>The same without changes, at any member.</summary>
+    /// <summary>Runs a read, at any member.</summary>
     AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer);
 
     /// <summary>
-    /// A row that was put with <c>tellsEnd</c> went with its owner's session, some time ago: other rows still are as they were with it. Or
-    /// <see cref="Rows.Continue"/> asked for it.
+    /// Handles the earlier end of a row that requested notification, or a call of <see cref="Rows.Continue"/>. The primitive's other rows
+    /// do not yet reflect the removal.
     /// </summary>
     void Ended(in Row row, Rows rows);
 

@@ -3,12 +3,12 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives;
 
-/// <summary>Answers one request to a user's own primitive. Whatever it throws takes back what it changed.</summary>
+/// <summary>Handles one request to a custom primitive. An exception rolls back its changes.</summary>
 internal delegate byte[] OwnFunction(byte[] request, Rows rows);
 
 /// <summary>
-/// Primitives whose functions users have written (primitives.md §11). They run at the leader only: so members may have other builds of
-/// one, or none, and their rows are the same.
+/// Runs custom primitives (primitives.md §11). Their functions run only at the leader, so members with a different build of a primitive, or
+/// without it, still have the same rows.
 /// </summary>
 internal sealed class OwnPrimitives(IReadOnlyDictionary<string, OwnFunction> functions) : IPrimitive
 {
@@ -17,7 +17,7 @@ internal sealed class OwnPrimitives(IReadOnlyDictionary<string, OwnFunction> fun
         var mark = FenceMark.Read(ref arguments);
         byte[] request = arguments.Sized().ToArray();
         if ((OwnOperation)operation != OwnOperation.Ask) throw new FunctionException("it can only be asked");
-        if (arguments.Failed) return AnswerCode.Invalid; // whoever called says so
+        if (arguments.Failed) return AnswerCode.Invalid; // the caller reports it
         if (rows.IsFenced(mark)) return AnswerCode.Fenced;
         string kind = KindOf(rows.Name);
         bool isLed = rows.IsLed;
@@ -39,7 +39,7 @@ internal sealed class OwnPrimitives(IReadOnlyDictionary<string, OwnFunction> fun
 
     public void Ended(in Row row, Rows rows)
     {
-        // Its rows belong to nobody.
+        // Its rows have no owner.
     }
 
     private static byte[] Run(string kind, OwnFunction function, byte[] request, Rows rows)

@@ -3,9 +3,9 @@ using Quorate.Primitives.Tree;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// The leader's transactions that are prepared and not yet applied, as they leave the rows that they change: whole, in order, each with the
-/// sequence number of its last change, so that a row may go from here as soon as that was applied.
-/// A request's changes count only with <see cref="Commit"/>; <see cref="Rollback"/> takes them back.
+/// Holds the rows as the leader's prepared but unapplied transactions leave them. Each row is complete and carries the sequence number of
+/// its last change, so it can be dropped once that change is applied. A request's changes take effect with <see cref="Commit"/> and are
+/// undone by <see cref="Rollback"/>.
 /// </summary>
 internal sealed class PendingRows(RowTable applied)
 {
@@ -21,7 +21,7 @@ internal sealed class PendingRows(RowTable applied)
     private int _touchedCount, _asideCount, _oldest, _newest;
 
     /// <summary>
-    /// Beside each row: when it was changed last, its neighbours by that, and its place (from 1) among what the present request touched.
+    /// The bookkeeping for a row: its last change, its neighbors in that order, and its 1-based index among the current request's changes.
     /// </summary>
     private struct Side
     {
@@ -29,7 +29,7 @@ internal sealed class PendingRows(RowTable applied)
         public int Older, Newer, Touched;
     }
 
-    /// <summary>A row that the present request changes, and how it was before.</summary>
+    /// <summary>A row that the current request changes, with its previous state.</summary>
     private struct Touched
     {
         public int Row;
@@ -55,7 +55,7 @@ internal sealed class PendingRows(RowTable applied)
             if (_rows[row].Owner == session) into.Add(row);
     }
 
-    /// <summary>Whether this row, of here or of the applied ones, will be there.</summary>
+    /// <summary>Checks whether a pending or applied row exists once all pending changes are applied.</summary>
     public bool IsThere(in SpaceRow row) =>
         (row.Marks & RowMarks.Gone) == 0 && (row.Owner == 0 || _ended.Count == 0 || !_ended.ContainsKey(row.Owner));
 
@@ -77,7 +77,7 @@ internal sealed class PendingRows(RowTable applied)
     }
 
     /// <summary>The end of a row that is there is this from now on; the rest stays, its version too.</summary>
-    /// <param name="key">Whole.</param>
+    /// <param name="key">The full key.</param>
     /// <param name="value">The one that it has.</param>
     /// <param name="end">The new one.</param>
     public void SetEnd(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RowEnd end)
@@ -88,7 +88,7 @@ internal sealed class PendingRows(RowTable applied)
         _rows.SetEnd(row, end);
     }
 
-    /// <param name="key">Whole.</param>
+    /// <param name="key">The full key.</param>
     /// <param name="isTold">Its time is over, and its primitive is told if it asked for that.</param>
     public void Delete(ReadOnlySpan<byte> key, bool isTold = false)
     {
@@ -97,9 +97,7 @@ internal sealed class PendingRows(RowTable applied)
         _touched[_sides[row].Touched - 1].What = isTold ? RowChanges.Gone | RowChanges.Told : RowChanges.Gone;
     }
 
-    /// <summary>
-    /// The row stays when its session ends. Apply does the same by itself, so nothing is written of it.
-    /// </summary>
+    /// <summary>Keeps a row beyond the end of its session. Apply does the same independently, so nothing is logged.</summary>
     public void Disown(ReadOnlySpan<byte> key, long session)
     {
         int above = _rows.Find(key), below = above == 0 ? applied.Find(key) : 0;
@@ -113,7 +111,7 @@ internal sealed class PendingRows(RowTable applied)
         _rows.SetOwner(row, SpaceRow.Left);
     }
 
-    /// <summary>From here on, what the session owns is gone.</summary>
+    /// <summary>Records a prepared session end. The session's rows count as deleted from now on.</summary>
     public void End(long sequence, long session)
     {
 #if MUTANTS
@@ -260,7 +258,7 @@ internal sealed class PendingRows(RowTable applied)
         into.Int64(row.Life);
     }
 
-    /// <summary>A function may still hold a span of it.</summary>
+    /// <summary>Defers freeing a value, because a function may still hold a span of it.</summary>
     private void SetAside(uint piece, int length)
     {
         if (length == 0) return;
@@ -302,7 +300,7 @@ internal sealed class PendingRows(RowTable applied)
     }
 }
 
-/// <summary>What a change in a transaction does to its row; what it does not name stays as it is.</summary>
+/// <summary>The aspects of a row that a change in a transaction sets. All others are left unchanged.</summary>
 [Flags]
 internal enum RowChanges : byte
 {
@@ -317,9 +315,9 @@ internal enum RowChanges : byte
     /// <summary>Its key is written whole, and not within the primitive that the transaction names.</summary>
     WholeKey = 16,
 
-    /// <summary>When it goes by itself.</summary>
+    /// <summary>The change sets the expiry.</summary>
     End = 32,
 
-    /// <summary>It goes because its time is over: its primitive is told, as at the end of its owner's session.</summary>
+    /// <summary>The row expired. Its primitive is notified, as at the end of the owner's session.</summary>
     Told = 64,
 }

@@ -7,7 +7,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives;
 
-/// <summary>Which functions each kind has.</summary>
+/// <summary>Maps each kind of primitive to its implementation.</summary>
 internal static class PrimitiveKinds
 {
     /// <param name="own">Users' own functions, by their kind.</param>

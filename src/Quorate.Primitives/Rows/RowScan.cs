@@ -1,8 +1,8 @@
 namespace Quorate.Primitives;
 
 /// <summary>
-/// One primitive's rows in order, forwards or backwards: the applied ones, and over them those that are pending. It never passes a row
-/// that a transaction has in hand, whether that is there or will be: it ends with <see cref="Row.IsLocked"/> there.
+/// Enumerates one primitive's rows in either direction, with pending rows overlaid on applied ones. The scan never passes a key that a
+/// prepared transaction has locked, whether or not the row exists; it ends there with <see cref="Row.IsLocked"/>.
 /// </summary>
 internal ref struct RowScan
 {
@@ -16,7 +16,7 @@ internal ref struct RowScan
     /// <param name="rows">Whose rows, and how they are shown.</param>
     /// <param name="applied">The rows below.</param>
     /// <param name="pending">Those above; null: only what is applied counts.</param>
-    /// <param name="key">Whole. The first row is the next one from here on, or backwards the last one before it.</param>
+    /// <param name="key">The full key. The first row is the next one from here on, or backwards the last one before it.</param>
     /// <param name="backwards">From the last one to the first.</param>
     internal RowScan(Rows rows, RowTable applied, PendingRows? pending, ReadOnlySpan<byte> key, bool backwards)
     {

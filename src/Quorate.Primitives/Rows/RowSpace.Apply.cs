@@ -5,14 +5,16 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Applying: changes that were judged, so nothing can fail. No primitive's code runs here: members of two releases make the same rows.
+/// Applies prepared changes, which cannot fail. No primitive's code runs here, so members of different releases produce the same rows.
 /// </summary>
 internal sealed partial class RowSpace
 {
-    /// <summary>Transactions that were made for another version than they got: skipped by everybody, as behind a fence.</summary>
+    /// <summary>Gets the number of transactions that all members skipped because they were prepared for a different version.</summary>
     internal long Skipped { get; private set; }
 
-    /// <summary>Changes that found their row otherwise than they were made for. Always 0, or prepare saw wrongly.</summary>
+    /// <summary>
+    /// Gets the number of changes that found their row in an unexpected state. Any value but 0 indicates a bug in prepare.
+    /// </summary>
     internal long Misfits { get; private set; }
 
     internal void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, ByteWriter result)
@@ -79,7 +81,7 @@ internal sealed partial class RowSpace
     }
 
     /// <summary>
-    /// A transaction has the row in hand, and it goes with the end of that (transactions.md §3). Nothing else about it changes.
+    /// Orphans a row that a prepared transaction has locked. It is deleted when that transaction ends (transactions.md §3).
     /// </summary>
     private void Leave(int row)
     {
@@ -89,7 +91,7 @@ internal sealed partial class RowSpace
         _digest += PrintOf(row);
     }
 
-    /// <summary>The row ends, by its session or its time. Its primitive is told soon, if it asked for that.</summary>
+    /// <summary>Queues a notification of a row's session end or expiry, if its primitive requested one.</summary>
     private void PutOnDueList(int row, long version)
     {
         bool tells = (_rows[row].Marks & RowMarks.TellsEnd) != 0;
@@ -127,7 +129,9 @@ internal sealed partial class RowSpace
         if (IsChange(what)) Tell(key, version, isThere: true, _rows.Value(row));
     }
 
-    /// <summary>A life that only begins anew is nobody's news: who said what he has seen of a row is still right.</summary>
+    /// <summary>
+    /// Checks whether a change is visible. Renewing a time to live is not, so it keeps the version that clients have read.
+    /// </summary>
     private static bool IsChange(RowChanges what) => (what & (RowChanges.New | RowChanges.Value | RowChanges.Owner)) != 0;
 
     private int Insert(

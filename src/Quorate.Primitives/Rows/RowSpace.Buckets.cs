@@ -1,7 +1,7 @@
 namespace Quorate.Primitives;
 
 /// <summary>
-/// The rows by bucket of their keys' hash, where a quorum certifies them (pbft.md §17 H5): kept only where somebody watches.
+/// Groups rows into buckets by key hash, which a quorum certifies (pbft.md §17 H5). The index exists only while there is a watcher.
 /// </summary>
 internal sealed partial class RowSpace
 {

@@ -2,6 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives;
 
+/// <summary>Reports and compacts the memory of the row store.</summary>
 internal sealed partial class RowSpace : IMeasuredState
 {
     private static ReadOnlySpan<PrimitiveKind> KindsWithBuffers =>

@@ -5,18 +5,18 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Judging: a request becomes a transaction of row changes and an answer (primitives.md §2). It is made for one version, which apply
-/// checks.
+/// Prepares requests: turns each into a transaction of row changes and a response (primitives.md §2). A transaction is prepared for one
+/// version, which apply checks.
 /// <code>
-/// transaction: Byte mark; Int64 version; Int64 number (0: nobody's); Int64 confirmed; Sized answer; Sized scope; then changes
+/// transaction: Byte mark; Int64 version; Int64 number (0: none); Int64 confirmed; Sized answer; Sized scope; then changes
 /// One whose version is <see cref="Waits"/> changes nothing, and its number stays free: the answer is Locked or Unconfirmed.
-/// change: Byte what; Sized key, behind the scope unless it says WholeKey; Sized value with Value; Int64 owner, Bool tells its end with
+/// change: Byte what; Sized key, relative to the scope unless WholeKey is set; Sized value with Value; Int64 owner, Bool tells its end with
 /// Owner or New; Int64 when it ends and Int64 its time to live with End
 /// </code>
 /// </summary>
 internal sealed partial class RowSpace
 {
-    /// <summary>In place of a version.</summary>
+    /// <summary>The version that marks a postponed transaction.</summary>
     private const long Waits = -1;
 
     /// <summary>No transaction of the tree begins with it.</summary>
@@ -149,7 +149,7 @@ internal sealed partial class RowSpace
         _answer.Text(reason);
     }
 
-    /// <param name="due">What is taken off the due list, whatever became of its function: else it would come again for ever.</param>
+    /// <param name="due">What is taken off the due list, whatever became of its function: else it would come again forever.</param>
     private void End(in PrepareContext context, long number, long confirmed, ReadOnlySpan<byte> due, ByteWriter transaction)
     {
         if (due.Length > 0) _pending.Delete(due);
@@ -227,7 +227,7 @@ internal sealed partial class RowSpace
 
     // ---- The due list
 
-    /// <summary>Some row's end waits for its primitive, or its time is over, and nobody has asked for it yet.</summary>
+    /// <summary>Checks whether a row has expired or awaits its primitive's notification, and no request for that is in flight.</summary>
     internal bool HasDue(long clockMillis) => IsTimeDue(RunningAt(clockMillis)) | IsDue(_rows.At(FirstDue()));
 
     /// <summary>Adds at most so many requests, each of which runs the function of one row that ended.</summary>

@@ -4,9 +4,9 @@ using Quorate.Primitives.Tree;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Snapshots while rows change, as the tree makes them (storage.md §4.1): one bit a row says that the frozen view needs nothing more of it.
-/// Rows are written with whole keys and come back in any order. A piece of a snapshot that is the space's begins with
-/// <see cref="SliceMark"/>, where the tree's have a row number; an empty space writes none.
+/// Writes snapshots while rows change, as the tree does (storage.md §4.1): one bit per row records that the snapshot no longer needs it.
+/// Rows are written with full keys and restored in any order. The store's slices begin with <see cref="SliceMark"/>, where the tree's have
+/// a row number; an empty store writes none.
 /// </summary>
 internal sealed partial class RowSpace
 {

@@ -4,19 +4,18 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Times to live (primitives.md §2) count by running time: a number in the state that grows by the monotone clock of whoever leads, and
-/// never by a wall clock, which may be a year ahead for a moment. While some row has an end the leader writes the number down now and then;
-/// the next one goes on from there, so that a change of leaders makes lives a little longer and never shorter.
-/// Where nobody leads every member judges by the written number alone. Whoever does the chores writes it each second, in small steps.
-/// Where members may lie each of them says how far it has counted, and the number goes as far as one at least that does not lie.
+/// Expires rows by running time (primitives.md §2): a replicated counter that advances with the leader's monotonic clock, never with a wall
+/// clock, which may jump. While any row can expire, the leader logs the counter periodically and its successor continues from there, so a
+/// change of leader lengthens a time to live but never shortens it. Without a leader, members use only the logged value, which the member
+/// that runs background tasks advances in small steps each second. With Byzantine members, each reports its count, and the value advances
+/// only as far as at least one correct member has counted.
 /// </summary>
 internal sealed partial class RowSpace
 {
     private const long WriteMillis = 30_000, StepMillis = 1_000;
 
     /// <summary>
-    /// A step where nobody leads is never larger. A life that begins there is longer by as much: so long ago the number may have been
-    /// written.
+    /// The largest step without a leader. A new time to live is extended by this much, because the logged value may be that old.
     /// </summary>
     private const long LongestStepMillis = 2_000;
 
@@ -25,9 +24,7 @@ internal sealed partial class RowSpace
 
     private const int EndedBytes = 16;
 
-    /// <summary>
-    /// Of the row that holds it: the running time; behind it what members have said since it was written, each with its id.
-    /// </summary>
+    /// <summary>The layout of the running time row: the time, then each member's id and report since it was written.</summary>
     private const int TimeBytes = 8, WordBytes = 1 + 8;
 
     private (long Running, long Clock) _seen; // the written number, and the own clock when that was so; no clock: it has not led since
@@ -44,8 +41,8 @@ internal sealed partial class RowSpace
         ? BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row)) : 0;
 
     /// <summary>
-    /// The running time by the clock of this member, which leads or does the chores: the written number, and what passed since this member
-    /// saw it first. So no two members count the same time, and none goes on from what only it believed.
+    /// Returns the logged running time plus the time since this member first saw that value. No interval is therefore counted by two
+    /// members, and none continues from a value that was never logged.
     /// </summary>
     private long RunningAt(long clockMillis)
     {
@@ -71,8 +68,8 @@ internal sealed partial class RowSpace
     }
 
     /// <summary>
-    /// The own clock when the running time was what is written now. Where nobody leads that may be another one's number, and the own count
-    /// goes on; but never from further ahead than a life that began meanwhile allows for.
+    /// Returns the local clock reading that corresponds to the logged running time. Without a leader, another member may have logged it;
+    /// the local count then continues, but never further ahead than a time to live that began meanwhile allows.
     /// </summary>
     private long BeganAt(long written, long clockMillis)
     {
@@ -83,7 +80,7 @@ internal sealed partial class RowSpace
         return goesOn ? clockMillis - (counted - written) : clockMillis;
     }
 
-    /// <summary>From when on a time to live counts that this request begins.</summary>
+    /// <summary>Returns the running time from which a time to live set by this request counts.</summary>
     private long BeginOfLife(in PrepareContext context)
     {
         _isLed = context.ClockMillis != 0;
@@ -92,7 +89,7 @@ internal sealed partial class RowSpace
         return begin;
     }
 
-    /// <summary>A row whose time is over waits for a transaction that has it in hand; so long nobody looks again.</summary>
+    /// <summary>The delay before expiry is retried for a row that a prepared transaction has locked.</summary>
     private const long LockedMillis = 50;
 
     private readonly ByteWriter _resumeKey = new(64);
@@ -103,8 +100,8 @@ internal sealed partial class RowSpace
         && (_rows[first].Ends <= running || running - WrittenRunning >= (_isLed ? WriteMillis : StepMillis)) && MayAsk(running);
 
     /// <summary>
-    /// Where nobody leads a request may be under way, or may have moved nothing: the batches' time stands while clocks that were set back
-    /// catch up. Asked again in each turn it would fill the log.
+    /// Limits the rate of time requests without a leader. A request may be in flight or have no effect, because batch time pauses while
+    /// clocks that were set back catch up. Repeating it every turn would fill the log.
     /// </summary>
     private bool MayAsk(long running) => _isLed || WrittenRunning != _askedBefore || running - _asked.Running >= StepMillis;
 
@@ -205,8 +202,8 @@ internal sealed partial class RowSpace
     private readonly List<(byte Member, long Running)> _words = []; // of the request that is looked at
 
     /// <summary>
-    /// How far one at least has counted that does not lie, with what this one says. As many as may lie can end no life with that, and keep
-    /// none: the others are enough without them.
+    /// Adds this report and returns the time that at least one correct member has reached. The Byzantine members alone can neither expire a
+    /// row nor keep it alive.
     /// </summary>
     private long Witnessed(in PrepareContext context, long asked)
     {
@@ -225,7 +222,7 @@ internal sealed partial class RowSpace
         return counted[^witnesses];
     }
 
-    /// <summary>Something under way may have given the row more time, or have deleted it.</summary>
+    /// <summary>Checks whether a row has expired, given that a pending change may have renewed or deleted it.</summary>
     private bool IsOver(int row, long now)
     {
         int above = _pending.Rows.Find(_rows.Key(row));
@@ -233,7 +230,7 @@ internal sealed partial class RowSpace
         return _pending.IsThere(last) && last.Ends != 0 && last.Ends <= now;
     }
 
-    /// <summary>Who does not lead counts nothing.</summary>
+    /// <summary>Discards the local count when the member stops leading.</summary>
     private void ResetTime()
     {
         _timeTaken = _endsAgainAt = _resumeEnds = 0;

@@ -7,8 +7,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// What typed primitives are kept in (README.md): rows in order of kind, name and key. This part: the state, and what a face asks of it
-/// at the member's applied position. Beside it prepare, apply and snapshots.
+/// Stores the state of all typed primitives as rows ordered by kind, name and key (README.md). This file has the state and the queries that
+/// a frontend runs at the member's applied position.
 /// </summary>
 internal sealed partial class RowSpace
 {
@@ -46,13 +46,14 @@ internal sealed partial class RowSpace
     public Groups.GroupChecks GroupChecks { get; } = new();
 
     /// <summary>
-    /// Hears of each changed row, in the order of the log and within one version in the order of keys; a session's end included.
+    /// Gets or sets the observer of row changes, including those of session ends. They arrive in log order, and in key order within a
+    /// version.
     /// </summary>
     public IRowWatcher? Watcher { get; set; }
 
     /// <summary>
-    /// Some typed command was applied, whatever is left of it: a release without the space cannot read this partition's log. One row
-    /// stays for ever, so that members which start again without hearing of each other know it.
+    /// Gets whether any typed command was ever applied, after which a release without the row store cannot read this partition's log. One
+    /// row is never deleted, so a restarted member knows this without contacting the others.
     /// </summary>
     public bool WasUsed => _rows.Count > 0;
 
@@ -127,7 +128,7 @@ internal sealed partial class RowSpace
     }
 
     /// <summary>
-    /// A number that differs when somebody else has this row in hand, or nobody any more (0). For whoever waits for that.
+    /// Returns a number that changes when the holders of a row lock change, or 0 if the row is not locked. Waiters poll it.
     /// </summary>
     /// <param name="key">The whole key of a locked row, or of a reservation.</param>
     public long LockOf(ReadOnlySpan<byte> key)
@@ -206,7 +207,7 @@ internal sealed partial class RowSpace
 
     internal int PendingCount => _pending.Count;
 
-    /// <summary>The sum of the prints of all rows: 0 when there is none.</summary>
+    /// <summary>Gets the sum of the fingerprints of all rows, which is 0 for an empty store.</summary>
     internal ulong Digest => _digest;
 
     private ulong PrintOf(int row)
@@ -220,7 +221,7 @@ internal sealed partial class RowSpace
     }
 }
 
-/// <summary>Hears of rows that change.</summary>
+/// <summary>Receives notifications of applied row changes.</summary>
 internal interface IRowWatcher
 {
     void Changed(in RowChange change);

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives;
 
-/// <summary>Rows with their bytes, by key, in the order of their keys, and by what ends them.</summary>
+/// <summary>Stores rows and their bytes, with a hash index, a key order, and optional orders by owner, expiry and bucket.</summary>
 internal sealed class RowTable : IMeasuredState
 {
     /// <summary>Bytes of a row's slot, of its share of the index and the orders, and of both.</summary>
@@ -42,7 +42,7 @@ internal sealed class RowTable : IMeasuredState
 
     public int Count { get; private set; }
 
-    /// <summary>How many rows say what transactions have in hand (Transactions/RowLocks.cs).</summary>
+    /// <summary>Gets the number of rows that record the locks of prepared transactions (Transactions/RowLocks.cs).</summary>
     public int Locks { get; private set; }
 
 #if MUTANTS
@@ -150,7 +150,7 @@ internal sealed class RowTable : IMeasuredState
         _indexed = 0;
     }
 
-    /// <summary>Returns the bytes of a row of a session, a lock, a barrier, a decision or the space itself, and 0 for data.</summary>
+    /// <summary>Returns the bytes of a row of a session, a lock, a barrier, a decision or the row store itself, and 0 for data.</summary>
     private long CoordinationOf(int row)
     {
         ref var r = ref _rows[row];

@@ -5,9 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// The rows of one primitive as its functions see them. In a command they are as they will be when the command is applied, changes that are
-/// under way included; in a read they are as applied, and nothing can be changed.
-/// Spans that it hands out hold until the function returns.
+/// The view of one primitive's rows that its functions use. In a command, it includes all pending changes. In a read, it shows the applied
+/// state and is read-only. Returned spans are valid until the function returns.
 /// </summary>
 internal sealed class Rows
 {
@@ -29,10 +28,10 @@ internal sealed class Rows
     /// <summary>Gets the floor of the partition's id generators.</summary>
     internal IdFloor IdFloor => _idFloor ??= new IdFloor(_applied);
 
-    /// <summary>Gets the queue of contending transactions, or null for the space's own rows.</summary>
+    /// <summary>Gets the queue of contending transactions, or null for the store's internal rows.</summary>
     internal Reservations? Reservations { get; init; }
 
-    /// <summary>Gets what the member knows about groups, or null for the space's own rows.</summary>
+    /// <summary>Gets what the member knows about groups, or null for the store's internal rows.</summary>
     internal Groups.GroupChecks? GroupChecks { get; init; }
 
     /// <summary>Gets the key families if these are the rows of a map in a client's request, and otherwise null.</summary>
@@ -54,28 +53,28 @@ internal sealed class Rows
     /// <summary>Gets the applied version at which this read first ran. It need not wait for transactions prepared later.</summary>
     internal long ReadSince { get; private set; }
 
-    /// <summary>Null: these rows are never in a transaction's hand.</summary>
+    /// <summary>Gets the row locks, or null if these rows are never locked.</summary>
     internal RowLocks? Locks { get; }
 
-    /// <summary>Nothing can be changed, and rows are as applied.</summary>
+    /// <summary>Gets whether this is a read of the applied state.</summary>
     internal bool Reads => _reads;
 
-    /// <summary>Who asks; 0: nobody, a row's end is told.</summary>
+    /// <summary>Gets the session that sent the command, or 0 in a notification of a row's end.</summary>
     public long Session { get; private set; }
 
     /// <summary>The number of the command; unique in its session.</summary>
     public long Number { get; private set; }
 
-    /// <summary>What rows that are changed now have as their version: greater than all before.</summary>
+    /// <summary>Gets the version that changed rows receive. It is greater than all earlier versions.</summary>
     public long Version { get; private set; }
 
-    /// <summary>Log time, milliseconds since 1970; for people, since it may stand still.</summary>
+    /// <summary>Gets the log time in Unix milliseconds. It may stall, so it is meant for display.</summary>
     public long TimeMillis { get; private set; }
 
     /// <summary>The name of the primitive.</summary>
     public ReadOnlySpan<byte> Name => _key.Written[1..(_scope - 1)];
 
-    /// <summary>A leader runs this alone; else every member does, and all must come to the same.</summary>
+    /// <summary>Gets whether only the leader runs this command. Otherwise, every member runs it and must compute the same result.</summary>
     public bool IsLed { get; private set; }
 
     /// <summary>Gets the level of rules that this command or read must follow (primitives.md §12).</summary>
@@ -102,7 +101,7 @@ internal sealed class Rows
     /// <summary>The first row whose key is not before <paramref name="key"/>.</summary>
     public bool TryGetFrom(ReadOnlySpan<byte> key, out Row row) => TryFind(Full(key), out row);
 
-    /// <summary>The first row behind <paramref name="key"/>.</summary>
+    /// <summary>Gets the first row after <paramref name="key"/>.</summary>
     public bool TryGetAfter(ReadOnlySpan<byte> key, out Row row)
     {
         Full(key);
@@ -110,19 +109,19 @@ internal sealed class Rows
         return TryFind(_key.Written, out row);
     }
 
-    /// <summary>The row has this value, this owner and this time to live from now on, whatever it had.</summary>
+    /// <summary>Writes a row, replacing its value, owner and time to live.</summary>
     /// <param name="key">Within the primitive.</param>
     /// <param name="value">Its value.</param>
-    /// <param name="owner">The session with whose end it goes: who asks, or one whose row was read in this function; 0: nobody's.</param>
-    /// <param name="tellsEnd">The primitive is told of that end (<see cref="IPrimitive.Ended"/>).</param>
-    /// <param name="lifeMillis">How long it lives if nothing else happens to it; 0: for ever.</param>
+    /// <param name="owner">The owning session: the caller's, or one whose row this function has read. 0 for none.</param>
+    /// <param name="tellsEnd">Whether to notify the primitive when the row ends (<see cref="IPrimitive.Ended"/>).</param>
+    /// <param name="lifeMillis">The time to live, or 0 for none.</param>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner = 0, bool tellsEnd = false, long lifeMillis = 0)
     {
         SpendChange(key, value);
         _pending.Put(Changed(key), value, owner, tellsEnd ? RowMarks.TellsEnd : RowMarks.None, EndOf(lifeMillis), Version);
     }
 
-    /// <summary>The row's time to live begins anew, or ends with 0; the rest of it stays. Without such a row nothing happens.</summary>
+    /// <summary>Restarts a row's time to live, or removes it with 0. Does nothing if the row does not exist.</summary>
     public void SetLife(ReadOnlySpan<byte> key, long lifeMillis)
     {
         SpendChange(key, default);
@@ -132,7 +131,7 @@ internal sealed class Rows
 
     private RowEnd EndOf(long lifeMillis) => lifeMillis == 0 ? default : new RowEnd(_runningMillis + lifeMillis, lifeMillis);
 
-    /// <summary>The row has this value from now on, and keeps its owner. One that is new is nobody's.</summary>
+    /// <summary>Sets a row's value and keeps its owner. A new row has no owner.</summary>
     public void SetValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         SpendChange(key, value);
@@ -146,8 +145,7 @@ internal sealed class Rows
     }
 
     /// <summary>
-    /// Whether a command or a read under this grant comes too late, since a later holder was here (primitives.md §4). One without a mark
-    /// never does.
+    /// Checks whether a later holder has used its fence here (primitives.md §4). A request without a fence is never fenced.
     /// </summary>
     public bool IsFenced(in FenceMark mark) => mark.Kind != default && _fences!.Refuses(mark, this);
 
@@ -159,8 +157,7 @@ internal sealed class Rows
     public bool TryMark(in FenceMark mark) => _fences!.Mark(mark, this) == AnswerCode.Done;
 
     /// <summary>
-    /// More is to be done than fits into one transaction: the primitive's <see cref="IPrimitive.Ended"/> is called for this key soon, as
-    /// for a row that ended without a value.
+    /// Schedules a call of <see cref="IPrimitive.Ended"/> for this key, with an empty value, to continue work that exceeds one transaction.
     /// </summary>
     public void Continue(ReadOnlySpan<byte> key)
     {
@@ -171,13 +168,13 @@ internal sealed class Rows
     }
 
     /// <summary>
-    /// False when half of what one call may do is done, or half of a transaction is full: whoever removes row after row ends here, and goes
-    /// on with the next command.
+    /// Gets whether less than half of the call's budget and of the log entry is used. Bulk operations stop when this is false, and continue
+    /// in the next command.
     /// </summary>
     public bool HasRoom => _finishes ? FinishHasRoomFor(0)
         : _rest > SpaceLimits.RowBudget / 2 && _restBytes > 0 && _locksPassed <= SpaceLimits.RowBudget / 2;
 
-    /// <summary>From here on these are the rows of another primitive. What the call may cost stays one sum.</summary>
+    /// <summary>Switches the view to another primitive. The call keeps its budget.</summary>
     public void Turn(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
         _key.Clear();
@@ -185,7 +182,7 @@ internal sealed class Rows
         _scope = _key.Length;
     }
 
-    /// <summary>Nothing that this call has changed happens.</summary>
+    /// <summary>Rolls back all changes of this call.</summary>
     public void TakeBack() => _pending.Rollback();
 
     // ---- Transactions that span partitions (Transactions/)
@@ -227,14 +224,14 @@ internal sealed class Rows
 
     internal void UnlockFence(in FenceMark mark, in TransactionId id) => _fences!.Unlock(mark, this, id);
 
-    /// <summary>Its session ended while it was locked, and now nobody has it in hand any more.</summary>
+    /// <summary>Deletes a row whose session ended while it was locked, once its last lock is released.</summary>
     internal void EndIfLeft(ReadOnlySpan<byte> key)
     {
         if (Locks!.IsHeld(this, Full(key)) || !TryGet(key, out var row) || row.Owner != SpaceRow.Left) return;
         _pending.Delete(Full(key), isTold: true);
     }
 
-    /// <summary>Whoever can do nothing before that row waits for it.</summary>
+    /// <summary>Postpones the request if the row is locked.</summary>
     internal void ThrowIfLocked(in Row row)
     {
         if (row.IsLocked) throw Locks!.Meet(Full(row.Key));
@@ -259,7 +256,7 @@ internal sealed class Rows
     }
 
     /// <summary>
-    /// Selects the space's own rows below this key, for the same command or read as <paramref name="asker"/>. They have no budget.
+    /// Selects the store's internal rows below this key, for the same command or read as <paramref name="asker"/>. They have no budget.
     /// </summary>
     internal void BeginOwn(Rows asker, ReadOnlySpan<byte> scope)
     {
@@ -350,7 +347,7 @@ internal sealed class Rows
     /// <summary>The bytes of a written value that count as one unit of <see cref="Work"/>.</summary>
     private const int BytesPerWork = 64;
 
-    /// <summary>Gets the work of all functions of this space so far, including the work that no budget limits.</summary>
+    /// <summary>Gets the work of all functions of this row store so far, including the work that no budget limits.</summary>
     internal long Work => _pending.Work;
 
     /// <summary>
@@ -389,5 +386,8 @@ internal sealed class Rows
     }
 }
 
-/// <summary>A function cannot go on: what it changed is taken back, and its caller is told why.</summary>
+/// <summary>
+/// Rejects a command: its changes are rolled back and the caller receives the message. The message is replicated and counts in the state
+/// digest, so existing messages must not be reworded (README.md).
+/// </summary>
 internal sealed class FunctionException(string message) : Exception(message);

@@ -5,8 +5,8 @@ using Quorate.Primitives.Tree;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Rows in order, by group and then by key: a B+ tree of row numbers. An inner node knows the first row below each child, so that a search
-/// reads keys only and nothing is stored twice. Leaves are chained both ways.
+/// A B+ tree of row numbers, ordered by group and then by key. An inner node stores the first row below each child, so no key is stored
+/// twice. Leaves are doubly linked.
 /// </summary>
 internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs bytes)
     where TGroup : struct, IRowGroup
@@ -29,13 +29,14 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
         public Slots Slots;
     }
 
+    /// <summary>The inline storage of a node.</summary>
     [InlineArray(LeafWidth)]
     private struct Slots
     {
         private int _first;
     }
 
-    /// <summary>Nodes by number, from 1, in chunks that never move. Small ones: most spaces are.</summary>
+    /// <summary>Stores nodes by 1-based number in chunks that never move. The chunks are small because most stores are.</summary>
     private sealed class Nodes
     {
         private const int ChunkBits = 5;
@@ -59,7 +60,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
         }
     }
 
-    /// <summary>A place in the order; good until the order changes.</summary>
+    /// <summary>A position in the order. It is valid until the order changes.</summary>
     public readonly record struct Place(int Leaf, int Slot);
 
     /// <summary>The row at a place; 0 behind the last.</summary>
@@ -266,7 +267,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
         Merge(ref node, i, level - 1);
     }
 
-    /// <summary>Puts a child that has become small and a neighbour together when they fit well into one.</summary>
+    /// <summary>Puts a child that has become small and a neighbor together when they fit well into one.</summary>
     private void Merge(ref Node node, int i, int level)
     {
         int width = level == 1 ? LeafWidth : Fanout;

@@ -4,8 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Keys of rows as the space orders them. A primitive's rows: Byte kind, its name, a zero, the key within it, so that a primitive is one
-/// range and names are in order (a name holds no zero). The space's own rows begin with a zero, and numbers in keys are big-endian.
+/// Encodes the keys of the row store. A primitive's key is its kind, its name, a zero byte and the key within it, so each primitive is one
+/// contiguous range and names are ordered (a name contains no zero). Internal rows begin with a zero. Numbers in keys are big-endian.
 /// </summary>
 internal static class SpaceKeys
 {
@@ -18,7 +18,7 @@ internal static class SpaceKeys
     private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16,
         Family = 17;
 
-    /// <summary>Marks the space as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
+    /// <summary>Marks the row store as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Own, Used];
 
     /// <summary>The row that holds the running time.</summary>
@@ -30,7 +30,7 @@ internal static class SpaceKeys
     /// <summary>What the keys of all fence marks begin with.</summary>
     public static ReadOnlySpan<byte> Fences => [Own, Fence];
 
-    /// <summary>What the keys of all rows begin with that say what transactions have in hand.</summary>
+    /// <summary>Gets the prefix of the rows that record the locks of prepared transactions.</summary>
     public static ReadOnlySpan<byte> Locks => [Own, Lock];
 
     /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
@@ -67,7 +67,7 @@ internal static class SpaceKeys
     /// <summary>Where the due list begins.</summary>
     public static ReadOnlySpan<byte> FirstDue => [Own, Due];
 
-    /// <summary>A row that its primitive must hear of: when it came onto the list, and its key.</summary>
+    /// <summary>Writes the key of a due list entry: the version at which it was queued, and the key of the row that ended.</summary>
     public static void WriteDue(ByteWriter into, long version, ReadOnlySpan<byte> full)
     {
         into.Bytes(FirstDue);

@@ -3,15 +3,15 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives;
 
-/// <summary>A row as it is kept: what has a length lies in slabs. No references, so that the collector never looks inside.</summary>
+/// <summary>
+/// The in-memory form of a row. Its key and value are in slabs, so it has no references for the garbage collector to scan.
+/// </summary>
 internal struct SpaceRow : IHashed
 {
     /// <summary>Of the key: it finds the row, and begins its print.</summary>
     public ulong Hash;
 
-    /// <summary>
-    /// An owner that is no session: the row's session ended while a transaction had the row in hand, with whose end it goes.
-    /// </summary>
+    /// <summary>The owner of a row whose session ended while it was locked. The row is deleted when the locking transaction ends.</summary>
     public const long Left = -1;
 
     readonly ulong IHashed.Hash => Hash;
@@ -19,10 +19,10 @@ internal struct SpaceRow : IHashed
     /// <summary>The transaction that changed it last, and the one that made it.</summary>
     public long Version, Created;
 
-    /// <summary>The session with whose end it goes; 0: nobody's.</summary>
+    /// <summary>The session whose end deletes the row, or 0 for none.</summary>
     public long Owner;
 
-    /// <summary>The running time at which it goes, and how long it lived when that began; 0: for ever.</summary>
+    /// <summary>The running time at which the row expires, and its time to live. Both are 0 if it never expires.</summary>
     public long Ends, Life;
     public uint Key, Value;
     public int ValueLength;
@@ -55,6 +55,7 @@ internal struct SpaceRow : IHashed
     }
 }
 
+/// <summary>The flags of a stored row.</summary>
 [Flags]
 internal enum RowMarks : byte
 {
@@ -63,7 +64,7 @@ internal enum RowMarks : byte
     /// <summary>The slot holds a row.</summary>
     Taken = 1,
 
-    /// <summary>When its owner's session ends its primitive is told: the row goes to the due list.</summary>
+    /// <summary>The primitive is notified through the due list when the row's session ends or the row expires.</summary>
     TellsEnd = 2,
 
     /// <summary>Among pending changes: the row will be gone.</summary>
@@ -73,7 +74,7 @@ internal enum RowMarks : byte
     HasEnd = 8,
 }
 
-/// <summary>A row as a function or a reader sees it. Its bytes hold until the function returns.</summary>
+/// <summary>A row as a function or a reader sees it. Its spans are valid until the function returns.</summary>
 internal readonly ref struct Row
 {
     /// <summary>Within its primitive.</summary>
@@ -87,47 +88,51 @@ internal readonly ref struct Row
     /// <summary>The version that made it.</summary>
     public long Created { get; init; }
 
-    /// <summary>The session with whose end it goes; 0: nobody's.</summary>
+    /// <summary>The session whose end deletes the row, or 0 for none.</summary>
     public long Owner { get; init; }
 
     /// <summary>
-    /// In place of a row whose key begins here: some transaction has this one in hand, and from here on nothing is known before it ends.
+    /// Gets whether this is a placeholder for a locked key. Nothing from this key on is known until the transaction ends.
     /// </summary>
     public bool IsLocked { get; init; }
 
-    /// <summary>How long it lives after it was put, or its life began anew; 0: for ever.</summary>
+    /// <summary>Gets the time to live since the last write or renewal, or 0 for none.</summary>
     public long LifeMillis { get; init; }
 }
 
-/// <summary>When a row goes by itself.</summary>
+/// <summary>The expiry of a row.</summary>
 /// <param name="AtMillis">In running time.</param>
-/// <param name="LifeMillis">How long that was when it began.</param>
+/// <param name="LifeMillis">The time to live that was set.</param>
 internal readonly record struct RowEnd(long AtMillis, long LifeMillis);
 
-/// <summary>By what rows are grouped before their keys order them.</summary>
+/// <summary>Selects the primary sort key of an order. Rows in the same group are ordered by key.</summary>
 internal interface IRowGroup
 {
     static abstract long Of(in SpaceRow row);
 }
 
+/// <summary>Orders rows by key alone.</summary>
 internal readonly struct AllRows : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long Of(in SpaceRow row) => 0;
 }
 
+/// <summary>Orders rows by owning session.</summary>
 internal readonly struct RowsByOwner : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long Of(in SpaceRow row) => row.Owner;
 }
 
+/// <summary>Orders rows by expiry.</summary>
 internal readonly struct RowsByEnd : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long Of(in SpaceRow row) => row.Ends;
 }
 
+/// <summary>Orders rows by the bucket of their key hash.</summary>
 internal readonly struct RowsByBucket : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -5,13 +5,13 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Transactions;
 
 /// <summary>
-/// What the root has decided of transactions that span partitions (transactions.md §2).
+/// Stores the root's decisions on transactions that span partitions (transactions.md §2).
 /// <code>
-/// 1, id: Byte a Verdict; then Int32 each partition that has not finished. What never happens is owned by the session that could have
-///        decided it: without that nobody can, and so nothing need be kept. Instead of partitions it may have Int64 the value of
+/// 1, id: Byte the outcome; then Int32 each partition that has not finished. An abort is owned by the session that could have
+///        committed it, and is not needed after that session ends. Instead of partitions it may have Int64 the value of
 ///        row 3 when it was written.
 /// 2 and 4: see <see cref="Deciders"/>.
-/// 3: Int64 the version at which the last of those was decided that happened and are not known any more.
+/// 3: Int64 the version of the newest committed decision that was forgotten.
 /// </code>
 /// </summary>
 internal sealed class Decisions(TransactionParts parts)
@@ -21,15 +21,16 @@ internal sealed class Decisions(TransactionParts parts)
 
     public const int IdBytes = 1 + 16;
 
+    /// <summary>The outcome that a decision row records.</summary>
     private enum Verdict : byte
     {
         Never = 0,
         Happens = 1,
 
-        /// <summary>Somebody may ask although its client has heard it.</summary>
+        /// <summary>The transaction committed, and its outcome may be queried even after its client has received it.</summary>
         HappensAndIsAsked = 2,
 
-        /// <summary>It may have happened, and if it did that was long ago. From now on nobody decides it.</summary>
+        /// <summary>The transaction may have committed long ago. It can no longer be decided.</summary>
         Forgotten = 3,
     }
 
@@ -127,7 +128,7 @@ internal sealed class Decisions(TransactionParts parts)
         return AnswerCode.Done;
     }
 
-    /// <summary>Of a decision that all have finished only the verdict is left, and for a while.</summary>
+    /// <summary>Stores a decision. Once all partitions have finished it, only the outcome remains, for a limited time.</summary>
     private static void Keep(Rows rows, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         bool isFinished = value.Length == 1;
@@ -137,7 +138,7 @@ internal sealed class Decisions(TransactionParts parts)
         rows.Put(key, value, owner, tellsEnd: isFinished, lifeMillis: isFinished ? rows.SpaceLimits.OutcomeMillis : 0);
     }
 
-    /// <summary>A decision has been kept for long enough.</summary>
+    /// <summary>Records that a decision has expired.</summary>
     public static void Forget(in Row row, Rows rows)
     {
         if (row.Key[0] != Decision) return;
@@ -146,8 +147,8 @@ internal sealed class Decisions(TransactionParts parts)
     }
 
     /// <summary>
-    /// Whoever asks must get one answer for ever: "no" is a decision, too. Where there is none it was never made, unless others that were
-    /// made as late are forgotten already.
+    /// Returns a transaction's outcome, which must never change, so an undecided transaction is aborted. A missing decision means that none
+    /// was made, unless decisions as recent as this one were already forgotten.
     /// </summary>
     public static AnswerCode Ask(ref ByteReader r, Rows rows, ByteWriter answer)
     {

@@ -189,5 +189,5 @@ internal sealed class PreparedTransactions(TransactionParts parts)
     }
 }
 
-/// <summary>Records how far the finishing of a transaction has got that needs several log entries.</summary>
+/// <summary>The progress of a transaction that needs several log entries to finish.</summary>
 internal readonly record struct FinishProgress(bool Happens, int Steps);

@@ -4,15 +4,15 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Transactions;
 
 /// <summary>
-/// Rows that transactions have in hand which span partitions (transactions.md §3). They are rows of the space's own, so that snapshots, new
-/// leaders and members that start again have them.
+/// Holds the row locks of transactions that span partitions (transactions.md §3). The locks are internal rows, so they survive snapshots,
+/// leader changes and restarts. Until a transaction is decided, no request reads a row that it will change or changes a row that it has
+/// read.
 /// <code>
-/// 1, whole key of a row: Bool whether one has it alone, to change it; then the id of each that has it
+/// 1, whole key of a row: Bool whether the lock is exclusive; then the id of each holder
 /// 1, <see cref="SpaceKeys.Locks"/>, scope of a work queue: as above, shared by the transactions that add an item to the queue
 /// 2, id: Int64 the session that prepared it; its parts as they came
 /// 3, id: Bool whether it happens; Int32 the steps done. Exists only while finishing takes several log entries
 /// </code>
-/// Nobody reads what is about to change, and nobody changes what was read, until it is known whether the transaction happens.
 /// </summary>
 internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 {
@@ -27,11 +27,11 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Gets or sets when a write first met a shared lock since readers last paused, by this leader's clock.</summary>
     public long? WriteBlockedAt { get; set; }
 
-    /// <summary>Mostly not, and then nobody pays for them.</summary>
+    /// <summary>Checks whether any lock exists. Usually none does, and requests skip all lock lookups.</summary>
     public bool Any(Rows asker) => applied.Locks > 0 || (!asker.Reads && pending.Rows.Locks > 0);
 
     /// <param name="asker">Whose command or read it is.</param>
-    /// <param name="key">Whole.</param>
+    /// <param name="key">The full key.</param>
     /// <param name="changes">Else it is looked at.</param>
     public void ThrowIfHeld(Rows asker, ReadOnlySpan<byte> key, bool changes)
     {
@@ -76,7 +76,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         return found ? row.Key[1..] : default;
     }
 
-    /// <summary>Nobody else has it, or all only look at it: that was judged before.</summary>
+    /// <summary>Acquires a lock. The caller has already checked that it does not conflict.</summary>
     public void Take(Rows asker, ReadOnlySpan<byte> key, bool alone, in TransactionId id)
     {
         _value.Clear();
@@ -166,7 +166,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         own.Put(KeyOf(id, Progress), _value.Written);
     }
 
-    /// <summary>Of the row that says who has this one; 0: nobody has it.</summary>
+    /// <summary>Returns the version of a row's lock, or 0 if the row is not locked.</summary>
     public long VersionOf(Rows asker, ReadOnlySpan<byte> key)
     {
         own.BeginOwn(asker, SpaceKeys.Locks);
@@ -175,9 +175,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public bool IsHeld(Rows asker, ReadOnlySpan<byte> key) => Any(asker) && TryGet(asker, key, out _, out _);
 
-    /// <summary>
-    /// Rows of a session that is about to end stay until it is known what becomes of the transaction that has them in hand.
-    /// </summary>
+    /// <summary>Keeps the locked rows of an ending session until their transactions are finished.</summary>
     /// <param name="asker">The leader's, in a command.</param>
     /// <param name="session">Which ends.</param>
     public void KeepRowsOf(Rows asker, long session)
@@ -268,5 +266,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     }
 }
 
-/// <summary>A transaction that spans partitions has a row in hand: nothing happened, and the same may be tried when that is over.</summary>
+/// <summary>
+/// Reports that a prepared transaction has locked a row. The request had no effect and can be retried when the lock is released.
+/// </summary>
 internal sealed class LockedException : Exception;

@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Transactions;
 
 /// <summary>
-/// Commands to several primitives that all happen, or none. Those of one partition are one command. Those that span partitions are prepared
-/// in each (<see cref="PreparedTransactions"/>) and decided in the root (<see cref="Decisions"/>).
+/// Implements atomic commands over several primitives. A transaction within one partition is a single command. One that spans partitions is
+/// prepared in each (<see cref="PreparedTransactions"/>) and decided in the root (<see cref="Decisions"/>).
 /// </summary>
 internal sealed class Transaction : IPrimitive
 {

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Transactions;
 
-/// <summary>Runs commands to several primitives so that all happen, or none (primitives.md §10).</summary>
+/// <summary>Runs the parts of a transaction so that all take effect or none does (primitives.md §10).</summary>
 internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> primitives)
 {
     private readonly ByteWriter _answer = new(256), _arguments = new(256);
@@ -15,17 +15,17 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         _arguments.Trim(most);
     }
 
-    /// <param name="r">Int32 a count, and so often a <see cref="TransactionPart"/>; optionally Int64 a ticket.</param>
+    /// <param name="r">Int32 a count, then each <see cref="TransactionPart"/>; optionally Int64 a ticket.</param>
     /// <param name="rows">What they change.</param>
     /// <param name="answer">With No: which part could not be done, and its code.</param>
-    /// <param name="waits">A part that another transaction has in hand lets the whole command wait; else it ends with Busy.</param>
+    /// <param name="waits">Whether a locked row postpones the command instead of failing it with Busy.</param>
     public AnswerCode Run(ref ByteReader r, Rows rows, ByteWriter answer, bool waits = true)
     {
         if (!rows.IsLed) return RunParts(ref r, rows, answer, waits);
         var parts = r;
         for (int left = r.Int32(); left > 0 && r.Ok; left--) TransactionPart.Read(ref r);
         long ticket = r.AtEnd ? Reservations.NoTicket : r.Int64();
-        if (r.Failed) return AnswerCode.Invalid; // the space reports it
+        if (r.Failed) return AnswerCode.Invalid; // the row store reports it
         int blocked = rows.Reservations!.FindBlockedPart(parts, ticket, rows);
         Mutants.Swap(Mutant.ReservationIgnored, ref blocked, -1);
         if (blocked < 0) return RunParts(ref parts, rows, answer, waits);
@@ -72,7 +72,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         for (int i = 0; i < count; i++)
         {
             var part = TransactionPart.Read(ref r);
-            if (r.Failed) return AnswerCode.Invalid; // whoever called says so
+            if (r.Failed) return AnswerCode.Invalid; // the caller reports it
             var code = Do(part, i, rows, waits);
             if (code == AnswerCode.Done) continue;
 #if MUTANTS
@@ -115,11 +115,11 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         return r.Failed || !r.AtEnd ? throw Refusal(part, "the arguments are not those of this operation") : code;
     }
 
-    /// <summary>It adds to a work queue, which nothing can keep it from.</summary>
+    /// <summary>Checks whether a part adds an item to a work queue, which has no condition that could fail.</summary>
     public static bool IsItem(in TransactionPart part) =>
         part.Kind == PrimitiveKind.WorkQueue && (QueueOperation)part.Operation == QueueOperation.Add;
 
-    /// <summary>An item's id is the version at which it came.</summary>
+    /// <summary>Rejects a second item for the same queue, because an item's id is the transaction's version.</summary>
     private static void ThrowIfSecond(in TransactionPart part, Rows rows)
     {
         Span<byte> value = stackalloc byte[QueueKeys.ValueBytes];

@@ -1,8 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Access lists, each kept once, by number; counted: rows and pending changes hold them, and a list that nobody holds is freed and its number given again. So a number is good only while its holder stands.
-/// Numbers are this replica's own; what replicas compare is a list's hash.
+/// Interns access control lists by number, with reference counts held by rows and pending changes. An unreferenced list is freed and its
+/// number is reused, so a number is valid only while it is held. Numbers are local to a replica; replicas compare hashes.
 /// </summary>
 internal sealed class AccessLists
 {

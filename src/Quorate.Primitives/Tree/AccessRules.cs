@@ -3,23 +3,26 @@ using System.Text;
 
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Whose word it is who somebody is.</summary>
+/// <summary>The party that vouches for a client's identities.</summary>
 internal enum Word : byte
 {
-    /// <summary>A member's, and members do not lie.</summary>
+    /// <summary>A trusted member.</summary>
     Trusted,
 
-    /// <summary>A member's that may lie: it may call anybody anything, but nobody <c>super</c> and nobody a direct client.</summary>
+    /// <summary>A member that may be Byzantine. It can claim any identity except <c>super</c> and that of a direct client.</summary>
     Members,
 
-    /// <summary>A direct client's, who signed with its key.</summary>
+    /// <summary>A direct client, which signed the request with its key.</summary>
     OwnKey,
 }
 
-/// <summary>Which lists are valid, and whom they let pass (zookeeper.md §2.5).</summary>
+/// <summary>Validates access control lists and checks identities against them (zookeeper.md §2.5).</summary>
 internal static class AccessRules
 {
-    /// <summary>Makes of a requested list the one that is kept: duplicates dropped, <c>auth</c> replaced by the connection's ids. False: InvalidACL. Stops when the list grows over <paramref name="maxBytes"/>.</summary>
+    /// <summary>
+    /// Normalizes a requested list: drops duplicates and replaces <c>auth</c> with the connection's ids. Returns false (InvalidACL) if the
+    /// list is invalid or grows beyond <paramref name="maxBytes"/>.
+    /// </summary>
     public static bool Normalize(
         ReadOnlySpan<byte> requested, ReadOnlySpan<byte> identities, Word word, byte rules, int maxBytes, ByteWriter into)
     {
@@ -61,7 +64,9 @@ internal static class AccessRules
         return false;
     }
 
-    /// <summary>Where members may lie: nobody passes every check, and only its own signature makes somebody the holder of a key (pbft.md §17 H4).</summary>
+    /// <summary>
+    /// Checks whether an identity counts in a Byzantine group: <c>super</c> never does, and a key only with its signature (pbft.md §17 H4).
+    /// </summary>
     private static bool Counts(in IdentityReader who, Word word)
     {
         if (who.Scheme.SequenceEqual("key"u8)) return word == Word.OwnKey;
@@ -100,8 +105,8 @@ internal static class AccessRules
     }
 
     /// <summary>
-    /// Somebody can be whom this entry names. Nobody has a SASL or X.509 identity here, and ZooKeeper without a provider for them refuses
-    /// them as well.
+    /// Checks whether any client can have the identity that an entry names. SASL and X.509 identities do not exist here, and ZooKeeper
+    /// without a provider for them also rejects them.
     /// </summary>
     private static bool CanBe(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, Word word)
     {
@@ -112,7 +117,7 @@ internal static class AccessRules
     }
 
     /// <summary>
-    /// Who may administer a node is told by its list; here it names only those whom nobody can be. Such lists are of the first release.
+    /// Checks whether a list grants Admin only to identities that no client can have. Only the first release accepted such lists.
     /// </summary>
     public static bool LocksEverybodyOut(ReadOnlySpan<byte> list, Word word)
     {

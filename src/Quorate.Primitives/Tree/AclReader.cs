@@ -1,6 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Goes through an access list in our records: Int32 count, then for each Int32 perms and scheme and id, each with an Int32 length before it.</summary>
+/// <summary>
+/// Enumerates an encoded access control list: Int32 count, then Int32 permissions and a length-prefixed scheme and id for each entry.
+/// </summary>
 internal ref struct AclReader
 {
     private ByteReader _reader;

@@ -5,8 +5,9 @@ using System.Numerics;
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Names and data in slabs of up to 1 MiB, in size classes with free lists threaded through the free pieces; what is larger than 64 KiB has an array of its own.
-/// A reference is the address / 8 (so 32 GiB fit) or the number of the own array; which of the two, the length says. Pieces of one class are never given to another; compaction releases sparse slabs.
+/// Allocates names and data in slabs of up to 1 MiB, in size classes whose free lists are threaded through the free pieces. A value larger
+/// than 64 KiB gets its own array. A reference is either the address divided by 8 (which covers 32 GiB) or the array's number, depending on
+/// the length. Pieces never change class; compaction releases sparse slabs.
 /// </summary>
 internal sealed partial class ByteSlabs
 {

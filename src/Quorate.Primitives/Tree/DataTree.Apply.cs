@@ -1,6 +1,9 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Applying: a transaction of results, so nothing is judged and nothing can fail; a transaction that does not fit the tree means that replicas differ, and stops this one.</summary>
+/// <summary>
+/// Applies transactions. They contain results, so nothing is validated. A transaction that does not fit the tree means that replicas have
+/// diverged, and stops this replica.
+/// </summary>
 internal sealed partial class DataTree
 {
     private readonly Comparison<int> _byAge;

@@ -1,7 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// The tree as buckets of rows that are the same everywhere (pbft.md §17 H5): each row with its whole path, its access list and its whole stat, so that neither a replica's row numbers nor its history show.
+/// Exposes the tree as buckets that are identical on all replicas (pbft.md §17 H5). Each row has its full path, access list and stat, so
+/// the encoding depends on neither row numbers nor history.
 /// </summary>
 internal sealed partial class DataTree : IBucketedMachine
 {

@@ -1,6 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>For direct clients: a question is a path; its answer an error, and behind none of them stat and data.</summary>
+/// <summary>
+/// Answers the queries of direct clients. A query is a path; the response is an error code, followed on success by stat and data.
+/// </summary>
 internal sealed partial class DataTree : IDirectMachine
 {
     public void BeginNobodys(ByteWriter request) => TreeRequests.Begin(request, []);
@@ -20,7 +22,10 @@ internal sealed partial class DataTree : IDirectMachine
         answer.Bytes(isOwn ? Stored(node) : Data(node));
     }
 
-    /// <summary>A node's own Stat tells everything but who may not see it; that there is none changes only with the children of the nearest node above.</summary>
+    /// <summary>
+    /// Returns the zxid of the last change to a query's result, or 0 if unknown. A stat does not reflect permissions; a missing node
+    /// changes only with the children of its nearest ancestor.
+    /// </summary>
     public long ChangedBy(ReadOnlySpan<byte> question)
     {
         int node = Find(question);
@@ -29,7 +34,7 @@ internal sealed partial class DataTree : IDirectMachine
         return TreePaths.TryHash(question, out _) ? Stat(NearestAbove(question)).Pzxid : 0;
     }
 
-    /// <summary>From the root down, each name once: anybody may ask for a path of a million names.</summary>
+    /// <summary>Finds the nearest existing ancestor in one pass from the root, because a path can have a million components.</summary>
     private int NearestAbove(ReadOnlySpan<byte> path)
     {
         int node = Root;

@@ -1,11 +1,11 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Counts that go on above whatever was handed out (<see cref="INumberingMachine"/>).</summary>
+/// <summary>Advances counters beyond any value that may have been issued (<see cref="INumberingMachine"/>).</summary>
 internal sealed partial class DataTree
 {
     /// <summary>
-    /// Names of sequential children come from their parent's count, and a conditional write names a version: neither may come a second
-    /// time for something else. Nodes of sessions have no children, and go.
+    /// Advances the versions of all nodes, so that no sequential name and no version in a conditional write is reused. Ephemeral nodes are
+    /// skipped: they have no children and will be deleted.
     /// </summary>
     public void SkipNumbers(int count)
     {

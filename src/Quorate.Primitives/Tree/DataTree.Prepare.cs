@@ -1,7 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Judging, at the leader, over the tree and the pending changes (sessions.md §2): a request becomes a transaction of results. The order in which errors are found is ZooKeeper's (zookeeper.md §1.6, "Precedence inside one op").
+/// Validates a request at the leader against the tree and the pending changes, and turns it into a transaction of results (sessions.md §2).
+/// Errors are detected in ZooKeeper's order (zookeeper.md §1.6, "Precedence inside one op").
 /// </summary>
 internal sealed partial class DataTree
 {
@@ -79,7 +80,9 @@ internal sealed partial class DataTree
         };
     }
 
-    /// <summary>Decodes the whole before it judges anything: what cannot be decoded is -5 for all (zookeeper.md §1.5).</summary>
+    /// <summary>
+    /// Prepares a multi. It is decoded completely first, because a malformed part fails the whole with -5 (zookeeper.md §1.5).
+    /// </summary>
     private int PrepareMulti(in Asker asker, ref ByteReader r, ByteWriter transaction)
     {
         int count = r.Count(9);
@@ -159,7 +162,10 @@ internal sealed partial class DataTree
         return AccessRules.Normalize(requested, asker.Identities, asker.Word, _options.Rules, asker.MaxBytes, _acl);
     }
 
-    /// <summary>Flags and TTL, before anything else is looked at. createTTL with flags that are no TTL's would kill ZooKeeper when applied; here it is -8 (zookeeper.md §1.4, Poison).</summary>
+    /// <summary>
+    /// Validates flags and TTL, before all else. createTTL without TTL flags would crash ZooKeeper when applied; here it fails with -8
+    /// (zookeeper.md §1.4, Poison).
+    /// </summary>
     private int JudgeMode(in SubRequest sub, long session, out long owner)
     {
         owner = NodeOwner.None;
@@ -196,7 +202,9 @@ internal sealed partial class DataTree
         return 0;
     }
 
-    /// <summary>The sweep's: only what is still due goes, so a node that was made anew since it was collected stays.</summary>
+    /// <summary>
+    /// Prepares a deletion by the sweep. The node must still be due, so one that was recreated since it was collected stays.
+    /// </summary>
     private int PrepareDeleteContainer(in Asker asker, ReadOnlySpan<byte> path, ByteWriter transaction)
     {
         if (asker.Session != 0) return TreeError.BadArguments;
@@ -255,8 +263,8 @@ internal sealed partial class DataTree
     }
 
     /// <summary>
-    /// The first release took lists that name only those whom nobody can be. `super` sets such a list anew; where members may lie there is
-    /// no `super`, and whoever administers the nearest node above with a list that somebody can satisfy may do it.
+    /// Checks whether the caller may replace a list that no client can satisfy, as the first release accepted. Normally <c>super</c> does
+    /// that. Byzantine groups have no <c>super</c>, so the administrator of the nearest ancestor with a satisfiable list may.
     /// </summary>
     private bool MayOpen(in Asker asker, ReadOnlySpan<byte> path, NodeFacts node)
     {
@@ -337,6 +345,7 @@ internal sealed partial class DataTree
     // -1 in a request means any version, so none may be -1.
     private static int Following(int version) => unchecked(version + 1) is var next && next == -1 ? 0 : next;
 
+    /// <summary>The identities, session and limits of the request that is being prepared.</summary>
     private ref struct Asker
     {
         public ReadOnlySpan<byte> Identities;

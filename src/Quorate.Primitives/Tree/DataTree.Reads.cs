@@ -1,6 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>What the face reads. A node is a number, 0 for none, good until the next Apply. Nothing here allocates.</summary>
+/// <summary>
+/// Implements the reads of the frontend, without allocation. A node is a number that is valid until the next Apply; 0 means none.
+/// </summary>
 internal sealed partial class DataTree
 {
     private readonly Comparison<int> _byName;
@@ -65,7 +67,9 @@ internal sealed partial class DataTree
     /// <summary>The last component of its path.</summary>
     public ReadOnlySpan<byte> Name(int node) => _slabs.Span(_rows[node].Name, _rows[node].NameLength);
 
-    /// <summary>Children by name, bytewise, in the tree's own scratch: good until the next call. Names that were created in order cost one pass.</summary>
+    /// <summary>
+    /// Returns the children in bytewise order, in a buffer that is valid until the next call. Children created in order need no sort.
+    /// </summary>
     public ReadOnlySpan<int> SortedChildren(int node)
     {
         int count = ChildCount(node);

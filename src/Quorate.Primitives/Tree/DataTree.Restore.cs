@@ -1,6 +1,9 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Restoring: rows come in any order under their own numbers; at the end siblings, hashes, index, owners and digest are made of them, and the digest must be the one that the first slice named.</summary>
+/// <summary>
+/// Restores a snapshot. Rows arrive in any order with their own numbers. Sibling links, hashes, index, owners and digest are rebuilt at the
+/// end, and the digest must equal the one in the first slice.
+/// </summary>
 internal sealed partial class DataTree
 {
     private bool _restoreBegun, _restoreBad, _isRestoring;

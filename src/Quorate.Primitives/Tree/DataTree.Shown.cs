@@ -1,9 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Two kinds of node show what is no part of the replicated state: a quota's usage, which follows from the tree, and /zookeeper/config,
-/// which each member shows as it knows the ensemble.
-/// Neither is in the digest or in a snapshot, nor takes a transaction.
+/// Computes the data of two kinds of node that are not replicated: quota usage, which is derived from the tree, and /zookeeper/config,
+/// which shows the member's own view of the ensemble. Neither is in the digest or a snapshot, and neither needs a transaction.
 /// </summary>
 internal sealed partial class DataTree
 {
@@ -67,8 +66,8 @@ internal sealed partial class DataTree
     }
 
     /// <summary>
-    /// The nearest quota with limits decides (ZooKeeperServer.checkQuota). A hard limit counts in the place of a soft one; a soft one alone
-    /// is only a line in the log.
+    /// Checks a write against the nearest quota that has limits (ZooKeeperServer.checkQuota). A hard limit takes precedence; exceeding a
+    /// soft limit is only logged.
     /// </summary>
     private int JudgeQuota(ReadOnlySpan<byte> path, int nodes, long bytes, long timeMillis)
     {

@@ -3,8 +3,9 @@ using System.Numerics;
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Snapshots while the tree changes (storage.md §4.1): one bit a row says that the frozen view needs nothing more of it: it was encoded, or it was born later. A row is encoded just before it is first changed or deleted.
-/// Rows carry their own numbers and their parents'; siblings, index and digest are made anew by a restore.
+/// Writes snapshots while the tree changes (storage.md §4.1). One bit per row records that the snapshot no longer needs it, because it was
+/// encoded or created later. A row is encoded just before its first change or deletion. Rows carry their own and their parents' numbers; a
+/// restore rebuilds sibling links, index and digest.
 /// </summary>
 internal sealed partial class DataTree
 {

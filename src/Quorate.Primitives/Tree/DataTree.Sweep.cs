@@ -1,6 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Containers whose last child went, and TTL nodes whose time is over (zookeeper.md §2.3). Only the leader collects; prepare judges again.</summary>
+/// <summary>
+/// Finds emptied containers and expired TTL nodes (zookeeper.md §2.3). Only the leader collects them, and prepare checks them again.
+/// </summary>
 internal sealed partial class DataTree
 {
     public void CollectSweep(long timeMillis, int max, List<byte[]> requests)

@@ -1,7 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// ZooKeeper's data tree (README.md). Rows of structs, names and data in slabs, one index by path hash: no object a znode. This part: the state and the few ways to change it; beside it reads, prepare, apply, snapshots and the sweep.
+/// The ZooKeeper data tree (README.md). Znodes are struct rows with names and data in slabs and one index by path hash, so there is no
+/// object per znode. This file has the state and its basic mutations.
 /// </summary>
 internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine
 {
@@ -20,8 +21,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private long _ephemerals, _pathAndDataBytes, _nameAndDataBytes;
     private ulong _digest;
 
-    /// <param name="options">What it judges by, where no group says otherwise.</param>
-    /// <param name="notes">Where it tells of quotas that are exceeded.</param>
+    /// <param name="options">The settings that apply unless the group has replicated others.</param>
+    /// <param name="notes">The log for exceeded quotas.</param>
     public DataTree(TreeOptions? options = null, INotes? notes = null)
     {
         _own = _options = options ?? new TreeOptions();
@@ -36,7 +37,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         PlantInitial();
     }
 
-    /// <summary>What it was started with: a group that judges by others changes to these when all its members have them.</summary>
+    /// <summary>Gets the locally configured settings. A group switches to them once all of its members have them.</summary>
     public byte[] Settings => _own.Encode();
 
     public bool Settle(ReadOnlySpan<byte> settings)
@@ -190,7 +191,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         return node;
     }
 
-    /// <summary>The node's other half, made when it has none yet.</summary>
+    /// <summary>Gets the node's side record, and creates it if necessary.</summary>
     private ref NodeSide Side(int node)
     {
         ref var row = ref _rows[node];

@@ -1,8 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Access entries that the first release took although nobody can ever be whom they name. A group that still judges by its rules takes
-/// them, too, or its replicas would differ.
+/// Recognizes access list entries that the first release accepted although no client can have their identity. A group that still follows
+/// those rules must accept them too, or its replicas would diverge.
 /// </summary>
 internal static class FirstRules
 {

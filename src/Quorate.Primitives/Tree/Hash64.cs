@@ -3,7 +3,10 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Primitives.Tree;
 
-/// <summary>A 64-bit hash of bytes and numbers, the same on every machine: sixteen bytes a multiplication, high and low half folded. It finds rows and makes the digest; it is no defence against an adversary.</summary>
+/// <summary>
+/// A platform-independent 64-bit hash that consumes 16 bytes per folded multiplication. It is used for indexes and digests, and does not
+/// resist deliberate collisions.
+/// </summary>
 internal static class Hash64
 {
     private const ulong K0 = 0xA0761D6478BD642F, K1 = 0xE7037ED1A0B428DB, K2 = 0x8EBC6AF09C88C6E3;

@@ -7,8 +7,8 @@ internal interface IHashed
 }
 
 /// <summary>
-/// Finds rows by hash: open addressing with linear probing, slots of one row number each. It grows in steps: a second table takes what is new, and each insertion moves 64 slots of the first.
-/// Moved and removed slots of the first table keep a mark, so that its probe runs stay whole.
+/// Indexes row numbers by hash, using open addressing with linear probing. It grows incrementally: new rows go to a second table, and each
+/// insertion moves 64 slots from the old one. Vacated slots of the old table keep a tombstone, so its probe sequences stay intact.
 /// </summary>
 internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     where TRow : unmanaged, IHashed

@@ -4,8 +4,8 @@ using System.Text;
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Who a connection is: (scheme, id) pairs in one blob that the face makes when they change and keeps; requests carry it, access checks read it. A pair ("super", "") passes every check;
-/// ("ip", ADDRESS) is the client's address and always there. Layout: UInt16 count, then for each UInt16 length and bytes, twice.
+/// Encodes the identities of a connection as one blob of (scheme, id) pairs, which the frontend caches and requests carry. ("super", "")
+/// passes every check, and ("ip", ADDRESS) is always present. Layout: UInt16 count, then scheme and id, each with a UInt16 length.
 /// </summary>
 internal static class Identities
 {
@@ -43,7 +43,7 @@ internal static class Identities
     }
 }
 
-/// <summary>Goes through the pairs of an identity blob; ends early at bytes that are none.</summary>
+/// <summary>Enumerates the pairs of an identity blob, and stops at malformed bytes.</summary>
 internal ref struct IdentityReader
 {
     private ReadOnlySpan<byte> _rest;

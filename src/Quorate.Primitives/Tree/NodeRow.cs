@@ -1,6 +1,6 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Where a read finds a node's data.</summary>
+/// <summary>The source of the data that a read of a node returns.</summary>
 internal enum Shown
 {
     AsStored,
@@ -12,7 +12,9 @@ internal enum Shown
     Ensemble,
 }
 
-/// <summary>A znode: one cache line. What only a changed node, a parent or an owned node needs is in its <see cref="NodeSide"/>.</summary>
+/// <summary>
+/// A znode, in one cache line. Fields that only a modified node, a parent or an owned node needs are in its <see cref="NodeSide"/>.
+/// </summary>
 internal struct NodeRow : IHashed
 {
     /// <summary>Never a row's own list: the row is free.</summary>
@@ -48,7 +50,10 @@ internal struct NodeRow : IHashed
     public readonly int StoredLength => Math.Max(0, DataLength);
 }
 
-/// <summary>The other half of a znode that was changed, has or had children, or has an owner. Without one: mzxid = pzxid = czxid, mtime = ctime, all else 0.</summary>
+/// <summary>
+/// The additional fields of a znode that was modified, has had children, or has an owner. For a node without them, mzxid and pzxid equal
+/// czxid, mtime equals ctime, and all others are 0.
+/// </summary>
 internal struct NodeSide
 {
     public long Mzxid, Pzxid, Mtime, Owner;

@@ -1,6 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>What each owner has, as lists through the nodes' sides: a session's ephemerals, all containers, all TTL nodes.</summary>
+/// <summary>
+/// Links nodes by owner through their side records: one list for each session's ephemerals, one for containers, one for TTL nodes.
+/// </summary>
 internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow> rows)
 {
     private readonly Dictionary<long, Ends> _sessions = [];
@@ -75,6 +77,7 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
         else _sessions[owner] = ends;
     }
 
+    /// <summary>The head, tail and length of one list.</summary>
     private struct Ends
     {
         public int First, Last, Count;

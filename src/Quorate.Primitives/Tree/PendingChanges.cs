@@ -1,6 +1,6 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>What prepare must know of a node.</summary>
+/// <summary>The state of a node that prepare needs.</summary>
 internal struct NodeFacts
 {
     public bool Exists;
@@ -10,8 +10,9 @@ internal struct NodeFacts
 }
 
 /// <summary>
-/// The leader's transactions that are prepared and not yet applied, as they leave the nodes that they touch: by path, each with the sequence number of its last change. Values are whole, not differences, so an entry
-/// may go as soon as its last change was applied. A request's changes count only with <see cref="Commit"/>; <see cref="Rollback"/> takes them back to the mark (sessions.md §2.4).
+/// Holds, by path, the nodes as the leader's prepared but unapplied transactions leave them. Entries are complete values with the sequence
+/// number of their last change, so each can be dropped once that change is applied. A request's changes take effect with
+/// <see cref="Commit"/> and are undone by <see cref="Rollback"/> (sessions.md §2.4).
 /// </summary>
 internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
 {
@@ -192,6 +193,7 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
         _owned[owner] = i;
     }
 
+    /// <summary>A node with a pending change.</summary>
     private struct Entry
     {
         public NodeFacts Facts;
@@ -201,6 +203,7 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
         public int PathLength, BucketNext, Older, Newer, OwnedNext, OwnedPrevious;
     }
 
+    /// <summary>The previous state of an entry that the current request changed.</summary>
     private struct Undo
     {
         public NodeFacts Facts;

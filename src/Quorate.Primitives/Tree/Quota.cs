@@ -2,7 +2,7 @@ using System.Buffers.Text;
 
 namespace Quorate.Primitives.Tree;
 
-/// <summary>What a path and all below it may hold and hold now.</summary>
+/// <summary>The limits and the current usage of one subtree.</summary>
 internal sealed class Quota(byte[] path)
 {
     private readonly byte[] _text = new byte[64];
@@ -22,7 +22,7 @@ internal sealed class Quota(byte[] path)
     /// <summary>Read from the limits' data when they are needed; null after a change of them.</summary>
     public QuotaLimits? Limits { get; set; }
 
-    /// <summary>False until somebody wants to know: then the nodes are counted once, and every change is added from there on.</summary>
+    /// <summary>Gets whether usage is tracked. The subtree is counted on first use, and updated incrementally afterward.</summary>
     public bool IsCounted { get; private set; }
 
     public long Nodes { get; private set; }
@@ -68,7 +68,7 @@ internal sealed class Quota(byte[] path)
     }
 }
 
-/// <summary>A quota's limits; -1 for none. Only hard ones ever refuse a write.</summary>
+/// <summary>The limits of a quota, where -1 means none. Only hard limits reject writes.</summary>
 internal readonly record struct QuotaLimits(long Nodes, long Bytes, long HardNodes, long HardBytes)
 {
     /// <summary>

@@ -1,9 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Quotas by the path that they are for. What is used follows from the tree, so it is no part of the state: a replica that was restored, or
-/// whose data a release without quotas wrote, has nothing to make good.
-/// While there is no quota a change costs one comparison; else one look-up for each name in its path.
+/// Indexes quotas by path. Usage is derived from the tree and is not replicated, so it needs no repair after a restore or an upgrade. A
+/// change costs one comparison if no quota exists, and otherwise one lookup per path component.
 /// </summary>
 internal sealed class QuotaTable
 {
@@ -15,13 +14,12 @@ internal sealed class QuotaTable
     private readonly List<Ahead> _judging = [];
     private readonly Queue<Ahead> _ahead = new();
 
+    /// <summary>The usage that a pending transaction adds to a quota.</summary>
     private readonly record struct Ahead(Quota Quota, long Sequence, int Nodes, long Bytes);
 
     public bool Any => _byHash.Count > 0;
 
-    /// <summary>
-    /// enforceQuota: what is on its way is kept, so that limits hold for requests that are judged before others are applied.
-    /// </summary>
+    /// <summary>Gets or sets whether pending usage is tracked (enforceQuota), so that limits also hold for overlapping requests.</summary>
     public bool Holds { get; set; }
 
     /// <summary>The quotas over a path, its own included, from the root down; good until the next call.</summary>

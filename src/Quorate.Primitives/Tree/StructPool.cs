@@ -1,6 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Structs without references in pinned chunks that never move: growing copies nothing, and the collector never looks inside. Slot 0 is nobody's.</summary>
+/// <summary>
+/// Stores unmanaged structs in pinned chunks, so growth copies nothing and the garbage collector does not scan them. Slot 0 is unused.
+/// </summary>
 internal sealed class StructPool<T>
     where T : unmanaged
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>One operation as decoded from a request; only its own fields are set.</summary>
+/// <summary>One decoded operation of a request. Only the fields of that operation are set.</summary>
 internal ref struct SubRequest
 {
     public TreeOp Op;

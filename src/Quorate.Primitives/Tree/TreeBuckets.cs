@@ -1,6 +1,6 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>The rows of each bucket, chained; kept only where somebody watches.</summary>
+/// <summary>Chains the tree's rows by bucket. It exists only while there is a bucket watcher.</summary>
 internal sealed class TreeBuckets(StructPool<NodeRow> rows, IBucketWatcher watcher)
 {
     private const int Bits = 14;

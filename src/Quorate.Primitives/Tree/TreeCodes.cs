@@ -1,6 +1,6 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>What a request asks; the numbers are ZooKeeper's opcodes, so that a reader of a dump needs no table (zookeeper.md §1.4).</summary>
+/// <summary>The operations of the tree. The values are ZooKeeper's opcodes, which makes dumps easy to read (zookeeper.md §1.4).</summary>
 internal enum TreeOp : byte
 {
     /// <summary>In a transaction: nothing happened but an error. Never a request.</summary>
@@ -24,7 +24,7 @@ internal enum TreeOp : byte
     FailedMulti = 22,
 }
 
-/// <summary>ZooKeeper's error numbers, as far as the tree says them (zookeeper.md §1.6).</summary>
+/// <summary>The ZooKeeper error codes that the tree returns (zookeeper.md §1.6).</summary>
 internal static class TreeError
 {
     public const int Ok = 0;
@@ -42,7 +42,7 @@ internal static class TreeError
     public const int QuotaExceeded = -125;
 }
 
-/// <summary>The bits of an access entry.</summary>
+/// <summary>The permission bits of an access list entry.</summary>
 internal static class TreePerms
 {
     public const int Read = 1;
@@ -58,7 +58,7 @@ internal static class TreeEvent
 {
     public const int Created = 1;
 
-    /// <summary>Once a node: the face hands it to the data table, then to the child table.</summary>
+    /// <summary>Once a node: the frontend hands it to the data table, then to the child table.</summary>
     public const int Deleted = 2;
     public const int DataChanged = 3;
 
@@ -66,7 +66,9 @@ internal static class TreeEvent
     public const int ChildrenChanged = 4;
 }
 
-/// <summary>What Stat.ephemeralOwner hides (zookeeper.md §2.3).</summary>
+/// <summary>
+/// Encodes the owner of a node: none, a session, a container or a TTL. Stat.ephemeralOwner shows only sessions (zookeeper.md §2.3).
+/// </summary>
 internal static class NodeOwner
 {
     public const long None = 0;

@@ -1,11 +1,11 @@
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Settings that prepare and the reads' access checks look at. Apply looks at none of them (sessions.md §2).</summary>
+/// <summary>The settings that prepare and the access checks of reads use. Apply uses none of them (sessions.md §2).</summary>
 internal sealed record TreeOptions
 {
     /// <summary>
-    /// The rules of the first release. Where every member judges, a group goes by them until all its members know newer ones (sessions.md
-    /// §8).
+    /// The rules of the first release. A group in which every member prepares follows them until all members support newer ones
+    /// (sessions.md §8).
     /// </summary>
     public const byte FirstRules = 1;
 
@@ -14,7 +14,7 @@ internal sealed record TreeOptions
     /// </summary>
     public const byte NewestRules = 2;
 
-    /// <summary>The number of the rules that prepare judges by. A version that judges anything otherwise has the next one.</summary>
+    /// <summary>Gets the version of the rules that prepare follows. Any change in validation needs a new version.</summary>
     public byte Rules { get; init; } = NewestRules;
 
     /// <summary>extendedTypesEnabled: off, createTTL answers -6.</summary>
@@ -33,7 +33,8 @@ internal sealed record TreeOptions
     public bool EnforceQuota { get; init; }
 
     /// <summary>
-    /// Who a client is stands in the word of its member, which may lie (pbft.md §17 H4): nobody is <c>super</c>, and lists may name direct clients by their keys (<c>key:KEY</c>). The same at every member by the group's protocol, so it is no part of <see cref="Encode"/>.
+    /// Gets whether the members that vouch for clients may be Byzantine (pbft.md §17 H4). If so, no client is <c>super</c>, and lists may
+    /// name direct clients as <c>key:KEY</c>. The group's protocol determines it, so it is not part of <see cref="Encode"/>.
     /// </summary>
     public bool MembersMayLie { get; init; }
 

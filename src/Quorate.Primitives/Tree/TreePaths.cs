@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Quorate.Primitives.Tree;
 
-/// <summary>The rules of paths (zookeeper.md §2.1). A path is UTF-8 as received; what is no UTF-8 counts as U+FFFD, which no path may hold.</summary>
+/// <summary>
+/// Validates, splits and hashes paths (zookeeper.md §2.1). Paths are UTF-8 as received; invalid bytes count as U+FFFD, which is illegal.
+/// </summary>
 internal static class TreePaths
 {
     /// <summary>The hash of the root; a child's is made of its parent's and its name, so that a row's hash can be had without its path.</summary>

@@ -1,15 +1,15 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Writes requests. The fields come in the order in which Jute brings them, so a face can translate while it decodes:
+/// Writes tree requests. Fields are in Jute's order, so a frontend can translate while it decodes. Paths are UTF-8 as received; the
+/// frontend rejects a null path (-5). Null data and null lists are distinct from empty ones.
 /// <code>
 /// Begin(w, identities)
 /// Create(w, op, path, data, isNull); Acls(w, count) { Acl(w, perms, scheme, id) }; CreateEnd(w, flags, ttl)
 /// Delete(w, path, version) | SetData(w, path, data, isNull, version) | Check(w, path, version) | DeleteContainer(w, path)
 /// SetAcl(w, path); Acls(w, count) { Acl(...) }; SetAclEnd(w, version)
-/// int at = Multi(w); ...create, create2, createContainer, createTTL, delete, setData, check, each as above, without Begin...; MultiEnd(w, at, count)
+/// int at = Multi(w); any create, delete, setData or check as above, without Begin; MultiEnd(w, at, count)
 /// </code>
-/// Paths are UTF-8 bytes as received; a null path is the face's matter (-5). Null data stays apart from empty, a null list from an empty one.
 /// </summary>
 internal static class TreeRequests
 {

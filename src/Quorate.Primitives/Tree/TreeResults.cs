@@ -1,9 +1,9 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Reads a result record: <see cref="Op"/> and <see cref="Error"/> of the whole; for a create its <see cref="Path"/> (create2, container, TTL: and <see cref="Stat"/>), for setData and setACL the Stat.
-/// For a multi (<see cref="IsMulti"/>) call <see cref="Next"/> once for each sub-operation: Op, Error, Path and Stat are then that one's. A failed multi has <see cref="Failed"/> set and only errors:
-/// 0 before the failed one, its code, -2 behind it (zookeeper.md §1.5).
+/// Reads a result record: <see cref="Op"/> and <see cref="Error"/>, the <see cref="Path"/> of a create, and the <see cref="Stat"/> of
+/// create2, createContainer, createTTL, setData and setACL. For a multi, call <see cref="Next"/> once per operation. A failed multi
+/// contains only errors: 0 before the failed operation, its code, and -2 after it (zookeeper.md §1.5).
 /// </summary>
 internal ref struct TreeResult
 {

@@ -2,7 +2,10 @@ using System.Buffers.Binary;
 
 namespace Quorate.Primitives.Tree;
 
-/// <summary>The eleven fields of a Stat, as the wire shows them: cversion converted, owners of containers and TTL nodes hidden (zookeeper.md §2.2, §2.3). In our records: 68 bytes, little-endian, in this order.</summary>
+/// <summary>
+/// The eleven fields of a Stat as clients see them: cversion is converted, and the owners of containers and TTL nodes are hidden
+/// (zookeeper.md §2.2, §2.3). In records, it takes 68 bytes, little-endian, in this order.
+/// </summary>
 internal readonly record struct TreeStat(
     long Czxid, long Mzxid, long Ctime, long Mtime, int Version, int Cversion, int Aversion, long EphemeralOwner, int DataLength, int NumChildren, long Pzxid)
 {

@@ -1,8 +1,9 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Transactions: results, never conditions. First byte the operation; an error is (0, operation, code), a failed multi (22, count, then operation and code of each), a multi (14, count, then each).
-/// Paths are final, versions are new, access lists are as kept.
+/// Writes tree transactions, which contain results and never conditions: final paths, new versions and normalized access lists. The first
+/// byte is the operation. An error is (0, operation, code), a multi is (14, count, operations), and a failed multi is (22, count, operation
+/// and code of each).
 /// </summary>
 internal static class TreeTransactions
 {

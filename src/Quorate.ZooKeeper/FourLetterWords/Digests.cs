@@ -5,9 +5,8 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// `hash`: the tree's digest at every 128th zxid. Two members that show the same zxid must show the same digest beside it; the numbers
-/// are our own, not ZooKeeper's.
-/// Nobody is told of a transaction's end, so a digest is taken when the next change comes: until then the tree is as it was.
+/// Implements <c>hash</c>: the tree's digest at every 128th zxid. Members must report the same digest for the same zxid; the values differ
+/// from ZooKeeper's. The end of a transaction is not signaled, so a digest is taken just before the next change.
 /// </summary>
 internal sealed class Digests(DataTree tree)
 {

@@ -6,11 +6,12 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// `dump`: all sessions, who has which ephemeral nodes, and the connections of this member. Sessions are told as a follower of ZooKeeper
-/// tells them, by every member.
+/// Implements <c>dump</c>: all sessions, their ephemeral nodes, and this member's connections. Every member lists sessions in the format of
+/// a ZooKeeper follower.
 /// </summary>
 internal sealed class DumpText(ZooKeeperFace face, ISessions sessions) : LongText
 {
+    /// <summary>The sections of the output.</summary>
     private enum Part
     {
         Head,
@@ -46,7 +47,8 @@ internal sealed class DumpText(ZooKeeperFace face, ISessions sessions) : LongTex
     }
 
     /// <summary>
-    /// Sessions are walked from the end: the last one takes the place of one that goes, and no living one is passed over.
+    /// Starts a section. Sessions are visited from the end, because the last one fills the slot of a removed one; no live session is
+    /// skipped.
     /// </summary>
     private bool Begin(Part part, string head)
     {

@@ -6,8 +6,8 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// Four letters as the first four bytes of a connection are answered in text, and the connection ends (zookeeper.md §3.4). Monitors read
-/// these texts: everything in them must be true.
+/// Answers four-letter-word commands, which arrive as the first four bytes of a connection and close it (zookeeper.md §3.4). Monitoring
+/// tools parse the output, so every value must be accurate.
 /// </summary>
 internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IMemberFigures? figures)
 {
@@ -25,9 +25,7 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
         "crst", "srst", "dirs", "dump", "hash", "gtmk", "stmk",
     ];
 
-    /// <summary>
-    /// Anybody who can connect could load the member with the first two, and reset its figures with the others (ZOOKEEPER-2693).
-    /// </summary>
+    /// <summary>The commands that by default work only on loopback, because they are expensive or reset metrics (ZOOKEEPER-2693).</summary>
     private static readonly string[] s_onlyAtHome = ["wchc", "wchp", "crst", "srst"];
     private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
 

@@ -5,7 +5,7 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// The text of a four-letter word that has a line for each connection, watch or node. It shows what there is while it is made.
+/// The output of a four-letter word that has one line per connection, watch or node. It reflects the live state while it is written.
 /// </summary>
 internal abstract class LongText : LongAnswer
 {
@@ -45,7 +45,7 @@ internal abstract class LongText : LongAnswer
     }
 }
 
-/// <summary>`cons`, and the middle of `stat`.</summary>
+/// <summary>Writes the output of <c>cons</c>, and the connection list of <c>stat</c>.</summary>
 internal sealed class ConnectionsText(ZooKeeperFace face, bool whole, string head, FourLetterWords? behind) : LongText
 {
     private readonly StringBuilder _line = new();

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>Whether only this machine can connect to an address.</summary>
+/// <summary>Determines whether an address is reachable only from this machine.</summary>
 internal static class Loopback
 {
     public static bool Is(string hostAndPort)

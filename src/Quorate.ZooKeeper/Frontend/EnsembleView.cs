@@ -3,8 +3,8 @@ using Quorate.Runtime;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// The ensemble as this member knows it: the applied configuration, and what the others say of their client ports. Members may know
-/// different things for a moment, so it is shown by each for itself and is no part of the replicated tree.
+/// This member's view of the ensemble: the applied configuration, and the client addresses that the other members report. Views may differ
+/// briefly, so they are not part of the replicated tree.
 /// </summary>
 internal sealed class EnsembleView(Member member) : IEnsemble
 {
@@ -22,13 +22,13 @@ internal sealed class EnsembleView(Member member) : IEnsemble
     }
 
     /// <summary>
-    /// By itself, because its lambda needs an object for what it uses, which the compiler makes where the method begins: the question
-    /// above is asked in every turn, and must allocate nothing.
+    /// Formats the configuration. It is a separate method because its lambda allocates a closure on entry, and <see cref="TryRead"/> runs
+    /// every turn.
     /// </summary>
     private byte[] Write(ClusterConfiguration configuration)
     {
-        // A member of the first release does not say where its clients connect.
-        // A list without it would make clients forget it, so there is none until all say it.
+        // A member of the first release does not report its client address.
+        // Clients would drop a member that is missing from the list, so no addresses are listed until all are known.
         bool complete = !Array.Exists(configuration.Members, IsSilent);
         var members = configuration.Members.Select(
             m => new EnsembleMember(m.Id.Value, m.Address, m.Voter, complete ? ClientOf(m.Id) : "", m.Id == member.Options.Self));

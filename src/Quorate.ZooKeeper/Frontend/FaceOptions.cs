@@ -2,7 +2,7 @@ using Quorate.Runtime.Frontends;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>Settings of the client port; those that ZooKeeper has carry its names (DESIGN §8).</summary>
+/// <summary>The settings of the ZooKeeper client port. Settings that ZooKeeper also has use its names (DESIGN §8).</summary>
 internal sealed class FaceOptions : ServingLimits
 {
     /// <summary>user:BASE64 of the digest identity that no access list binds; empty: there is none.</summary>
@@ -12,8 +12,8 @@ internal sealed class FaceOptions : ServingLimits
     public bool ExtendedTypesEnabled { get; init; } = true;
 
     /// <summary>
-    /// Four-letter words that are answered, separated by commas; `*` for all. Empty: all, but on an address that others reach not those
-    /// that cost much or reset figures (wchc, wchp, crst, srst).
+    /// Gets the comma-separated four-letter words to answer, or <c>*</c> for all. If empty, all are answered, except that wchc, wchp, crst
+    /// and srst require a loopback listener.
     /// </summary>
     public string FourLetterWords { get; init; } = "";
 
@@ -35,11 +35,14 @@ internal sealed class FaceOptions : ServingLimits
     /// <summary>For `conf`.</summary>
     public string DataDirectory { get; init; } = "";
 
-    /// <summary>Makes the identity user:BASE64 of user:password. A flight recorder hands it over as a door's answer, so that no password stands in a record.</summary>
+    /// <summary>
+    /// Gets the function that turns user:password into user:BASE64. A flight recorder supplies the result as recorded input, so no password
+    /// is recorded.
+    /// </summary>
     public Func<string, string> Digest { get; init; } = ZooKeeperConnection.DigestOf;
 }
 
-/// <summary>What four-letter words tell of the member behind the face.</summary>
+/// <summary>The member's metrics that four-letter words report.</summary>
 internal interface IMemberFigures
 {
     /// <summary>standalone, leader, follower or observer.</summary>

@@ -1,5 +1,6 @@
 namespace Quorate.ZooKeeper;
 
+/// <summary>The state of a queued request.</summary>
 internal enum ParkedKind : byte
 {
     /// <summary>Executed when it becomes the head.</summary>
@@ -18,7 +19,7 @@ internal enum ParkedKind : byte
     Refused,
 }
 
-/// <summary>A request that stands in a connection's queue.</summary>
+/// <summary>A request in a connection's queue.</summary>
 internal struct Parked
 {
     public ParkedKind Kind;
@@ -34,7 +35,8 @@ internal struct Parked
 }
 
 /// <summary>
-/// One connection's queue (sessions.md §7): a ring of small structs and the parked bodies in one buffer. Lent by the face while something stands in it, so an idle connection has none and a busy one allocates none.
+/// The request queue of one connection (sessions.md §7): a ring of small structs, and one buffer for their bodies. A connection rents it
+/// from the frontend while it is not empty, so idle connections have none and busy ones do not allocate.
 /// </summary>
 internal sealed class ParkQueue
 {

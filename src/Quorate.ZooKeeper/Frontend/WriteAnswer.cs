@@ -2,7 +2,7 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>Turns the tree's result record into the wire's answer (zookeeper.md §1.4, §1.5).</summary>
+/// <summary>Converts a result record of the tree into a ZooKeeper reply (zookeeper.md §1.4, §1.5).</summary>
 internal static class WriteAnswer
 {
     public static void Write(ByteWriter w, int xid, long zxid, ReadOnlySpan<byte> record)

@@ -12,7 +12,7 @@ namespace Quorate.ZooKeeper;
 /// <param name="IsSelf">The member that says all this.</param>
 internal readonly record struct EnsembleMember(byte Id, string Address, bool Votes, string Client, bool IsSelf);
 
-/// <summary>What the member behind the face knows of its ensemble; /zookeeper/config shows it.</summary>
+/// <summary>Supplies the content of /zookeeper/config from the member's view of its ensemble.</summary>
 internal interface IEnsemble
 {
     /// <summary>
@@ -22,9 +22,9 @@ internal interface IEnsemble
 }
 
 /// <summary>
-/// Writes the lines of /zookeeper/config as ZooKeeper's QuorumVerifier does: server.ID=HOST:PORT:ELECTIONPORT:ROLE;CLIENTHOST:CLIENTPORT
-/// and at last version=HEX.
-/// Clients (Curator's EnsembleTracker) go wherever the last part says, so an address that leads them nowhere is left out.
+/// Writes /zookeeper/config in the format of ZooKeeper's QuorumVerifier: server.ID=HOST:PORT:ELECTIONPORT:ROLE;CLIENTHOST:CLIENTPORT for
+/// each member, then version=HEX. Clients such as Curator's EnsembleTracker connect to the client addresses, so unreachable ones are
+/// omitted.
 /// </summary>
 internal static class WriteEnsemble
 {

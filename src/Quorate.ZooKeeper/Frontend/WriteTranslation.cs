@@ -2,13 +2,18 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>Turns a write of the wire into the tree's own request, field by field while it is decoded: Jute never passes the face (DESIGN §2). What is judged by state is not judged here.</summary>
+/// <summary>
+/// Translates a ZooKeeper write into a tree request while decoding it, so Jute never leaves the frontend (DESIGN §2). Checks that depend on
+/// state are left to the tree.
+/// </summary>
 internal static class WriteTranslation
 {
     public static bool IsWrite(int op) => op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl
         or OpCode.SetData or OpCode.SetAcl or OpCode.Multi or OpCode.Delete;
 
-    /// <summary>Appends the request to <paramref name="into"/>; else the error that the client gets instead: the body cannot be decoded, so it gets no number.</summary>
+    /// <summary>
+    /// Appends the request to <paramref name="into"/>. Returns an error for a malformed body, which is then not numbered.
+    /// </summary>
     public static int Translate(int op, ref JuteReader r, ReadOnlySpan<byte> identities, ByteWriter into, ByteWriter scratch)
     {
         TreeRequests.Begin(into, identities);
@@ -63,9 +68,8 @@ internal static class WriteTranslation
     }
 
     /// <summary>
-    /// Inside a multi ZooKeeper decodes creates otherwise than alone (MultiOperationRecord and Op in 3.9.5): the flags decide what is made,
-    /// and what cannot be is refused while it is decoded.
-    /// False: the whole multi cannot be decoded.
+    /// Applies ZooKeeper's rules for a create inside a multi (MultiOperationRecord and Op in 3.9.5): the flags determine the kind of node.
+    /// Returns false if the whole multi is malformed.
     /// </summary>
     private static bool InMulti(ref TreeOp kind, ref int flags, bool hasList)
     {

@@ -5,7 +5,7 @@ using Quorate.Runtime.Frontends;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>Writes as the audit log tells them.</summary>
+/// <summary>Records writes in the audit log.</summary>
 internal sealed partial class ZooKeeperConnection
 {
     private const int NamedPaths = 16, RefusedPathBytes = 1024;
@@ -24,7 +24,7 @@ internal sealed partial class ZooKeeperConnection
         }
     }
 
-    /// <summary>Of a digest identity the user alone: what follows is made of his password.</summary>
+    /// <summary>Returns the user name of a digest identity. The rest is derived from the password.</summary>
     private static string UserOf(ReadOnlySpan<byte> id)
     {
         int colon = id.IndexOf((byte)':');

@@ -7,14 +7,18 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// Who the client is: its address from the start, digest identities as it shows them (zookeeper.md §2.5). An auth waits for nothing and its reply jumps ahead; it counts for what is read behind it.
+/// Tracks the client's identities: its address, and the digests that it presents (zookeeper.md §2.5). An auth request bypasses the queue
+/// and applies only to requests that are read after it.
 /// </summary>
 internal sealed partial class ZooKeeperConnection
 {
     private byte[] _identities;
     private ushort _identityCount = 1;
 
-    /// <summary>The identities that counted when a request was read: the pairs stand in the order in which they came, so an earlier set is the same blob with a smaller count.</summary>
+    /// <summary>
+    /// Checks access with the identities that the connection had when a request was read. Pairs are in arrival order, so an earlier set is
+    /// the same blob with a smaller count.
+    /// </summary>
     private bool Allowed(int access, int perms, ushort identities)
     {
         if (identities == _identityCount) return _face.Tree.Allows(access, perms, _identities);
@@ -47,7 +51,10 @@ internal sealed partial class ZooKeeperConnection
         if (!known) Refuse(2, ClosingReasons.AuthFailed, named);
     }
 
-    /// <summary>Nobody set up a login module: the token is answered with none and the session goes on (zookeeper.md, row 119). A null token closes.</summary>
+    /// <summary>
+    /// Answers a SASL token with null and continues, like ZooKeeper without a login module (zookeeper.md, row 119). A null token closes the
+    /// connection.
+    /// </summary>
     private void Sasl(int xid, ref JuteReader r)
     {
         r.Buffer(out bool isNull);

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>What `cons` and `stat` show of a connection (zookeeper.md §3.4).</summary>
+/// <summary>Tracks the connection metrics that <c>cons</c> and <c>stat</c> report (zookeeper.md §3.4).</summary>
 internal sealed partial class ZooKeeperConnection
 {
     private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
@@ -55,7 +55,7 @@ internal sealed partial class ZooKeeperConnection
     }
 }
 
-/// <summary>Least, greatest, mean of latencies, in whole milliseconds as ZooKeeper shows them.</summary>
+/// <summary>Tracks the minimum, maximum, mean and last latency, in milliseconds as ZooKeeper reports them.</summary>
 internal struct LatencyFigures
 {
     private long _count, _sum, _min, _max, _last;

@@ -2,15 +2,10 @@ using Quorate.Runtime.Frontends;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>
-/// What a connection may do now (sessions.md §7.2), beyond what every client's connection does: answers that are made in slices.
-/// </summary>
+/// <summary>Extends the common flow control of client connections to responses that are written in slices (sessions.md §7.2).</summary>
 internal sealed partial class ZooKeeperConnection
 {
-    /// <summary>
-    /// A slice for a client that has read everything, however little room the member has: else nobody would ever be served when others do
-    /// not read.
-    /// </summary>
+    /// <summary>The slice that a client with no unread output always gets, so that clients that do not read cannot starve it.</summary>
     private const int LeastSlice = 16 * 1024;
 
     private LongAnswer? _long, _last;
@@ -77,7 +72,9 @@ internal sealed partial class ZooKeeperConnection
         _last = answer;
     }
 
-    /// <summary>Goes on with what is being made, as far as this turn and the client's reading allow; true when all is made.</summary>
+    /// <summary>
+    /// Continues the long responses as far as the turn's budget and the output limit allow. Returns true when all are complete.
+    /// </summary>
     private bool MakeLong()
     {
         while (_long is { } answer)

@@ -3,17 +3,20 @@ using Quorate.Runtime.Frontends;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>The first frame (zookeeper.md §1.2). What it asks is answered from the log, never from the local table (sessions.md §5.2); all that is pipelined behind it waits.</summary>
+/// <summary>
+/// Handles the first frame (zookeeper.md §1.2). The session request is answered through the log, never from the local table (sessions.md
+/// §5.2). Pipelined requests wait for it.
+/// </summary>
 internal sealed partial class ZooKeeperConnection
 {
-    /// <summary>Version, lastZxidSeen, time-out, session, and the password's length.</summary>
+    /// <summary>Version, lastZxidSeen, timeout, session, and the password's length.</summary>
     private const int ShortestConnect = 28;
 
     private bool _readOnlyByte;
     private long _lastZxidSeen;
     private Asked? _asked;
 
-    /// <summary>What a client asked for that has seen more than is applied here.</summary>
+    /// <summary>The connect request of a client that has seen a later zxid than this member has applied.</summary>
     private sealed record Asked(long Session, byte[] Password);
 
     private int TakeFirst(ReadOnlySpan<byte> bytes)
@@ -90,10 +93,9 @@ internal sealed partial class ZooKeeperConnection
     }
 
     /// <summary>
-    /// The client has seen a later zxid than this member had applied. Now all is applied that was decided when it came: if it is still
-    /// ahead, it knows another history.
-    /// It is refused before its session hears of it, so that the session ends with its time-out, and its locks with it (zookeeper.md §1.2).
-    /// One whose session does not exist is told so, or it would try for ever: this state is no older than its question.
+    /// Resumes a handshake after a sync. A client that is still ahead knows a different history. It is rejected without touching its
+    /// session, so the session and its locks expire (zookeeper.md §1.2). If the session does not exist, the client is told so, or it would
+    /// retry forever; this is safe because the state is no older than the request.
     /// </summary>
     private void GoOnConnecting()
     {
@@ -110,7 +112,7 @@ internal sealed partial class ZooKeeperConnection
         else Refuse(2, ClosingReasons.Ahead, zxids);
     }
 
-    /// <summary>A time-out of 0 says that there is no such session.</summary>
+    /// <summary>A timeout of 0 says that there is no such session.</summary>
     private void RefuseSession(string reason)
     {
         ConnectReply(0, 0, stackalloc byte[16]);

@@ -1,6 +1,6 @@
 namespace Quorate.ZooKeeper;
 
-/// <summary>The queue of a connection (sessions.md §7).</summary>
+/// <summary>Queues requests and answers them in order (sessions.md §7).</summary>
 internal sealed partial class ZooKeeperConnection
 {
     private ParkQueue? _queue;
@@ -8,9 +8,9 @@ internal sealed partial class ZooKeeperConnection
     private bool Behind => _queue is { Count: > 0 };
 
     /// <summary>
-    /// The oldest unapplied write is about to be applied: what stands in front of it is answered now, of the state before it, without a
-    /// budget (sessions.md §7.2). Long answers begin now and keep that state.
-    /// A sync there is answered, too: the write's place in the log is behind all that was committed when the sync was sent.
+    /// Answers all requests ahead of the write that is about to be applied, from the state before it and without a budget (sessions.md
+    /// §7.2). Long responses start now and retain that state. A sync is answered too, because the write follows everything that was
+    /// committed when the sync was sent.
     /// </summary>
     public override void BeforeApply()
     {

@@ -4,14 +4,11 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// What is answered from the tree as it stands (zookeeper.md §1.4 to §1.6): straight into the output, or in slices when it is long.
+/// Answers reads from the applied tree (zookeeper.md §1.4 to §1.6), directly into the output or in slices if the response is long.
 /// </summary>
 internal sealed partial class ZooKeeperConnection
 {
-    /// <summary>
-    /// Children, ephemeral nodes, nodes to be counted or watches to be set, from which an answer is made in slices: what is shorter fits
-    /// into a turn.
-    /// </summary>
+    /// <summary>The number of nodes or watches from which a response is written in slices. Shorter responses fit into one turn.</summary>
     internal const int ManyRows = 1024;
 
     /// <summary>Bytes of data that are copied whatever else waits for the client.</summary>
@@ -198,7 +195,7 @@ internal sealed partial class ZooKeeperConnection
         foreach (int child in children) w.JuteBuffer(tree.Name(child));
     }
 
-    /// <summary>Who may not administer the node sees no digest (zookeeper.md §2.5).</summary>
+    /// <summary>Writes an access list. Digests are masked unless the client has the Admin permission (zookeeper.md §2.5).</summary>
     private void WriteAcl(int access, ushort identities)
     {
         var w = Out;
@@ -221,7 +218,10 @@ internal sealed partial class ZooKeeperConnection
         }
     }
 
-    /// <summary>Each part is judged for itself; a part of another kind makes the whole undecodable. Watch flags inside are ignored (zookeeper.md §1.5).</summary>
+    /// <summary>
+    /// Answers a multiRead. Parts succeed or fail independently, but an unsupported one makes the request malformed. Watch flags are
+    /// ignored (zookeeper.md §1.5).
+    /// </summary>
     private void MultiRead(int xid, ref JuteReader r, ushort identities)
     {
         var tree = _face.Tree;

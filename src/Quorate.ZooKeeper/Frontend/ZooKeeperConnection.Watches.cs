@@ -2,10 +2,10 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>Operations on watches, and the events themselves (zookeeper.md §1.7).</summary>
+/// <summary>Handles watch operations and sends watch events (zookeeper.md §1.7).</summary>
 internal sealed partial class ZooKeeperConnection
 {
-    /// <summary>Judges an event by the identities of now; the frame was made once for all that hear it.</summary>
+    /// <summary>Checks whether the connection's current identities may receive an event.</summary>
     internal bool MayHear(int access) => _stage == Stage.Open && (
 #if MUTANTS
         Mutants.On(Mutant.EventUnfiltered) ||
@@ -87,8 +87,8 @@ internal sealed partial class ZooKeeperConnection
     }
 
     /// <summary>
-    /// What a client that comes back watches: where something happened since its last zxid it is told at once, before the reply; the rest is registered. Persistent ones are registered silently.
-    /// The whole body is read before anything is done.
+    /// Restores the watches of a reconnecting client, after validating the whole body. Changes since its last zxid are sent as events
+    /// before the reply, and the other watches are registered. Persistent watches never produce such events.
     /// </summary>
     private void SetWatches(int xid, int op, JuteReader r)
     {
@@ -137,7 +137,7 @@ internal sealed partial class ZooKeeperConnection
         Refuse(xid, ErrorCode.Ok);
     }
 
-    /// <summary>One path of a client that comes back, by its list: data, exist, child, persistent, recursive.</summary>
+    /// <summary>Restores one watch, or sends the event that it missed. The lists are: data, exist, child, persistent, recursive.</summary>
     internal void ComeBack(ByteWriter into, int list, ReadOnlySpan<byte> path, long seen)
     {
         var tree = _face.Tree;

@@ -4,8 +4,8 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// One client's connection: bytes in, bytes out. It is one queue (sessions.md §7): writes are forwarded in the turn that reads them, everything else waits behind what is unanswered, and what nothing holds back is answered at once.
-/// This part: its life, and the cutting of frames.
+/// One ZooKeeper client connection, modeled as a single queue (sessions.md §7). Writes are forwarded in the turn that reads them. Other
+/// requests are answered immediately unless an earlier request is unanswered. This file has the lifecycle and framing.
 /// </summary>
 internal sealed partial class ZooKeeperConnection : PacedConnection
 {

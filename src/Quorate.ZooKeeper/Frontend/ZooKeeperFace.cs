@@ -5,14 +5,14 @@ using Quorate.Runtime.Memory;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// The client port: hands out a <see cref="ZooKeeperConnection"/> for each client, keeps what they share (watches, queues on loan, figures), and passes the tree's events on.
-/// Events come while a transaction is applied and are written before any reply that shows it (sessions.md §7.5).
+/// The ZooKeeper frontend. It creates a <see cref="ZooKeeperConnection"/> for each client, owns their shared state (watches, pooled queues,
+/// metrics), and delivers the tree's events. Events are written while a transaction is applied, before any reply that reflects it
+/// (sessions.md §7.5).
 /// </summary>
 internal sealed class ZooKeeperFace : IFace
 {
     /// <summary>
-    /// Watches of connections that are gone, removed in one turn. The slot of a connection that had more is given out again when all are
-    /// gone.
+    /// The maximum number of watches of closed connections that one turn removes. A slot is reused only after all its watches are gone.
     /// </summary>
     private const int RemovedATurn = 4096;
 
@@ -44,7 +44,7 @@ internal sealed class ZooKeeperFace : IFace
 
     public FaceOptions Options { get; }
 
-    /// <summary>Null: nobody keeps who changed what.</summary>
+    /// <summary>Gets the audit log, or null if auditing is off.</summary>
     public IAudit? Audit { get; init; }
 
     /// <summary>Clients that are connected, before their handshake, too.</summary>
@@ -58,7 +58,7 @@ internal sealed class ZooKeeperFace : IFace
 
     public long Sent { get; internal set; }
 
-    /// <summary>What its clients share with those of other faces.</summary>
+    /// <summary>What its clients share with those of other frontends.</summary>
     public ClientShares Shares { get; }
 
     internal DataTree Tree { get; }
@@ -74,7 +74,7 @@ internal sealed class ZooKeeperFace : IFace
     internal LatencyFigures Latency;
     internal IReadOnlyList<ZooKeeperConnection?> Slots => _slots;
 
-    /// <summary>A client connected. Null: one too many of its address.</summary>
+    /// <summary>Accepts a connection. Returns null if it exceeds a connection limit.</summary>
     public IConnectionOwner? Accept(Connection connection)
     {
         int slot = _freeSlots.Count > 0 ? _freeSlots[^1] : _slots.Count;
@@ -137,7 +137,7 @@ internal sealed class ZooKeeperFace : IFace
     {
         Digests.Forget(); // the state may be replaced before clients come back
         for (int i = 0; i < _slots.Count; i++) _slots[i]?.HangUp(reason);
-        Shares.Closings.Pump(_sessions.Now); // a member that stops does not pump its face again
+        Shares.Closings.Pump(_sessions.Now); // a member that stops does not poll its frontend again
     }
 
     public void Pump(Instant now)
@@ -151,8 +151,8 @@ internal sealed class ZooKeeperFace : IFace
     public long NextWake => _leaving.Count > 0 ? 0 : Shares.NextWake;
 
     /// <summary>
-    /// /zookeeper/config changes here, and whoever watches it hears of it. A client that comes back from another member may have seen the
-    /// last zxid and not this, so it counts as of the next one.
+    /// Updates /zookeeper/config and notifies its watchers. The change is dated to the next zxid, because a client that reconnects from
+    /// another member may have seen the last zxid without it.
     /// </summary>
     private void ShowEnsemble(byte[]? text, Instant now)
     {
@@ -175,7 +175,7 @@ internal sealed class ZooKeeperFace : IFace
         w.EndFrame(frame);
     }
 
-    /// <summary>An address as a connection keeps it, with the identity that it gives: connections of one address, which mostly come together, share both.</summary>
+    /// <summary>Returns the normalized address and its identity blob. Consecutive connections from one address share both.</summary>
     internal (string Address, byte[] Identities) IdentityOf(ReadOnlySpan<char> written)
     {
         if (!written.SequenceEqual(_newestAddress.Written))
@@ -209,7 +209,7 @@ internal sealed class ZooKeeperFace : IFace
         return read;
     }
 
-    /// <summary>An answer is whole, or nobody waits for it any more.</summary>
+    /// <summary>Releases a response that is complete or abandoned.</summary>
     internal void TakeBack(LongAnswer answer)
     {
         Long.Remove(answer);

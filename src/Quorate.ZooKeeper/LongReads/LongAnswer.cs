@@ -3,10 +3,9 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// An answer that is made in slices, over several turns of the main loop. What it shows of the tree is the state at one zxid, that of its
-/// beginning: it hears of each change before
-/// the change happens, and keeps what it still needs of the old state (sessions.md §7.4).
-/// While it is being made its connection takes no requests, and whatever leaves after it waits in <see cref="Behind"/>.
+/// A response that is written in slices over several turns of the event loop. It shows the tree as of the zxid at which it began: it is
+/// notified before each change, and retains the old state that it still needs (sessions.md §7.4). Meanwhile, its connection reads no
+/// requests, and later output waits in <see cref="Behind"/>.
 /// </summary>
 internal abstract class LongAnswer
 {
@@ -33,7 +32,7 @@ internal abstract class LongAnswer
     /// <summary>A frame's length is an int: this answer has more bytes, and cannot be sent.</summary>
     public bool IsTooLong { get; protected set; }
 
-    /// <summary>It looks at every node that is deleted, wherever that is.</summary>
+    /// <summary>Gets whether the response must be notified of every deletion in the tree.</summary>
     public virtual bool HearsAll => false;
 
     public void Name(int xid, long zxid)
@@ -42,10 +41,10 @@ internal abstract class LongAnswer
         Zxid = zxid;
     }
 
-    /// <summary>Goes on for as many reply bytes as are left, which it lowers by what it did; true when the answer is whole.</summary>
+    /// <summary>Writes up to the remaining budget of bytes, and deducts what it used. Returns true when the response is complete.</summary>
     public abstract bool Go(DataTree tree, ByteWriter output, ref long left);
 
-    /// <summary>Adds the rows whose changes it must hear of.</summary>
+    /// <summary>Adds the rows whose changes the response must be notified of.</summary>
     public virtual void Need(RowSet rows)
     {
         // Most look at no row again.

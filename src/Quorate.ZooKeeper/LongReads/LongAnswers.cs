@@ -3,8 +3,7 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// All long answers that are being made, of all connections: here they hear of changes to the tree. A change to a row that none of them
-/// needs costs one look.
+/// Forwards tree changes to the long responses in progress on all connections. A change to a row that none needs costs one lookup.
 /// </summary>
 internal sealed class LongAnswers(DataTree tree)
 {

@@ -2,7 +2,7 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>getAllChildrenNumber of a large subtree: the nodes below one are walked and counted.</summary>
+/// <summary>Answers getAllChildrenNumber for a large subtree by walking it in slices.</summary>
 internal sealed class LongCount(int top) : LongAnswer
 {
     /// <summary>What a node costs, in reply bytes.</summary>

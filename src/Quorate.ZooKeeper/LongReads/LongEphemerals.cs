@@ -2,7 +2,7 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>getEphemerals of a session that has many.</summary>
+/// <summary>Answers getEphemerals in slices.</summary>
 internal sealed class LongEphemerals(DataTree tree) : LongAnswer
 {
     private readonly RowList _list = new(tree);

@@ -3,11 +3,11 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// Data and lists of children that are too long for one turn: getData, getChildren, getChildren2, and all parts of a multiRead
-/// (zookeeper.md §1.5).
+/// Answers reads that may be too long for one turn: getData, getChildren, getChildren2 and multiRead (zookeeper.md §1.5).
 /// </summary>
 internal sealed class LongRead : LongAnswer
 {
+    /// <summary>One operation of the read.</summary>
     private struct Part
     {
         public int Op, Error, Length;

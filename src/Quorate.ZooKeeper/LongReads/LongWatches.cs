@@ -3,10 +3,9 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// setWatches and setWatches2 with many paths: what a client that comes back had watched. Each path is judged by the state of the slice
-/// that it is in: a change before that is told as missed,
-/// one behind it fires the watch. Events wait behind the answer, and the answer has the zxid of its beginning, so nothing that came in
-/// between is taken for known after another reconnect.
+/// Answers setWatches and setWatches2 with many paths. Each path is checked against the state during its slice: an earlier change is
+/// reported as missed, and a later one fires the watch. Events follow the reply, which carries the zxid at which it began, so another
+/// reconnect loses no change.
 /// </summary>
 internal sealed class LongWatches(ZooKeeperConnection client, int lists, ReadOnlySpan<byte> body) : LongAnswer
 {

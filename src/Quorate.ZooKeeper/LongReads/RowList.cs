@@ -3,10 +3,9 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// A node's children, or a session's ephemeral nodes, as they were at one zxid. They are gathered, sorted and written in slices while the
-/// tree goes on changing:
-/// a row that is newer is passed over, and of one that is deleted the text is kept (sessions.md §7.4). Work that writes nothing is paid
-/// for in reply bytes, too.
+/// Lists a node's children or a session's ephemeral nodes as of one zxid. The list is gathered, sorted and written in slices while the tree
+/// changes: newer rows are skipped, and the names of deleted rows are retained (sessions.md §7.4). Work that produces no output is also
+/// charged in reply bytes.
 /// </summary>
 internal sealed class RowList(DataTree tree)
 {

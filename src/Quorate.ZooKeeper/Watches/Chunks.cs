@@ -1,6 +1,6 @@
 namespace Quorate.ZooKeeper;
 
-/// <summary>An array that grows by adding pieces, so that no growth copies what is there.</summary>
+/// <summary>An array that grows by adding chunks, so existing elements are never copied.</summary>
 internal sealed class Chunks<T>
     where T : struct
 {

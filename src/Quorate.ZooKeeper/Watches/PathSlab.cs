@@ -1,6 +1,6 @@
 namespace Quorate.ZooKeeper;
 
-/// <summary>Keeps path bytes in pieces of 16 x 2^k inside chunks of 64 KiB, and gives freed pieces out again: a watch costs no object.</summary>
+/// <summary>Stores paths in reusable pieces of 16 x 2^k bytes within 64 KiB chunks, so a watch needs no object.</summary>
 internal sealed class PathSlab
 {
     private const int ChunkBytes = 64 * 1024;

@@ -3,7 +3,9 @@ using Quorate.Runtime.Memory;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>How a connection watches a path. ZooKeeper keeps two tables, data and child; one row a (path, connection) with these bits says the same (zookeeper.md §1.7).</summary>
+/// <summary>
+/// The ways in which a connection watches a path. These flags replace ZooKeeper's separate data and child tables (zookeeper.md §1.7).
+/// </summary>
 [Flags]
 internal enum WatchModes : byte
 {
@@ -16,14 +18,16 @@ internal enum WatchModes : byte
 }
 
 /// <summary>
-/// The member's watches: rows of structs, found by path (own index) and by owner (a linked list each), no object a watch. An owner is the small number of a connection.
-/// One path and one owner have at most one row, so whoever watches a path in several ways gets one event. Owners of a path stand in the order in which they first registered.
+/// Stores the member's watches as struct rows, indexed by path and linked by owner, where an owner is a connection's slot number. There is
+/// at most one row per path and owner, so a connection that watches a path in several modes gets one event. The owners of a path are kept
+/// in order of first registration.
 /// </summary>
 /// <param name="memory">What the watches are charged to; null for no limit.</param>
 internal sealed class WatchTable(ClientMemory? memory = null)
 {
     private const int RowBytes = 32, PathBytes = 64;
 
+    /// <summary>The watch of one owner on one path.</summary>
     private struct Row
     {
         public int Owner, Path;
@@ -31,12 +35,14 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         public WatchModes Modes;
     }
 
+    /// <summary>A watched path and its list of watches.</summary>
     private struct PathRow
     {
         public ulong Hash;
         public int Handle, Length, NextInBucket, Head, Tail, Count, Data;
     }
 
+    /// <summary>An owner's list of watches.</summary>
     private struct OwnerRow
     {
         public int Head, Count, Data;
@@ -165,8 +171,9 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     public void End(WatchWalk walk) => _walks.Remove(walk);
 
     /// <summary>
-    /// Who hears of an event at this path, each owner once; their one-shots for it are used up, whoever may see it. Valid until the next call.
-    /// Created, changed: the node's data watchers and every recursive one at it or above. Deleted: its child watchers as well. Children changed: its child and persistent watchers, never a recursive one.
+    /// Returns each owner to notify of an event, once, in a buffer that is valid until the next call. One-shot watches are consumed
+    /// regardless of permissions. Creation and data changes fire the node's data watches and the recursive watches at or above it; deletion
+    /// also fires its child watches. A change of children fires child and persistent watches, never recursive ones.
     /// </summary>
     public ReadOnlySpan<int> Fire(int type, ReadOnlySpan<byte> path)
     {

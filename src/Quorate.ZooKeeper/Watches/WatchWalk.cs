@@ -1,8 +1,7 @@
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// A place in the watches of one owner or one path. The table moves it on when the watch at that place goes, so a walk may take several
-/// turns.
+/// A cursor over the watches of one owner or path. The table advances it when its watch is removed, so it can span several turns.
 /// </summary>
 internal sealed class WatchWalk
 {

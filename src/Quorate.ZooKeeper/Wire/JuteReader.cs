@@ -4,8 +4,9 @@ using System.Text;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// Reads Jute (zookeeper.md §1.1), big-endian, from a span. The failure is sticky: past the end, or at a negative length that is not -1, everything reads as zero and <see cref="Failed"/> stays set; check it once, at the end.
-/// Buffers and strings come as spans of the input; <c>isNull</c> keeps null (-1) and empty apart.
+/// Reads big-endian Jute (zookeeper.md §1.1) from a span. After a read past the end or a negative length other than -1, all reads return
+/// zero and <see cref="Failed"/> stays set, so one check at the end suffices. Buffers and strings are spans of the input; <c>isNull</c>
+/// distinguishes null from empty.
 /// </summary>
 internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
 {
@@ -57,7 +58,8 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
     }
 
     /// <summary>
-    /// A vector's count; -1 is null, other negative counts are an empty loop (as Java reads them). A count that cannot fit, at <paramref name="leastBytesEach"/> bytes an element, fails: nothing is ever sized by an unchecked number.
+    /// Reads a vector's count. -1 is null, and other negative counts are empty, as in Java. A count that cannot fit at <paramref
+    /// name="leastBytesEach"/> bytes per element fails, so no allocation depends on an unchecked number.
     /// </summary>
     public int Count(int leastBytesEach, out bool isNull)
     {
@@ -70,14 +72,17 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
     }
 }
 
-/// <summary>What Java's decoder does to bytes that are no UTF-8.</summary>
+/// <summary>Replaces invalid UTF-8 in the same way as Java's decoder.</summary>
 internal static class Utf8Repair
 {
     private static ReadOnlySpan<byte> Replacement => "\uFFFD"u8;
 
     public static bool IsWhole(ReadOnlySpan<byte> bytes) => System.Text.Unicode.Utf8.IsValid(bytes);
 
-    /// <summary>A copy with U+FFFD for each malformed piece, appended to <paramref name="into"/>. The span is valid until the writer grows: repair a request's strings only after reserving for all of them.</summary>
+    /// <summary>
+    /// Appends a copy with U+FFFD for each malformed sequence to <paramref name="into"/>. The span is valid until the writer grows, so
+    /// reserve space for all strings of a request first.
+    /// </summary>
     public static ReadOnlySpan<byte> Repaired(ReadOnlySpan<byte> bytes, ByteWriter into)
     {
         into.Ensure(checked(bytes.Length * 3));

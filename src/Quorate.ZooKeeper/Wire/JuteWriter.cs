@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Quorate.ZooKeeper;
 
-/// <summary>Writes Jute (zookeeper.md §1.1) onto the house's byte buffer.</summary>
+/// <summary>Writes Jute (zookeeper.md §1.1) to a <see cref="ByteWriter"/>.</summary>
 internal static class JuteWriter
 {
     public static void JuteInt(this ByteWriter w, int value) => w.Int32Big(value);

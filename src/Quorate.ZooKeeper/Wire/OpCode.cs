@@ -66,7 +66,7 @@ internal static class OpCode
     };
 }
 
-/// <summary>Error codes as the wire has them (zookeeper.md §1.6).</summary>
+/// <summary>The error codes of the ZooKeeper protocol (zookeeper.md §1.6).</summary>
 internal static class ErrorCode
 {
     public const int Ok = 0;
