@@ -3,9 +3,7 @@ using System.Numerics;
 
 namespace Quorate.Protocols;
 
-/// <summary>
-/// A set of members by their numbers. Protocols compare, join and tell such sets all the time, so one is four words and no object.
-/// </summary>
+/// <summary>A set of replica IDs, stored as a 256-bit value so that comparing, combining and sending sets does not allocate.</summary>
 internal readonly record struct MemberSet(ulong A, ulong B, ulong C, ulong D) : IEnumerable<ReplicaId>
 {
     public static MemberSet Of(ReplicaId id)
@@ -60,7 +58,7 @@ internal readonly record struct MemberSet(ulong A, ulong B, ulong C, ulong D) : 
 
     public override string ToString() => string.Join(",", this.Select(id => id.ToString()));
 
-    /// <summary>Ascending.</summary>
+    /// <summary>Enumerates the IDs in ascending order.</summary>
     public struct Enumerator(MemberSet set) : IEnumerator<ReplicaId>
     {
         private int _word;

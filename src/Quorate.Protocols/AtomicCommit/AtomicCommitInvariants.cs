@@ -1,13 +1,14 @@
 namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>
-/// Promises of atomic commit about all members (§1, §14), for whoever sees them all: a world, a bench, the explorer. It hears what is
-/// durable, what leaves, what resources do and what clients are told. Each protocol adds what it writes and says.
+/// Checks the global invariants of atomic commit (§1, §14). The simulator, a test or the explorer reports durable records, sent messages,
+/// resource actions and client results. Each protocol adds checks for its own records and messages.
 /// </summary>
 internal abstract class AtomicCommitInvariants
 {
     private readonly SortedDictionary<TransactionId, Known> _known = [];
 
+    /// <summary>What has been observed of one transaction.</summary>
     protected sealed class Known
     {
         public ReplicaId[] Participants { get; set; } = [];

@@ -1,12 +1,13 @@
 namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>
-/// Bytes of the messages of two-phase and three-phase commit, format 1: a byte of format, one of kind, the transaction, the fields.
+/// Encodes the messages of two-phase and three-phase commit. Format 1 is a format byte, a kind byte, the transaction ID and the fields.
 /// </summary>
 internal sealed class CommitCodec : IProtocolCodec
 {
     public const byte Format = 1;
 
+    /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte
     {
         Prepare = 1, Voted, Decision, Acknowledged, Inquiry,

@@ -1,8 +1,8 @@
 namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>
-/// What the cores of two-phase and three-phase commit do alike: they take their inputs, hear themselves as they hear others, and keep their
-/// timers in order.
+/// The base class of the two-phase and three-phase commit cores. It dispatches inputs, delivers a member's messages to itself, and orders
+/// the timers.
 /// </summary>
 internal abstract class CommitCore<TState>(TState state) : IProtocolCore where TState : CommitState
 {

@@ -1,36 +1,38 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>Every message names its transaction.</summary>
+/// <summary>The base class of atomic commit messages. Every message identifies its transaction.</summary>
 internal abstract class CommitMessage(TransactionId id) : ProtocolMessage
 {
     public TransactionId Id { get; } = id;
 }
 
-/// <summary>Coordinator to participant: vote. It lists everybody, so that who is in doubt knows whom to ask (§2.4).</summary>
+/// <summary>Asks a participant to vote. It lists all participants, so that one in doubt can query the others (§2.4).</summary>
 internal sealed class Prepare(TransactionId id, ReplicaId[] participants) : CommitMessage(id)
 {
     public ReplicaId[] Participants { get; } = participants;
 }
 
+/// <summary>A participant's vote.</summary>
 internal enum Vote : byte { None, Yes, ReadOnly, No }
 
-/// <summary>Participant to coordinator.</summary>
+/// <summary>Carries a participant's vote to the coordinator.</summary>
 internal sealed class Voted(TransactionId id, Vote vote) : CommitMessage(id)
 {
     public Vote Vote { get; } = vote;
 }
 
-/// <summary>The outcome, from the coordinator, or from whoever knows it and was asked.</summary>
+/// <summary>Carries the outcome, from the coordinator or from a participant that was queried.</summary>
 internal sealed class Decision(TransactionId id, bool commits) : CommitMessage(id)
 {
     public bool Commits { get; } = commits;
 }
 
-/// <summary>Participant to coordinator: its commit is durable. An abort needs no such word.</summary>
+/// <summary>Reports that the sender's commit is durable. Two-phase commit does not acknowledge aborts.</summary>
 internal sealed class Acknowledged(TransactionId id) : CommitMessage(id);
 
 /// <summary>
-/// A participant in doubt asks for the outcome, in this run of its own. Who does not know it stays silent, and is asked again.
+/// Requests the outcome for a participant in doubt and identifies that participant's run. A member that does not know the outcome does not
+/// reply, and the inquiry is repeated.
 /// </summary>
 internal sealed class Inquiry(TransactionId id, ulong run) : CommitMessage(id)
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>When something is due, and of which side of which transaction.</summary>
+/// <summary>A deadline for the coordinator or participant side of a transaction.</summary>
 internal readonly record struct Due(long Micros, bool Coordinates, TransactionId Id) : IComparable<Due>
 {
     public int CompareTo(Due other)
@@ -11,10 +11,10 @@ internal readonly record struct Due(long Micros, bool Coordinates, TransactionId
     }
 }
 
-/// <summary>A word to oneself.</summary>
+/// <summary>A message that a member sent to itself, with the ticket that must be durable before delivery.</summary>
 internal readonly record struct OwnWord(CommitMessage Message, Ticket After);
 
-/// <summary>What a core remembers beside its transactions.</summary>
+/// <summary>The state that both commit cores keep in addition to their transactions.</summary>
 internal abstract class CommitState
 {
     protected CommitState()

@@ -1,11 +1,11 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>Whose record it is: the coordinator's or the participant's, and of which transaction.</summary>
+/// <summary>Identifies the transaction of a record and whether the coordinator or the participant wrote it.</summary>
 internal readonly record struct RecordOwner(bool Coordinates, TransactionId Id);
 
 /// <summary>
-/// Which of a member's records are needed. Records are let go from the begin only (<see cref="Outbox.PersistRecordsFrom"/>), so one that
-/// stays needed for long is written anew behind the others.
+/// Tracks which of a member's records are still needed. Records can only be truncated from the front
+/// (<see cref="Outbox.PersistRecordsFrom"/>), so a long-lived record is rewritten at the end.
 /// </summary>
 internal sealed class RecordShelf
 {

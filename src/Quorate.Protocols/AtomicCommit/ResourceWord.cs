@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>What a core asks of the resource beside it, which holds this member's part of a transaction.</summary>
+/// <summary>A command from a core to the local resource, which holds this member's part of a transaction.</summary>
 internal enum ResourceAsk : byte
 {
     /// <summary>Can you do either, whatever happens to you? Answered by Yes, ReadOnly, No or NothingHere.</summary>
@@ -13,7 +13,7 @@ internal enum ResourceAsk : byte
     Abort,
 }
 
-/// <summary>What a resource says.</summary>
+/// <summary>A reply or notification from a resource.</summary>
 internal enum ResourceSays : byte
 {
     /// <summary>It is prepared and survives a crash: only Commit or Abort ends it.</summary>
@@ -34,7 +34,7 @@ internal enum ResourceSays : byte
     Holds,
 }
 
-/// <summary>A word between a core and its resource: <see cref="Outbox.Ask"/> one way, <see cref="Told"/> the other.</summary>
+/// <summary>A message between a core and its resource. Commands use <see cref="Outbox.Ask"/> and replies use <see cref="Told"/>.</summary>
 internal readonly record struct ResourceWord(TransactionId Id, byte Word)
 {
     public ResourceAsk Ask => (ResourceAsk)Word;

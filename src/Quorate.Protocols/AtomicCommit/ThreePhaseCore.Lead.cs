@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>Who leads a transaction: its coordinator, and when that is silent the first that is left (§4.1, §4.3).</summary>
+/// <summary>Leads a transaction, either as its coordinator or as the first surviving participant after a timeout (§4.1, §4.3).</summary>
 internal sealed partial class ThreePhaseCore
 {
     /// <summary>The coordinator takes part itself: so its own state is one of those that whoever takes over must know.</summary>

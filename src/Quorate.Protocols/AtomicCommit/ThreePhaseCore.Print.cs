@@ -1,5 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
+/// <summary>Computes the state fingerprint for the explorer.</summary>
 internal sealed partial class ThreePhaseCore
 {
     private protected override void AddTransactions(ref Fingerprint print, Ticket durable)

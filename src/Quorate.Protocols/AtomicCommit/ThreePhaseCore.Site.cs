@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>A participant: its vote, its states, and the outcome, which it keeps until everybody knows it (§4.2).</summary>
+/// <summary>The participant role: votes, changes state, and keeps the outcome until all participants know it (§4.2).</summary>
 internal sealed partial class ThreePhaseCore
 {
     private void OnPrepare(Site? t, Prepare m)

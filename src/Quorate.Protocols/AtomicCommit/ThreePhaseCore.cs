@@ -1,9 +1,9 @@
 namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>
-/// Three-phase commit: between "all voted Yes" and "committed" everybody hears that all did, so nobody commits while somebody is uncertain,
-/// and whoever is left can end the transaction. Right only where silence means death (<see cref="ThreePhaseOptions"/>); never a path to
-/// anybody's data. Rules by the numbers of README.md; § = atomic-commit.md.
+/// Implements three-phase commit. Every participant learns that all voted Yes before any commits, so the survivors can always finish a
+/// transaction. It is safe only if a timeout implies a crash (<see cref="ThreePhaseOptions"/>), and is never used for user data. Rule
+/// numbers refer to README.md, and § to atomic-commit.md.
 /// </summary>
 internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>Promises of one member, checked after every step.</summary>
+/// <summary>Checks the invariants of one member after every step.</summary>
 internal static class ThreePhaseInvariants
 {
     public static void CheckLocal(ThreePhaseState s)
@@ -19,14 +19,14 @@ internal static class ThreePhaseInvariants
     }
 }
 
-/// <summary>Who can be asked what an operational site is in.</summary>
+/// <summary>Gives the invariant checker access to the states of operational sites.</summary>
 internal interface IThreePhaseWitness
 {
     /// <summary>Somebody that runs, takes part and is uncertain (w) about this transaction; none: nobody is.</summary>
     ReplicaId Uncertain(TransactionId id);
 }
 
-/// <summary>What three-phase commit promises beside the outcome.</summary>
+/// <summary>Checks the global invariants that are specific to three-phase commit.</summary>
 /// <param name="witness">Null where silence need not mean death: there 3P1 does not hold.</param>
 internal sealed class ThreePhaseGlobalInvariants(IThreePhaseWitness? witness) : AtomicCommitInvariants
 {

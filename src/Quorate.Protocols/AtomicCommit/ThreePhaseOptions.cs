@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>
-/// The numbers that three-phase commit runs with. It is right only where they are: whoever is silent for longer is dead (§4.4).
-/// </summary>
+/// <summary>Settings of three-phase commit. The protocol is safe only if a member that exceeds these timeouts has crashed (§4.4).</summary>
 internal sealed record ThreePhaseOptions
 {
     /// <summary>No answer takes longer: both ways, the disk and the resource between them.</summary>

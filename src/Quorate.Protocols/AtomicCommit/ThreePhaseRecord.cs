@@ -1,7 +1,7 @@
 namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>
-/// What a member keeps of a transaction: all of it in each record, so that the newest counts. Closed: nothing is left to do.
+/// The durable state of one transaction. Each record is complete and supersedes earlier ones. A closed record marks a finished transaction.
 /// </summary>
 internal sealed record ThreePhaseRecord(TransactionId Id, SiteState State, int Attempt, bool OnlyRead, bool Closed,
     ReplicaId[] Participants)

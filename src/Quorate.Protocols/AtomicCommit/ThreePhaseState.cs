@@ -15,11 +15,10 @@ internal enum SiteState : byte
     Aborted,
 }
 
+/// <summary>The replies that the leader of an attempt is collecting.</summary>
 internal enum LeadStep : byte { Votes, States, Acknowledgements }
 
-/// <summary>
-/// What a member holds while it leads a transaction: as its coordinator (attempt 0), or because whoever led fell silent. A crash ends it.
-/// </summary>
+/// <summary>The volatile state of a member that leads a transaction, as its coordinator (attempt 0) or after a takeover.</summary>
 internal sealed class Lead
 {
     public required int Attempt { get; init; }
@@ -34,7 +33,7 @@ internal sealed class Lead
     public Lead Copy() => new() { Attempt = Attempt, Step = Step, Missing = Missing, States = new(States) };
 }
 
-/// <summary>A transaction at one of its participants.</summary>
+/// <summary>The state of a transaction at one participant.</summary>
 internal sealed class Site
 {
     public required TransactionId Id { get; init; }
@@ -76,7 +75,7 @@ internal sealed class Site
     }
 }
 
-/// <summary>All that a core of three-phase commit remembers.</summary>
+/// <summary>The complete state of a three-phase commit core.</summary>
 internal sealed class ThreePhaseState : CommitState
 {
     public ThreePhaseState()

@@ -1,8 +1,8 @@
 namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>
-/// A transaction's name: who coordinates it, in which of its runs, and the host's number within that run. It is used once, and nothing of
-/// an earlier run is decided anew. So a coordinator that knows nothing of a transaction can say that it aborted (presumed abort).
+/// Identifies a transaction by its coordinator, the coordinator's run, and a number within that run. IDs are never reused and a transaction
+/// of an earlier run is never decided again, so a coordinator can report an unknown transaction as aborted (presumed abort).
 /// </summary>
 internal readonly record struct TransactionId(ReplicaId Coordinator, ulong Run, ulong Number) : IComparable<TransactionId>
 {
@@ -34,7 +34,7 @@ internal readonly record struct TransactionId(ReplicaId Coordinator, ulong Run, 
     public override string ToString() => $"{Coordinator}/{Run}/{Number}";
 }
 
-/// <summary>What a host asks a coordinator for: to commit what these members hold of a transaction.</summary>
+/// <summary>A host's request that the coordinator commit a transaction at the given participants.</summary>
 internal sealed record CommitRequest(TransactionId Id, ReplicaId[] Participants)
 {
     /// <summary>Why this member cannot coordinate it; null: it can.</summary>
@@ -63,7 +63,7 @@ internal sealed record CommitRequest(TransactionId Id, ReplicaId[] Participants)
     }
 }
 
-/// <summary>Bytes of a list of members.</summary>
+/// <summary>Encodes a list of member IDs.</summary>
 internal static class MemberList
 {
     public static void Write(ByteWriter into, ReadOnlySpan<ReplicaId> members)

@@ -1,6 +1,8 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>The coordinator: it collects votes, decides once, and tells until everybody knows (§2.1).</summary>
+/// <summary>
+/// The coordinator role: collects votes, decides once, and resends a commit until all participants acknowledge it (§2.1).
+/// </summary>
 internal sealed partial class TwoPhaseCore
 {
     /// <summary>Rule 1.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>The participant: between its Yes and the outcome it can do nothing but ask (§2.2 to §2.4).</summary>
+/// <summary>The participant role. After voting Yes, a participant can only wait and query for the outcome (§2.2 to §2.4).</summary>
 internal sealed partial class TwoPhaseCore
 {
     /// <summary>Rule 2.</summary>

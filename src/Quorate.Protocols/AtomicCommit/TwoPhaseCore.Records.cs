@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>What survives a crash, and what is made of it at a start (§2.5).</summary>
+/// <summary>Writes durable records and recovers from them at startup (§2.5).</summary>
 internal sealed partial class TwoPhaseCore
 {
     private static readonly ReplicaId[] s_nobody = [];

@@ -1,8 +1,8 @@
 namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>
-/// Two-phase commit with presumed abort, coordinator and participant in one core. Rules by the numbers of README.md.
-/// It orders nothing: a transaction's effects are its resource's, which the host puts beside the core (<see cref="ResourceWord"/>).
+/// Implements the coordinator and participant of two-phase commit with presumed abort. The core has no log: the effects of a transaction
+/// live in a resource that the host supplies (<see cref="ResourceWord"/>). Rule numbers refer to README.md.
 /// </summary>
 internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
 {

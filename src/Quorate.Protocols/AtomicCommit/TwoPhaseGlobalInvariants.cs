@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>What two-phase commit promises beside the outcome: no word leaves before what it says is durable.</summary>
+/// <summary>Checks that two-phase commit sends no message before the state that it reports is durable.</summary>
 internal sealed class TwoPhaseGlobalInvariants : AtomicCommitInvariants
 {
     public override void Recorded(ReplicaId by, in Payload record)

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>Promises of one member, checked after every step.</summary>
+/// <summary>Checks the invariants of one member after every step.</summary>
 internal static class TwoPhaseInvariants
 {
     public static void CheckLocal(TwoPhaseState s)

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>The numbers that two-phase commit runs with.</summary>
+/// <summary>Settings of two-phase commit.</summary>
 internal sealed record TwoPhaseOptions
 {
     /// <summary>A coordinator waits so long for votes; then it aborts.</summary>

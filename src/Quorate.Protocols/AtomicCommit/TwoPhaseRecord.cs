@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>
-/// What a member keeps of a transaction. Each record is whole: of those of one side of one transaction the newest counts.
-/// </summary>
+/// <summary>The kinds of durable record. Each record is complete and supersedes earlier ones for the same transaction and role.</summary>
 internal enum RecordKind : byte
 {
     /// <summary>Participant: it voted Yes. Members: all participants.</summary>
@@ -21,6 +19,7 @@ internal enum RecordKind : byte
     Ended,
 }
 
+/// <summary>A durable record of two-phase commit.</summary>
 internal sealed record TwoPhaseRecord(RecordKind Kind, TransactionId Id, ReplicaId[] Members)
 {
     public Payload Encode()

@@ -1,5 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
+/// <summary>The phase of a transaction at its coordinator.</summary>
 internal enum CoordinatorPhase : byte
 {
     /// <summary>Votes are missing.</summary>
@@ -12,7 +13,10 @@ internal enum CoordinatorPhase : byte
     Committed,
 }
 
-/// <summary>A transaction at its coordinator, from the request until everybody knows. An aborted one is forgotten at once.</summary>
+/// <summary>
+/// The coordinator's state for a transaction, from the request until all participants acknowledge. An aborted transaction is dropped
+/// immediately.
+/// </summary>
 internal sealed class Coordinated
 {
     public required TransactionId Id { get; init; }
@@ -37,6 +41,7 @@ internal sealed class Coordinated
     }
 }
 
+/// <summary>The phase of a transaction at a participant.</summary>
 internal enum ParticipantPhase : byte
 {
     /// <summary>Its resource was asked for a vote.</summary>
@@ -52,7 +57,7 @@ internal enum ParticipantPhase : byte
     Undoing,
 }
 
-/// <summary>A transaction at a participant, from the question for its vote until its resource has done what was decided.</summary>
+/// <summary>A participant's state for a transaction, from the vote request until the resource has applied the outcome.</summary>
 internal sealed class Joined
 {
     public required TransactionId Id { get; init; }
@@ -68,7 +73,7 @@ internal sealed class Joined
     public Joined Copy() => (Joined)MemberwiseClone();
 }
 
-/// <summary>What came of a transaction here, kept for others.</summary>
+/// <summary>The local outcome of a transaction, cached for participants that are in doubt.</summary>
 internal enum Outcome : byte
 {
     /// <summary>Nobody here can say: its resource held nothing of it. Never kept.</summary>
@@ -78,7 +83,7 @@ internal enum Outcome : byte
     ReadOnly,
 }
 
-/// <summary>All that a core of two-phase commit remembers.</summary>
+/// <summary>The complete state of a two-phase commit core.</summary>
 internal sealed class TwoPhaseState : CommitState
 {
     public TwoPhaseState()

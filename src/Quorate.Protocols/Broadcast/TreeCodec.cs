@@ -1,11 +1,12 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>The bytes of the messages. A message that is not whole is none.</summary>
+/// <summary>Encodes broadcast tree messages. Malformed or truncated input decodes to null.</summary>
 internal static class TreeCodec
 {
     private const byte Format = 1;
     private const int LeastRangeBytes = 31;
 
+    /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte
     {
         Gossip = 1,

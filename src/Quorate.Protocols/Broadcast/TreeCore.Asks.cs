@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>What is missing: who has it, who is asked, and when it is given up.</summary>
+/// <summary>Repairs gaps: tracks which peers have missing messages, requests them, and gives up after a limit.</summary>
 internal sealed partial class TreeCore
 {
     private void OnHave(ReplicaId from, TreeHave m)

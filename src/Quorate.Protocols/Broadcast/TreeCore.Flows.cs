@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>Messages: in their order to the users here, and on to whom they are due.</summary>
+/// <summary>Delivers messages in order and forwards them to eager peers.</summary>
 internal sealed partial class TreeCore
 {
     private long OldestAt => S.Order.Peek().Kept[0].At;

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>Who is linked, and who has to be told what is here.</summary>
+/// <summary>Tracks links and announces available messages to the peers that need them.</summary>
 internal sealed partial class TreeCore
 {
     /// <summary>From now on something can be sent to that member. Whether it can send here is another matter.</summary>

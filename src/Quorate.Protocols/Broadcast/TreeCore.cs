@@ -1,8 +1,7 @@
 namespace Quorate.Protocols.Broadcast;
 
 /// <summary>
-/// What one member publishes reaches all others: Plumtree with one tree a source, as a pure core. The rules have their numbers in
-/// README.md; they stand in the partials: Links (who is linked, and what is told), Flows (messages), Asks (what is missing).
+/// Broadcasts messages to all members using Plumtree, with one tree per source. The core is deterministic. Rule numbers refer to README.md.
 /// </summary>
 internal sealed partial class TreeCore
 {

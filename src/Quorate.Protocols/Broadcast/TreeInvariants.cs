@@ -1,13 +1,13 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>What the last look saw of each source: these promises are about the step between two looks.</summary>
+/// <summary>The per-source state at the previous invariant check, used to validate transitions.</summary>
 internal sealed class TreeShadow
 {
     internal readonly (ulong Life, long Next)[] Seen = new (ulong, long)[256];
     internal int Looks;
 }
 
-/// <summary>The promises of one member, by the names in README.md; what holds between members is the world's to judge.</summary>
+/// <summary>Checks the local invariants listed in README.md. The simulator checks those that span members.</summary>
 internal static class TreeInvariants
 {
     public static void CheckLocal(TreeCore core, TreeShadow shadow)

@@ -1,11 +1,11 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>To whom a source sends what it publishes itself (rule 3). It travels with each message.</summary>
+/// <summary>The members that a source reaches directly (rule 3). It is attached to every message.</summary>
 /// <param name="Version">Grows with each change in one life of the source.</param>
 /// <param name="Members">Who has a link from the source.</param>
 internal readonly record struct TreeReach(uint Version, MemberSet Members);
 
-/// <summary>What its sender can give of one source's messages.</summary>
+/// <summary>The range of one source's messages that the sender can supply.</summary>
 /// <param name="Source">Who published them.</param>
 /// <param name="Life">In which of its lives.</param>
 /// <param name="First">The first one; above <paramref name="Last"/>: none any more.</param>
@@ -15,10 +15,10 @@ internal readonly record struct TreeReach(uint Version, MemberSet Members);
 internal readonly record struct TreeRange(
     ReplicaId Source, ulong Life, long First, long Last, TreeReach Reach = default, ReplicaId Ask = default);
 
-/// <summary>What members say to each other about published messages.</summary>
+/// <summary>The base class of broadcast tree messages.</summary>
 internal abstract class TreeMessage : ProtocolMessage;
 
-/// <summary>A published message (Plumtree's GOSSIP). Its payload is opaque, and nobody changes it.</summary>
+/// <summary>A published message (Plumtree's GOSSIP). The payload is opaque and immutable.</summary>
 internal sealed class TreeGossip(ReplicaId source, ulong life, long number, TreeReach reach, ReadOnlyMemory<byte> payload) : TreeMessage
 {
     public ReplicaId Source { get; } = source;
@@ -31,7 +31,7 @@ internal sealed class TreeGossip(ReplicaId source, ulong life, long number, Tree
     public ReadOnlyMemory<byte> Payload { get; } = payload;
 }
 
-/// <summary>What the sender has (Plumtree's IHAVE), for many messages and sources at once.</summary>
+/// <summary>Announces the messages that the sender has (Plumtree's IHAVE), for several sources at once.</summary>
 internal sealed class TreeHave(IReadOnlyList<TreeRange> ranges, bool answers = false) : TreeMessage
 {
     public IReadOnlyList<TreeRange> Ranges { get; } = ranges;
@@ -40,7 +40,7 @@ internal sealed class TreeHave(IReadOnlyList<TreeRange> ranges, bool answers = f
     public bool Answers { get; } = answers;
 }
 
-/// <summary>Send me what you have of that source (Plumtree's GRAFT).</summary>
+/// <summary>Requests messages of one source (Plumtree's GRAFT).</summary>
 internal sealed class TreeGraft(ReplicaId source, ulong life, long after, long before, long ageMicros) : TreeMessage
 {
     public const long AnyAge = 1L << 60;
@@ -58,7 +58,7 @@ internal sealed class TreeGraft(ReplicaId source, ulong life, long after, long b
     public long AgeMicros { get; } = ageMicros;
 }
 
-/// <summary>Send me no more of that source's messages (Plumtree's PRUNE): they come another way.</summary>
+/// <summary>Asks the receiver to stop forwarding a source's messages, because they arrive by another path (Plumtree's PRUNE).</summary>
 internal sealed class TreePrune(ReplicaId source, ulong life) : TreeMessage
 {
     public ReplicaId Source { get; } = source;

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>The numbers of the broadcast trees. README.md says why they are so.</summary>
+/// <summary>Settings of the broadcast trees. See README.md for the rationale.</summary>
 internal sealed record TreeOptions
 {
     /// <summary>A source sends to so many itself; the others have it from those.</summary>

@@ -1,9 +1,9 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>One message to one linked member. The same object may go to many: whoever encodes it may do so once.</summary>
+/// <summary>A message addressed to one linked member. Several sends may share a message object, so the host can encode it once.</summary>
 internal readonly record struct TreeSend(ReplicaId To, TreeMessage Message);
 
-/// <summary>A message for the users here.</summary>
+/// <summary>A message to deliver to local subscribers.</summary>
 /// <param name="Source">Who published it.</param>
 /// <param name="Life">In which of its lives. In a new one the numbers begin again, and the last ones of the old one may be lost.</param>
 /// <param name="Number">Orders the messages of one life.</param>
@@ -11,7 +11,7 @@ internal readonly record struct TreeSend(ReplicaId To, TreeMessage Message);
 /// <param name="Missed">So many messages between the last one of that life and this one will never come.</param>
 internal readonly record struct TreeDelivery(ReplicaId Source, ulong Life, long Number, ReadOnlyMemory<byte> Payload, long Missed);
 
-/// <summary>What one step of a <see cref="TreeCore"/> wants. The host empties it between steps.</summary>
+/// <summary>The output of one step of a <see cref="TreeCore"/>. The host clears it between steps.</summary>
 internal sealed class TreeOutbox
 {
     public List<TreeSend> Messages { get; } = [];

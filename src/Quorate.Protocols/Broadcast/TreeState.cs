@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>A message that is here.</summary>
+/// <summary>A message held by this member.</summary>
 /// <param name="Message">As it came: it goes on as the same object.</param>
 /// <param name="From">Who brought it first.</param>
 /// <param name="At">When it was delivered here.</param>
@@ -12,7 +12,7 @@ internal readonly record struct TreePacket(TreeGossip Message, ReplicaId From, l
     public long Bytes => Message.Payload.Length + 200;
 }
 
-/// <summary>The delivered messages of one source that are still kept, in their order.</summary>
+/// <summary>The delivered messages of one source that are still retained, in order.</summary>
 internal sealed class TreeShelf
 {
     private readonly List<TreePacket> _packets = [];
@@ -48,7 +48,7 @@ internal sealed class TreeShelf
     }
 }
 
-/// <summary>The messages of one source, its tree as far as it is seen from here, and what is missing.</summary>
+/// <summary>The state for one source: its messages, the local edges of its tree, and any gaps.</summary>
 internal sealed class TreeFlow(ReplicaId source, ulong life)
 {
     public ReplicaId Source { get; } = source;
@@ -117,7 +117,7 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
     }
 }
 
-/// <summary>All that a core knows.</summary>
+/// <summary>The complete state of a <see cref="TreeCore"/>.</summary>
 internal sealed class TreeState
 {
     public ReplicaId Self;

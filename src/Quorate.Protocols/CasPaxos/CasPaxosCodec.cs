@@ -2,7 +2,10 @@ using Quorate.Protocols.Paxos;
 
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>Bytes of CASPaxos's messages, format 1: a byte of format, a byte of kind, the key, then the fields, little-endian. States carry the checksum that was made where they were computed.</summary>
+/// <summary>
+/// Encodes CASPaxos messages. Format 1 is a format byte, a kind byte, the key and the little-endian fields. A state carries the checksum
+/// computed by its proposer.
+/// </summary>
 internal sealed class CasPaxosCodec : IProtocolCodec
 {
     public const byte Format = 1;
@@ -10,6 +13,7 @@ internal sealed class CasPaxosCodec : IProtocolCodec
     /// <summary>A state is at most the largest value and what stands beside it.</summary>
     private const int MaxStateBytes = Limits.MaxRegisterBytes + 64 * 1024;
 
+    /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte { Prepare = 1, Promise, Accept, Vote, Conflict, Query, Report, CollectRequest, CollectReply, EpochTold, RescanRequest, RescanReply }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)

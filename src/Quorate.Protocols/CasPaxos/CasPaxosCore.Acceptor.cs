@@ -2,7 +2,7 @@ using Quorate.Protocols.Paxos;
 
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>The acceptor of each register: it promises and votes, and looks into no state.</summary>
+/// <summary>The acceptor role: makes promises and votes for each register, without interpreting its value.</summary>
 internal sealed partial class CasPaxosCore
 {
     /// <summary>Rule 2 (1b).</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>The change function: (state, what is asked) to (next state, what is answered). Evaluated by the proposer alone, so only its result is replicated.</summary>
+/// <summary>Evaluates change functions. Only the proposer evaluates a change; the resulting state is what is replicated.</summary>
 internal sealed partial class CasPaxosCore
 {
     /// <summary>

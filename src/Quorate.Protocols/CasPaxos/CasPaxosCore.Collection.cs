@@ -3,8 +3,10 @@ using Quorate.Protocols.Paxos;
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// Rule 10 (CAS §3.1): what is left of a deleted register is erased everywhere. Simply erasing loses: a message under way, or a ballot in somebody's hand, brings the old value back to an acceptor that knows nothing any more (paxos.md, bug 18).
-/// So: everybody votes for the deletion in one ballot; every proposer forgets the register, goes above that ballot and grows older; every acceptor stops listening to what is younger; then each erases what still is that very deletion. All must be there; whatever interrupts it, it begins anew, and each step may be repeated.
+/// Garbage-collects deleted registers (rule 10; CAS §3.1). Erasing directly is unsafe, because a delayed message or a cached ballot could
+/// restore the old value (paxos.md, bug 18). Instead, all acceptors vote for the tombstone in one ballot, all proposers drop their cached
+/// ballot and raise their floor and age, all acceptors reject lower ages, and only then is the tombstone erased. Collection needs every
+/// member, restarts when interrupted, and may repeat any step.
 /// </summary>
 internal sealed partial class CasPaxosCore
 {

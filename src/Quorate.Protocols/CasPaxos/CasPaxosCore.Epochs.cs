@@ -3,8 +3,8 @@ using Quorate.Protocols.Paxos;
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// Rules 12 and 13: which epoch this replica is in, and what belongs to it. Both phases of a ballot, a read, a collection and a rescan belong to one epoch, and an acceptor answers nothing of another one. So whoever is behind finds that out before it takes part,
-/// and an epoch that a majority has left decides nothing any more, however many of its proposers never heard of the next.
+/// Tracks the current epoch (rules 12 and 13). Each ballot, read, collection and rescan belongs to one epoch, and acceptors reject all
+/// others. A stale replica therefore learns the new epoch before it participates, and an epoch that a majority has left can decide nothing.
 /// </summary>
 internal sealed partial class CasPaxosCore
 {

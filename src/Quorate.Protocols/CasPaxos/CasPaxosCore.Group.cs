@@ -1,8 +1,9 @@
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// Changes of the group (CAS §2.3), an operator's and its own: who drives one does the rescan and then proposes the next epoch. Nothing but the epochs themselves is kept of a change: whoever takes one up after a crash begins with the rescan, and finds most of it done.
-/// A member that came back with another directory takes two: the old directory loses its vote, then the new one, caught up, takes it (storage.md §6.3).
+/// Changes the membership, automatically or on request (CAS §2.3). The driver rescans and then proposes the next epoch. Only epochs are
+/// durable, so a member that resumes a change starts with the rescan. Replacing a data directory takes two changes: the old directory loses
+/// its vote, and the new one gains it after catching up (storage.md §6.3).
 /// </summary>
 internal sealed partial class CasPaxosCore
 {

@@ -1,8 +1,9 @@
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// The canonical state (DESIGN §3): every register's two ballots and the checksum of its state; every proposer's phase, ballot, tallies, queue and next ballot; ages; tickets relative to the durable mark; deadlines as armed or not with their order; tokens and generator left out.
-/// Ballots name their owners and owners break ties, so members are interchangeable only by renamings that keep the order of those that own a ballot anywhere; who never proposed may change places with any other such.
+/// Computes the canonical state fingerprint (DESIGN §3). It covers registers, proposers and ages, with tickets relative to the durable mark
+/// and deadlines by order only; tokens and the random generator are excluded. Owner IDs break ties between ballots, so a symmetry renaming
+/// must preserve the order of members that own a ballot.
 /// </summary>
 internal sealed partial class CasPaxosCore
 {

@@ -2,7 +2,7 @@ using Quorate.Protocols.Paxos;
 
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>The proposer of each register: one change at a time, in two phases or, with the next ballot in hand, in one (CAS §2.2).</summary>
+/// <summary>The proposer role: runs one change per register at a time, in two phases, or in one with a cached ballot (CAS §2.2).</summary>
 internal sealed partial class CasPaxosCore
 {
     private Proposer ProposerOf(string key)

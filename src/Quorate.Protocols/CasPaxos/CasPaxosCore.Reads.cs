@@ -3,8 +3,9 @@ using Quorate.Protocols.Paxos;
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// Rule 9, reads: everybody is asked for its last vote, without any promise. Where a quorum's last votes are of one ballot its state is chosen, and every change that was answered before was seen by somebody in that quorum: one round trip, no write.
-/// Where they differ the read is an identity change.
+/// Serves reads (rule 9) by querying the acceptors' last votes without requesting a promise. If a quorum reports the same ballot, its state
+/// is chosen and includes every acknowledged change, so the read takes one round trip and no write. Otherwise the read runs as an identity
+/// change.
 /// </summary>
 internal sealed partial class CasPaxosCore
 {

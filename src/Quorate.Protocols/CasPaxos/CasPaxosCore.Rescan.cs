@@ -3,9 +3,10 @@ using Quorate.Protocols.Paxos;
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// Rule 13, the rescan (CAS §2.3; paxos.md, bug 16). Majorities of neighbouring epochs meet, those of others need not. So before an epoch gets its successor, every state that was chosen before it must sit on a majority of its own voters.
-/// A majority, each of whose members has this epoch on its disk and so answers nothing older any more, names its registers with the ballots of its last votes: whatever an earlier epoch chose is among them, and it chooses nothing more.
-/// Where a majority names one ballot nothing is to be done. Every other register is read, and a read answers only when a majority holds one ballot (rule 9). A newcomer reads what it lacks as well, and so is caught up before it takes its vote.
+/// Rescans registers before an epoch change (rule 13; CAS §2.3; paxos.md, bug 16). Only majorities of adjacent epochs must intersect, so
+/// every chosen state must first be stored on a majority of the current voters. A majority that has persisted this epoch lists its
+/// registers and last votes, which covers everything that earlier epochs chose. Each register without a common ballot is then read, which
+/// repairs it (rule 9). A joining member also reads the registers that it lacks.
 /// </summary>
 internal sealed partial class CasPaxosCore
 {

@@ -3,8 +3,8 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// CASPaxos on the contract: a register a key, without a leader and without a log. The rules by the numbers of README.md; CAS = Rystsov, "CASPaxos: Replicated State Machines without logs".
-/// The five inputs stand here; the acceptor, the proposer, reads, the collection of deleted registers, epochs and changes of the group in the partials.
+/// Implements CASPaxos: one replicated register per key, with no leader and no shared log. Rule numbers refer to README.md, and CAS to
+/// Rystsov, "CASPaxos: Replicated State Machines without logs".
 /// </summary>
 internal sealed partial class CasPaxosCore : IProtocolCore
 {

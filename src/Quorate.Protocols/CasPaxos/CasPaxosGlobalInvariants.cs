@@ -3,7 +3,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>What only the world can see.</summary>
+/// <summary>Gives the invariant checker access to the durable state of simulated replicas.</summary>
 internal interface ICasPaxosWitness
 {
     /// <summary>What a crash now would leave of a register at an acceptor; nothing when it holds none.</summary>
@@ -14,10 +14,12 @@ internal interface ICasPaxosWitness
 }
 
 /// <summary>
-/// The promises about all replicas together, by the names of paxos.md §10, with a ghost record of every state that was ever proposed and every vote that was ever durable. The world reports what leaves, what becomes durable, what is asked and what is answered.
+/// Checks the global invariants of paxos.md §10 against a history of all proposed states and durable votes. The simulator reports sent
+/// messages, durable records, requests and results.
 /// </summary>
 internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, ClusterConfiguration formed, long epochRounds = Limits.RegisterEpochRounds)
 {
+    /// <summary>A state that was proposed in some ballot.</summary>
     private readonly record struct Proposed(uint Checksum, RegisterState State);
 
     private Dictionary<(string Key, Ballot Ballot), Proposed> _proposed = [];

@@ -2,7 +2,7 @@ using Quorate.Protocols.Paxos;
 
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>What a replica's acceptors were at the last look, and which of them its last step touched.</summary>
+/// <summary>The acceptor state at the previous invariant check, and the registers that the last step changed.</summary>
 internal sealed class CasPaxosShadow
 {
     public SortedDictionary<string, (Ballot Promised, Ballot Accepted)> Acceptors { get; } = new(StringComparer.Ordinal);
@@ -20,7 +20,7 @@ internal sealed class CasPaxosShadow
     }
 }
 
-/// <summary>Promises of one replica, checked after every step on what the step touched, by the names of paxos.md §10.</summary>
+/// <summary>Checks the local invariants of paxos.md §10 on the registers that each step changed.</summary>
 internal static class CasPaxosInvariants
 {
     public static void CheckLocal(CasPaxosCore core, CasPaxosShadow shadow)

@@ -2,20 +2,20 @@ using Quorate.Protocols.Paxos;
 
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>A message of CASPaxos about one register. Who sent it stands in the <see cref="Sender"/>.</summary>
+/// <summary>The base class of CASPaxos messages about one register. The <see cref="Sender"/> is passed separately.</summary>
 internal abstract class RegisterMessage(string key) : ProtocolMessage
 {
     public string Key { get; } = key;
 }
 
-/// <summary>1a (CAS §2.2). Leaves when the proposer's own promise is durable.</summary>
+/// <summary>Phase 1a (CAS §2.2). It is sent after the proposer's own promise is durable.</summary>
 internal sealed class RegisterPrepare(string key, Ballot ballot, long age) : RegisterMessage(key)
 {
     public Ballot Ballot { get; } = ballot;
     public long Age { get; } = age;
 }
 
-/// <summary>1b, with the last vote. Leaves when the promise is durable.</summary>
+/// <summary>Phase 1b, with the acceptor's last vote. It is sent after the promise is durable.</summary>
 internal sealed class RegisterPromise(string key, Ballot ballot, Ballot accepted, Payload state) : RegisterMessage(key)
 {
     public Ballot Ballot { get; } = ballot;
@@ -23,7 +23,7 @@ internal sealed class RegisterPromise(string key, Ballot ballot, Ballot accepted
     public Payload State { get; } = state;
 }
 
-/// <summary>2a: the state that the change function gave.</summary>
+/// <summary>Phase 2a, with the state that the change function produced.</summary>
 internal sealed class RegisterAccept(string key, Ballot ballot, Payload state, Ballot next, long age) : RegisterMessage(key)
 {
     public Ballot Ballot { get; } = ballot;
@@ -34,20 +34,23 @@ internal sealed class RegisterAccept(string key, Ballot ballot, Payload state, B
     public long Age { get; } = age;
 }
 
-/// <summary>2b. Leaves when the vote is durable.</summary>
+/// <summary>Phase 2b. It is sent after the vote is durable.</summary>
 internal sealed class RegisterVote(string key, Ballot ballot) : RegisterMessage(key)
 {
     public Ballot Ballot { get; } = ballot;
 }
 
-/// <summary>Neither promised nor voted: a higher ballot was promised, or the sender's age is too low (then <see cref="Promised"/> may be lower). It always names what was promised, for a proposer that cannot catch up would never get through (paxos.md, bug 18).</summary>
+/// <summary>
+/// Rejects a ballot because a higher one was promised or the proposer's age is too low. It always includes <see cref="Promised"/>, which
+/// may be lower in the second case, so that the proposer can catch up (paxos.md, bug 18).
+/// </summary>
 internal sealed class RegisterConflict(string key, Ballot ballot, Ballot promised) : RegisterMessage(key)
 {
     public Ballot Ballot { get; } = ballot;
     public Ballot Promised { get; } = promised;
 }
 
-/// <summary>"What is your last vote?" Promises nothing and writes nothing: a read for which a quorum agrees ends here (paxos.md §3.4).</summary>
+/// <summary>Requests an acceptor's last vote without a promise or a write (paxos.md §3.4).</summary>
 internal sealed class RegisterQuery(string key, long epoch, long token) : RegisterMessage(key)
 {
     public long Epoch { get; } = epoch;
@@ -56,7 +59,7 @@ internal sealed class RegisterQuery(string key, long epoch, long token) : Regist
     public long Token { get; } = token;
 }
 
-/// <summary>The last vote; leaves when it is durable.</summary>
+/// <summary>Reports an acceptor's last vote. It is sent after that vote is durable.</summary>
 internal sealed class RegisterReport(string key, long token, Ballot accepted, Payload state) : RegisterMessage(key)
 {
     public long Token { get; } = token;
@@ -83,7 +86,7 @@ internal enum CollectStep : byte
     Confirm = 5,
 }
 
-/// <summary>A step, asked of everybody; the next one follows when all have answered.</summary>
+/// <summary>Asks every member to perform one collection step. The next step starts when all have replied.</summary>
 internal sealed class CollectRequest(string key, long epoch, long token, CollectStep step, Ballot confirmed, (ReplicaId Id, long Age)[] ages) : RegisterMessage(key)
 {
     public long Epoch { get; } = epoch;
@@ -99,7 +102,7 @@ internal sealed class CollectRequest(string key, long epoch, long token, Collect
     public (ReplicaId Id, long Age)[] Ages { get; } = ages;
 }
 
-/// <summary>Done, and durable.</summary>
+/// <summary>Reports that a collection step is complete and durable.</summary>
 internal sealed class CollectReply(string key, long token, CollectStep step, long age) : RegisterMessage(key)
 {
     public long Token { get; } = token;
@@ -109,13 +112,16 @@ internal sealed class CollectReply(string key, long token, CollectStep step, lon
     public long Age { get; } = age;
 }
 
-/// <summary>"This is the newest epoch that I know": told when two members meet, to everybody when one enters it, and in answer to whatever is of another one. It was decided, so whoever hears of it may believe it.</summary>
+/// <summary>
+/// Announces the newest epoch that the sender knows. It is sent when a link comes up, on entering an epoch, and in reply to a request from
+/// another epoch. The epoch is already decided, so the receiver can adopt it.
+/// </summary>
 internal sealed class EpochTold(Epoch epoch) : RegisterMessage(CasPaxos.Epoch.Key)
 {
     public Epoch Epoch { get; } = epoch;
 }
 
-/// <summary>The rescan before a change of the group (CAS §2.3): "in which ballots were your last votes on the registers behind this one?"</summary>
+/// <summary>Requests the ballots of an acceptor's last votes for the registers after a given key (CAS §2.3).</summary>
 internal sealed class RescanRequest(long epoch, long token, string after) : RegisterMessage(CasPaxos.Epoch.Key)
 {
     public long Epoch { get; } = epoch;
@@ -127,7 +133,9 @@ internal sealed class RescanRequest(long epoch, long token, string after) : Regi
     public string After { get; } = after;
 }
 
-/// <summary>A page of them, in the order of their keys. Leaves when all of it is durable, the epoch too: from then on its sender answers nothing of an earlier one.</summary>
+/// <summary>
+/// One page of a rescan, in key order. It is sent after the votes and the epoch are durable, so the sender no longer serves earlier epochs.
+/// </summary>
 internal sealed class RescanReply(long token, (string Key, Ballot Accepted)[] held, bool more) : RegisterMessage(CasPaxos.Epoch.Key)
 {
     public long Token { get; } = token;

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>Settings of CASPaxos; the defaults are the house's limits.</summary>
+/// <summary>Settings of CASPaxos. The defaults come from <see cref="Limits"/>.</summary>
 internal sealed record CasPaxosOptions
 {
     /// <summary>Microseconds that a proposer waits for a quorum in one phase.</summary>

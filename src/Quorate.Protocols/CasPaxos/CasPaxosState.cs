@@ -2,7 +2,7 @@ using Quorate.Protocols.Paxos;
 
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>One register at its acceptor: durable but for the ticket of its newest record.</summary>
+/// <summary>The acceptor's durable state for one register, and the ticket of its newest record.</summary>
 internal sealed class Register
 {
     public Acceptor Acceptor;
@@ -11,7 +11,7 @@ internal sealed class Register
     public Register Copy() => new() { Acceptor = Acceptor, Ticket = Ticket };
 }
 
-/// <summary>What waits for its turn at a proposer: a change, and who asked (several for the reads that could not agree).</summary>
+/// <summary>A change queued at a proposer, with the proposals that wait for it. Reads that found no agreement share one entry.</summary>
 internal sealed record Wanted(RegisterChange Change, long[] Proposals, long GiveUpAt, int Bytes)
 {
     /// <summary>Confirms a deletion on every acceptor before it is collected (CAS §3.1, step a); nobody is answered.</summary>
@@ -21,7 +21,7 @@ internal sealed record Wanted(RegisterChange Change, long[] Proposals, long Give
     public bool Decides { get; init; }
 }
 
-/// <summary>The change of one register that is under way at this proposer; one at a time (CAS §2.2).</summary>
+/// <summary>The change in progress for one register. A proposer runs one at a time (CAS §2.2).</summary>
 internal sealed class Attempt
 {
     public required Wanted Wanted { get; init; }
@@ -49,10 +49,13 @@ internal sealed class Attempt
     }
 }
 
-/// <summary>The next ballot of a register and the state that it starts from: a quorum has promised it along with its vote (CAS §2.2.1). Usable when the own vote is durable, or a restart would use the ballot again.</summary>
+/// <summary>
+/// A ballot that a quorum promised along with its votes, and the state that it starts from (CAS §2.2.1). It is usable only after the local
+/// vote is durable; otherwise a restart could reuse it.
+/// </summary>
 internal readonly record struct NextBallot(Ballot Ballot, Payload State, Ticket Ticket);
 
-/// <summary>A question to all for the last votes on a register, and the reads that it answers.</summary>
+/// <summary>One query for the last votes on a register, and the reads that wait for it.</summary>
 internal sealed class ReadRound
 {
     public long Token;
@@ -70,7 +73,7 @@ internal sealed class ReadRound
     }
 }
 
-/// <summary>One register at its proposer: volatile.</summary>
+/// <summary>The proposer's volatile state for one register.</summary>
 internal sealed class Proposer
 {
     public Attempt? Attempt;
@@ -93,7 +96,7 @@ internal sealed class Proposer
     };
 }
 
-/// <summary>The collection that this replica drives; one at a time.</summary>
+/// <summary>The garbage collection that this replica is driving. At most one runs at a time.</summary>
 internal sealed class Collection
 {
     public required string Key { get; init; }
@@ -114,7 +117,9 @@ internal sealed class Collection
     }
 }
 
-/// <summary>The change of the group that this replica drives; one at a time. First the rescan, page by page, then the decision.</summary>
+/// <summary>
+/// The membership change that this replica is driving: a paged rescan followed by the decision. At most one runs at a time.
+/// </summary>
 internal sealed class GroupChange
 {
     public required ClusterConfiguration Next { get; init; }
@@ -147,7 +152,7 @@ internal sealed class GroupChange
     }
 }
 
-/// <summary>What is durable, and what is not, of one replica. Plain data.</summary>
+/// <summary>The durable and volatile state of one replica.</summary>
 internal sealed class CasPaxosState
 {
     public ReplicaId Self;
@@ -226,9 +231,10 @@ internal sealed class CasPaxosState
 /// <summary>A deadline of one register.</summary>
 internal readonly record struct Due(long Micros, DueKind What, string Key);
 
+/// <summary>The kind of a register's deadline.</summary>
 internal enum DueKind : byte { Attempt, Reads, Collect }
 
-/// <summary>By time, then by what and by key, so that equal times never depend on chance.</summary>
+/// <summary>Orders deadlines by time, kind and key, so that ties are broken deterministically.</summary>
 internal sealed class DueOrder : IComparer<Due>
 {
     public static DueOrder Instance { get; } = new();

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// A configuration of the group and its number (VRR §7 has the word). Epoch 0 is the formed list. Every ballot belongs to one epoch, and the next epoch is decided by the present one, as the state of a register of the group's own (README rule 12). Immutable.
+/// An immutable, numbered group configuration (the term is from VRR §7). Epoch 0 is the bootstrap configuration. Every ballot belongs to
+/// one epoch, and each epoch decides its successor in a reserved register (README rule 12).
 /// </summary>
 internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
 {

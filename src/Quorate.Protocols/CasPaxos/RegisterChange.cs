@@ -1,5 +1,6 @@
 namespace Quorate.Protocols.CasPaxos;
 
+/// <summary>Specifies the operation that a <see cref="RegisterChange"/> performs.</summary>
 public enum ChangeKind : byte
 {
     /// <summary>The identity: what stands there (CAS §2.2).</summary>
@@ -15,7 +16,7 @@ public enum ChangeKind : byte
 }
 
 /// <summary>
-/// A change function, given as data: what is to become of one register (CAS §2.2). The proposer evaluates it; what is replicated is the state that comes out.
+/// Describes an operation on one register (a change function, CAS §2.2). The proposer evaluates it and replicates the resulting state.
 /// </summary>
 /// <param name="Kind">What is to be done.</param>
 /// <param name="Key">Which register; 1 to <see cref="Limits.MaxRegisterKeyBytes"/> bytes of UTF-8, the first not NUL.</param>

@@ -3,8 +3,9 @@ using Quorate.Protocols.Paxos;
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// One durable record of a replica's own log; the newest of a key counts. First the key (Sized, UTF-8), so that the host can keep the newest without knowing more. Nothing behind it: the register is collected, and the host forgets the key.
-/// The empty key is the replica's own: its age and those that it no longer listens to (CAS §3.1).
+/// Encodes the records of a replica's local log, where the newest record for a key wins. The length-prefixed UTF-8 key comes first so that
+/// the host can compact without parsing the rest. A record with only a key erases the register. The empty key holds the replica's ages
+/// (CAS §3.1).
 /// </summary>
 internal static class RegisterRecord
 {
@@ -48,7 +49,10 @@ internal static class RegisterRecord
     }
 }
 
-/// <summary>What collecting deleted registers leaves behind (CAS §3.1): the own age and the round above which all own ballots stand, and the age below which nobody's messages are taken. Of one epoch: the next one takes no ballot of it anyway, and its members begin at age 0. Immutable.</summary>
+/// <summary>
+/// The immutable fencing state left by garbage collection (CAS §3.1): this replica's age, its ballot floor, and the minimum age accepted
+/// from each proposer. Ages restart at 0 in each epoch, because ballots of earlier epochs are rejected anyway.
+/// </summary>
 /// <param name="Epoch">The epoch's number.</param>
 /// <param name="Age">Rises with each collection; stands in every Prepare and Accept.</param>
 /// <param name="Floor">No own ballot of a register without a record is at or below this round.</param>

@@ -1,5 +1,6 @@
 namespace Quorate.Protocols.CasPaxos;
 
+/// <summary>Specifies the outcome of a <see cref="RegisterChange"/>.</summary>
 public enum RegisterOutcome : byte
 {
     /// <summary>Read, written or deleted. Version and, of a read, value are those of now; of a deletion the version that the deletion itself took.</summary>
@@ -12,9 +13,7 @@ public enum RegisterOutcome : byte
     NotFound = 3,
 }
 
-/// <summary>
-/// What came of a change, as <see cref="AnswerKind.Value"/> carries it. A version is the number of the ballot in which the value was computed: it grows with every change of its register, is never used again, after a deletion neither, and leaves gaps.
-/// </summary>
+/// <summary>Represents the result of a <see cref="RegisterChange"/>, as returned with <see cref="AnswerKind.Value"/>.</summary>
 public sealed record RegisterResult(RegisterOutcome Outcome, long Version, Payload Value)
 {
     public const byte Format = 1;

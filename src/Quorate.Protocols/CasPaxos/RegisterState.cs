@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.CasPaxos;
 
-/// <summary>The last change of one client (or, by <see cref="RegisterChange.FirstProposer"/> plus its id, of one proposer) that was decided here.</summary>
+/// <summary>
+/// The last decided change of one client. A proposer's anonymous changes use <see cref="RegisterChange.FirstProposer"/> plus its ID as the
+/// client.
+/// </summary>
 /// <param name="Client">Whose.</param>
 /// <param name="Sequence">Its number of the change.</param>
 /// <param name="Version">The number of the ballot in which it took effect; below 0: of the one in which it was refused.</param>
@@ -12,7 +15,7 @@ internal readonly record struct ClientChange(ulong Client, long Sequence, long V
 }
 
 /// <summary>
-/// What is accepted and chosen: a register's value, or that it is deleted, with what makes a repeated change harmless. Acceptors never look into it. Immutable.
+/// The immutable state that replicas agree on: a value or a tombstone, plus the data that deduplicates retries. It is opaque to acceptors.
 /// </summary>
 internal sealed class RegisterState
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>Decimal logarithms in thousandths, from a table: a timer must be the same on every machine.</summary>
+/// <summary>Computes base-10 logarithms in thousandths from a table, so that timers are identical on every machine.</summary>
 internal static class Logarithm
 {
     private static ReadOnlySpan<ushort> Table =>

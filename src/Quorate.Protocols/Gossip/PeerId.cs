@@ -4,7 +4,7 @@ using System.Text;
 namespace Quorate.Protocols.Gossip;
 
 /// <summary>
-/// Who takes part: a member of the cluster by its number (1 to 254), or a client by the number that it drew when it started. 0 is nobody.
+/// Identifies a peer: a member by its ID (1 to 254), or a client by a random number chosen at startup. Zero means no peer.
 /// </summary>
 internal readonly record struct PeerId(ulong Value) : IComparable<PeerId>
 {
@@ -18,8 +18,8 @@ internal readonly record struct PeerId(ulong Value) : IComparable<PeerId>
 }
 
 /// <summary>
-/// Orders all that was ever said about one peer. Only the peer itself raises it (rule 1): <paramref name="Start"/> with each start of its
-/// process, <paramref name="Word"/> with each refutation and each change of its properties.
+/// Orders all updates about one peer. Only that peer increments it (rule 1): <paramref name="Start"/> at each process start, and
+/// <paramref name="Word"/> at each refutation or property change.
 /// </summary>
 internal readonly record struct Incarnation(uint Start, uint Word) : IComparable<Incarnation>
 {
@@ -46,7 +46,7 @@ internal readonly record struct Incarnation(uint Start, uint Word) : IComparable
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Start}.{Word}");
 }
 
-/// <summary>What is believed of a peer. At one incarnation a later one overrides an earlier one (rule 2).</summary>
+/// <summary>The presumed state of a peer. Within one incarnation, a higher value overrides a lower one (rule 2).</summary>
 internal enum PeerState : byte
 {
     Alive = 1,
@@ -61,13 +61,14 @@ internal enum PeerState : byte
     Left,
 }
 
+/// <summary>Specifies whether a peer is a member or a client.</summary>
 internal enum PeerKind : byte
 {
     Member = 1,
     Client,
 }
 
-/// <summary>What a peer says about itself; nobody else changes it.</summary>
+/// <summary>The metadata that a peer publishes about itself. Other peers never change it.</summary>
 /// <param name="Kind">Member or client.</param>
 /// <param name="Address">A member's, for clients; a client's as its member sees it.</param>
 /// <param name="Version">Of its software.</param>

@@ -2,12 +2,13 @@ using System.Text;
 
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>The bytes of the messages. A message that is not whole, or not in order, is none.</summary>
+/// <summary>Encodes SWIM messages. Malformed or truncated input decodes to null.</summary>
 internal static class SwimCodec
 {
     private const byte Format = 1;
     private const int RumourBytes = 25, HoldingBytes = 17, PropertyBytes = 6;
 
+    /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte
     {
         Ping = 1,

@@ -1,8 +1,8 @@
 namespace Quorate.Protocols.Gossip;
 
 /// <summary>
-/// Clients have a connection to one member, which knows first when it ends. So nobody probes them: that member speaks for them (rules 18
-/// to 20). Their incarnation begins with the number of the connection, so the newest one counts.
+/// Tracks clients (rules 18 to 20). Clients are not probed: the member that holds a client's connection reports its state. A client's
+/// incarnation starts with its connection count, so the newest connection wins.
 /// </summary>
 internal sealed partial class SwimCore
 {

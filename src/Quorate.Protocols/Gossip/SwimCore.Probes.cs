@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>One peer after the other is asked whether it is there (rules 4, 6, 9, 11).</summary>
+/// <summary>Probes one peer at a time (rules 4, 6, 9, 11).</summary>
 internal sealed partial class SwimCore
 {
     private readonly List<PeerId> _drawn = []; // of one draw; empty between steps

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>News travel on every message, and with a beat of their own (rules 8, 16).</summary>
+/// <summary>Disseminates rumors by piggybacking them on every message and by periodic gossip (rules 8, 16).</summary>
 internal sealed partial class SwimCore
 {
     private static readonly Comparison<SwimPeer> s_freshFirst =

@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>
-/// Whole tables are compared now and then: what rumours missed comes this way, and two halves find each other again (rule 17).
-/// </summary>
+/// <summary>Compares whole tables periodically to repair missed rumors and to heal partitions (rule 17).</summary>
 internal sealed partial class SwimCore
 {
     /// <summary>Rows that one message brings; the next comparison brings more.</summary>

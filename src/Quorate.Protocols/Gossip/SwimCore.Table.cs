@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>What overrides what (rules 1 to 3, 7, 10, 12, 13).</summary>
+/// <summary>Applies rumors to the peer table according to the override order (rules 1 to 3, 7, 10, 12, 13).</summary>
 internal sealed partial class SwimCore
 {
     private void Hear(in Rumour rumour)

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>How a peer's process begins.</summary>
+/// <summary>The parameters with which a peer starts.</summary>
 /// <param name="Self">Who it is.</param>
 /// <param name="Start">Larger than at any start before (rule 1).</param>
 /// <param name="Properties">What it says about itself.</param>
@@ -9,8 +9,8 @@ namespace Quorate.Protocols.Gossip;
 internal sealed record SwimBirth(PeerId Self, uint Start, PeerProperties Properties, IReadOnlyList<PeerId> Seeds, ulong Seed);
 
 /// <summary>
-/// Who is there: SWIM's failure detector with Lifeguard's refinements, as a pure core. The rules have their numbers in README.md; they
-/// stand in the partials: Table (what overrides what), Probes, Rumours, Sync. What it says is a hint, and never the reason of a vote.
+/// Implements the SWIM failure detector with the Lifeguard extensions as a deterministic core. Its output is a hint and never affects a
+/// vote. Rule numbers refer to README.md.
 /// </summary>
 internal sealed partial class SwimCore
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>What the last look saw: these promises are about the step between two looks.</summary>
+/// <summary>The state at the previous invariant check, used to validate transitions.</summary>
 internal sealed class SwimShadow
 {
     internal readonly List<(PeerId Id, PeerState State, Incarnation Incarnation)> Rows = [];
@@ -9,7 +9,7 @@ internal sealed class SwimShadow
     internal Incarnation Own;
 }
 
-/// <summary>The promises of one table, by the names in README.md; what holds between tables is the world's to judge.</summary>
+/// <summary>Checks the local invariants listed in README.md. The simulator checks those that span peers.</summary>
 internal static class SwimInvariants
 {
     public static void CheckLocal(SwimCore core, SwimShadow shadow)

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>The numbers of the failure detector. README.md says what each costs, and what the simulated world measured.</summary>
+/// <summary>Settings of the failure detector. See README.md for costs and measurements.</summary>
 internal sealed record SwimOptions
 {
     /// <summary>Between two probes of a healthy peer.</summary>

@@ -1,9 +1,9 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>What a peer's user is told. A late one names an older incarnation, and is to be ignored then.</summary>
+/// <summary>Reports a change in a peer's state. Consumers must ignore an event with an older incarnation.</summary>
 internal readonly record struct PeerEvent(PeerId Id, PeerState State, Incarnation Incarnation, PeerProperties? Properties);
 
-/// <summary>What one step of a <see cref="SwimCore"/> wants. The host empties it between steps.</summary>
+/// <summary>The output of one step of a <see cref="SwimCore"/>. The host clears it between steps.</summary>
 internal sealed class SwimOutbox
 {
     public List<SwimMessage> Messages { get; } = [];
@@ -20,6 +20,7 @@ internal sealed class SwimOutbox
     }
 }
 
+/// <summary>The kind of a <see cref="SwimNote"/>.</summary>
 internal enum SwimNoteKind : byte
 {
     /// <summary>It was accused and raised its incarnation.</summary>
@@ -35,4 +36,5 @@ internal enum SwimNoteKind : byte
     Misdirected,
 }
 
+/// <summary>A diagnostic event for traces and operators.</summary>
 internal readonly record struct SwimNote(SwimNoteKind Kind, PeerId About, Incarnation Incarnation);

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>A row of the table: what is believed of one peer, and the one rumour about it that is on its way.</summary>
+/// <summary>A row of the peer table: the presumed state of one peer and the dissemination state of its rumor.</summary>
 internal sealed class SwimPeer(PeerId id)
 {
     public PeerId Id { get; } = id;
@@ -45,7 +45,7 @@ internal sealed class SwimPeer(PeerId id)
     public bool TakesPart => IsHere && Speaker == Id;
 }
 
-/// <summary>The probe under way; there is one at a time.</summary>
+/// <summary>The probe in progress. At most one runs at a time.</summary>
 /// <param name="Target">Who is asked.</param>
 /// <param name="Number">What the answer names.</param>
 internal readonly record struct Probe(PeerId Target, uint Number)
@@ -64,10 +64,10 @@ internal readonly record struct Probe(PeerId Target, uint Number)
     public bool HadHelpers { get; init; }
 }
 
-/// <summary>A probe for somebody else.</summary>
+/// <summary>A probe performed on behalf of another peer.</summary>
 internal readonly record struct Errand(uint Number, PeerId For, uint TheirNumber, long NackAt);
 
-/// <summary>All that a <see cref="SwimCore"/> remembers.</summary>
+/// <summary>The complete state of a <see cref="SwimCore"/>.</summary>
 internal sealed class SwimState
 {
     public PeerId Self;

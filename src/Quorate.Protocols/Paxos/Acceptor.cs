@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Paxos;
 
 /// <summary>
-/// What an acceptor remembers of one decision, all of it in one durable record (PMS §2.2): the highest ballot that it promised, and its last vote. Two ballots, never folded into one (paxos.md, bug 20).
+/// An acceptor's state for one decision, stored as one durable record (PMS §2.2): the highest promised ballot and the last vote. The two
+/// ballots must remain separate (paxos.md, bug 20).
 /// </summary>
 internal struct Acceptor
 {

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Paxos;
 
 /// <summary>
-/// A proposal number (PMS §2.2; PTP B1): totally ordered, owned by one proposer, at most one value proposed in it. Round first, then the owner's id; round 0 means none.
+/// A proposal number (PMS §2.2; PTP B1), ordered by round and then by owner. Only its owner uses it, for at most one value. Round 0 means
+/// no ballot.
 /// </summary>
 internal readonly record struct Ballot(long Round, ReplicaId Owner) : IComparable<Ballot>
 {

@@ -1,10 +1,11 @@
 namespace Quorate.Protocols.Paxos;
 
-/// <summary>Bytes of Paxos's messages, format 1: a byte of format, a byte of kind, the ballot, then the fields, little-endian.</summary>
+/// <summary>Encodes Paxos messages. Format 1 is a format byte, a kind byte, the ballot and the little-endian fields.</summary>
 internal sealed class PaxosCodec(int maxValueBytes = Limits.MaxRegisterBytes) : IProtocolCodec
 {
     public const byte Format = 1;
 
+    /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte { Prepare = 1, Promised, Accept, Accepted, Rejected, Chosen, Learn }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)

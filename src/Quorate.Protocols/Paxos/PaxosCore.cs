@@ -3,8 +3,8 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Paxos;
 
 /// <summary>
-/// Single-decree Paxos on the contract: one value is chosen, once and for all. The rules by the numbers of README.md; PMS = "Paxos Made Simple".
-/// A replica's durable state is the newest record of its own log, which is not replicated: `Deliver` hands it to the host, and a start gets it back in <see cref="Recovered.Records"/>.
+/// Implements single-decree Paxos. The durable state is the newest record of a local, unreplicated log, which the host receives through
+/// <c>Deliver</c> and returns in <see cref="Recovered.Records"/>. Rule numbers refer to README.md, and PMS to "Paxos Made Simple".
 /// </summary>
 internal sealed class PaxosCore : IProtocolCore
 {

@@ -2,14 +2,16 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Paxos;
 
-/// <summary>What only the world can see.</summary>
+/// <summary>Gives the invariant checker access to the durable state of simulated replicas.</summary>
 internal interface IPaxosWitness
 {
     /// <summary>The acceptor's record that a crash now would leave.</summary>
     Acceptor DurableAcceptor(ReplicaId id);
 }
 
-/// <summary>The promises about all replicas of one decision, by the names of paxos.md §10, with a ghost record of everything that left. The world reports each message as it leaves its replica.</summary>
+/// <summary>
+/// Checks the global invariants of paxos.md §10 for one decision. The simulator reports every sent message and durable vote.
+/// </summary>
 internal sealed class PaxosGlobalInvariants(IPaxosWitness witness, int voters)
 {
     private readonly SortedDictionary<Ballot, Payload> _proposed = [];

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Paxos;
 
-/// <summary>What a replica's acceptor was at the last look.</summary>
+/// <summary>The acceptor state at the previous invariant check.</summary>
 internal sealed class PaxosShadow
 {
     public Ballot Promised { get; set; }
@@ -9,7 +9,7 @@ internal sealed class PaxosShadow
     public PaxosShadow Copy() => new() { Promised = Promised, Accepted = Accepted };
 }
 
-/// <summary>Promises of one replica, checked after every step, by the names of paxos.md §10.</summary>
+/// <summary>Checks the local invariants of paxos.md §10 after every step.</summary>
 internal static class PaxosInvariants
 {
     public static void CheckLocal(PaxosState s, PaxosShadow shadow)

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Paxos;
 
-/// <summary>What a proposer's patience is.</summary>
+/// <summary>The timeout and backoff settings of a proposer.</summary>
 internal sealed record PaxosOptions
 {
     /// <summary>Microseconds that a proposer waits for a quorum in either phase.</summary>

@@ -15,7 +15,7 @@ internal enum ProposerPhase : byte
     Waiting,
 }
 
-/// <summary>One replica of a single-decree Paxos: proposer, acceptor and learner in one. Plain data.</summary>
+/// <summary>The state of one replica, which acts as proposer, acceptor and learner.</summary>
 internal sealed class PaxosState
 {
     public ReplicaId Self;

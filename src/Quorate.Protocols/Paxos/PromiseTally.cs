@@ -1,10 +1,11 @@
 namespace Quorate.Protocols.Paxos;
 
-/// <summary>What one acceptor said in a Promise of the ballot under way.</summary>
+/// <summary>The last vote that one acceptor reported in its promise.</summary>
 internal readonly record struct PromiseGiven(ReplicaId From, Ballot Accepted, Payload Value);
 
 /// <summary>
-/// The promises of one ballot, from distinct acceptors, and the value that they bind its proposer to: that of the highest ballot reported, however many report a lower one (PMS §2.2, P2c). This choice is the whole of Paxos, so it stands once, for every protocol built on it.
+/// Collects the promises of distinct acceptors for one ballot and selects the value to propose: the one with the highest reported ballot,
+/// regardless of how many report a lower one (PMS §2.2, P2c). Paxos and CASPaxos share this rule.
 /// </summary>
 internal sealed class PromiseTally
 {

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Paxos;
 
-/// <summary>Who answered in one phase of one ballot, each once (paxos.md, bug 6': acceptors are counted, never messages). Sorted, so that equal tallies print equally.</summary>
+/// <summary>
+/// The distinct acceptors that replied in one phase of a ballot (paxos.md, bug 6'). They are sorted so that equal tallies have equal
+/// fingerprints.
+/// </summary>
 internal sealed class VoteTally
 {
     private readonly List<ReplicaId> _from = [];

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>What an envelope of kind <see cref="EnvelopeKind.Approval"/> says behind its run and number: this member wants that configuration in place of the one of that number.</summary>
+/// <summary>
+/// The body of an <see cref="EnvelopeKind.Approval"/> envelope, after its run and number: the configuration with which the signer agrees to
+/// replace a given electorate.
+/// </summary>
 internal sealed class Approval(uint number, ClusterConfiguration wanted)
 {
     private const int NamesBytes = 16;
@@ -27,7 +30,7 @@ internal sealed class Approval(uint number, ClusterConfiguration wanted)
     }
 }
 
-/// <summary>What came of an approval when it was applied.</summary>
+/// <summary>The result of applying an approval.</summary>
 internal enum ApprovalOutcome : byte
 {
     /// <summary>Not a voter's, of another number, or no single step from what rules.</summary>
@@ -41,7 +44,8 @@ internal enum ApprovalOutcome : byte
 }
 
 /// <summary>
-/// The part of the replicated state that says who votes (pbft.md §17 H7). Apply gives it each approval in order; it is in every snapshot and under every checkpoint's root. No single member's word changes anything: f + 1 approvals hold that of one that does not lie.
+/// The part of the replicated state that determines the voters (pbft.md §17 H7). It receives approvals in order and is included in every
+/// snapshot and checkpoint. A change needs f + 1 approvals, so at least one comes from a correct member.
 /// </summary>
 internal sealed class MembershipTable(Membership membership, int checkpointEvery, int window)
 {

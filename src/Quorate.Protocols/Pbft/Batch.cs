@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// What one slot holds (C99 §5.1): envelopes, and the primary's clock, which is agreed on with them (§4.6; pbft.md §17 H10). Its digest holds neither view nor slot, so that a later view can order the very same batch again (pbft.md §5 N3).
+/// The content of one slot (C99 §5.1): envelopes and the primary's timestamp (§4.6; pbft.md §17 H10). The digest excludes the view and
+/// slot, so that a later view can order the same batch again (pbft.md §5 N3).
 /// </summary>
 internal sealed class Batch
 {

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// A quorum had this batch in this slot and view: the primary's PRE-PREPARE and the PREPAREs of a quorum less one of the backups (C99 §4.2). What a view change shows.
+/// Proves that a batch prepared in a slot and view: the primary's PRE-PREPARE plus PREPAREs from quorum - 1 backups (C99 §4.2). View
+/// changes carry these certificates.
 /// </summary>
 internal sealed class PreparedCertificate(View view, long slot, Digest digest, Seal primary, Seal[] backups)
 {
@@ -39,7 +40,7 @@ internal sealed class PreparedCertificate(View view, long slot, Digest digest, S
     public static PreparedCertificate Read(ref ByteReader r) => new(View.Read(ref r), r.Int64(), Digest.Read(ref r), Seal.Read(ref r), Seal.ReadAll(ref r));
 }
 
-/// <summary>A quorum committed this batch in this slot and view: it is decided, and whoever sees this may believe it.</summary>
+/// <summary>Proves that a quorum committed a batch in a slot and view, so the batch is decided.</summary>
 internal sealed class CommitCertificate(View view, long slot, Digest digest, Seal[] seals)
 {
     public View View { get; } = view;
@@ -63,7 +64,8 @@ internal sealed class CommitCertificate(View view, long slot, Digest digest, Sea
 }
 
 /// <summary>
-/// A batch and the proof that it was decided in its slot: what an entry of the log is. So any member can hand a decision to any other, and a damaged one can be put back (pbft.md §17 H5, H6).
+/// A log entry: a batch and its commit certificate. Any member can verify it, so it can be fetched or repaired from a single peer
+/// (pbft.md §17 H5, H6).
 /// </summary>
 internal sealed class Decision(Batch batch, CommitCertificate certificate)
 {
@@ -92,7 +94,8 @@ internal sealed class Decision(Batch batch, CommitCertificate certificate)
 }
 
 /// <summary>
-/// A quorum reached the same state at a slot: everything up to it is covered, and may be forgotten (C99 §4.3). It brings the membership along that it certifies, so that who was away over a change learns whom to believe next.
+/// Proves that a quorum reached the same state at a slot, so earlier slots may be discarded (C99 §4.3). It includes the certified
+/// membership, from which a member that missed a change learns the new voters.
 /// </summary>
 internal sealed class StableCheckpoint(StateAt state, Seal[] seals, Membership membership) : PbftMessage
 {

@@ -1,6 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>Somebody is said to have signed this. A member by its (id, directory), a direct client by its key's number with no id.</summary>
+/// <summary>
+/// A signature that has yet to be verified. The signer is a member (ID and directory) or a direct client (key number, without an ID).
+/// </summary>
 internal readonly record struct Claim(Signer By, Digest Signed, ReadOnlyMemory<byte> Signature)
 {
     /// <summary>The key that it must hold under, where what was signed names it; else it is that of <see cref="By"/>.</summary>
@@ -8,8 +10,9 @@ internal readonly record struct Claim(Signer By, Digest Signed, ReadOnlyMemory<b
 }
 
 /// <summary>
-/// What a host does with signatures, so that a core never meets one (pbft.md §5.2): it collects what a decoded message claims, verifies all of it off the strand, each claim once, and hands the message over only if all of it holds;
-/// and it signs whatever its own core says before that leaves, or comes back to the core itself.
+/// Signature operations that the host performs for the core (pbft.md §5.2). The host verifies each distinct signature of an incoming
+/// message off the event loop and drops the message if any is invalid. It also signs the core's outgoing messages, including those to
+/// itself.
 /// </summary>
 internal static class Claims
 {

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>SHA-256. The default stands for the null batch (C99 §4.4): no bytes are known that have it.</summary>
+/// <summary>A SHA-256 digest. The default value, which has no known preimage, represents the null batch (C99 §4.4).</summary>
 internal readonly record struct Digest(ulong A, ulong B, ulong C, ulong D) : IComparable<Digest>
 {
     public const int Bytes = 32;

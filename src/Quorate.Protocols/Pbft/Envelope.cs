@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>What an envelope asks of whoever applies it.</summary>
+/// <summary>Specifies how an envelope is applied.</summary>
 internal enum EnvelopeKind : byte
 {
     /// <summary>Requests of its origin: the state machine reads the body.</summary>
@@ -16,7 +16,7 @@ internal enum EnvelopeKind : byte
     Direct = 4,
 }
 
-/// <summary>An envelope by its name: two origins may say the same bytes.</summary>
+/// <summary>Identifies an envelope. It includes the origin because two origins may send identical bodies.</summary>
 internal readonly record struct EnvelopeId(ulong Origin, Digest Digest) : IComparable<EnvelopeId>
 {
     public int CompareTo(EnvelopeId other) => (Origin, Digest).CompareTo((other.Origin, other.Digest));
@@ -28,8 +28,8 @@ internal readonly record struct EnvelopeId(ulong Origin, Digest Digest) : ICompa
 }
 
 /// <summary>
-/// What is ordered (pbft.md §17 H2): who says it, the digest of what is said, the bytes themselves, which no core reads, and the origin's signature. A host hands over only what it has verified; so no member can speak for another.
-/// A member signs one envelope for all writes of a turn: it is ordered whole or not at all.
+/// The unit that PBFT orders (pbft.md §17 H2): an origin, a digest, an opaque body and the origin's signature. The host verifies it first,
+/// so no member can impersonate another. A member puts all writes of a turn in one envelope, which is ordered atomically.
 /// </summary>
 /// <param name="kind">What it asks.</param>
 /// <param name="origin">The directory of the member, or the key's number of the direct client, that signed it.</param>

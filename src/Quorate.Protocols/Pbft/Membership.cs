@@ -2,7 +2,10 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>The voters of one numbered configuration, and how many of them are enough. It rules the slots above <see cref="Above"/>, up to the next one's (pbft.md §17 H7).</summary>
+/// <summary>
+/// The voters and quorum sizes of one numbered configuration. It decides the slots after <see cref="Above"/> until the next electorate
+/// starts (pbft.md §17 H7).
+/// </summary>
 internal sealed class Electorate
 {
     public const int LeastBytes = 4 + 8 + 4;
@@ -64,7 +67,10 @@ internal sealed class Electorate
     }
 }
 
-/// <summary>Who decides what: up to three electorates in a row, the one that ruled before, the one that rules, the one that will. Immutable; part of the replicated state and certified by every checkpoint.</summary>
+/// <summary>
+/// Up to three consecutive electorates: the previous, the current and the next. It is immutable, part of the replicated state, and
+/// certified by every checkpoint.
+/// </summary>
 internal sealed class Membership
 {
     private const int Kept = 3;

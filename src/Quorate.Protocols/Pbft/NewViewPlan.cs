@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// What a quorum of view changes makes of the slots (C99 §4.4; pbft.md §6.3): computed by the primary of the new view, and by everybody who checks it. A pure function of V; the order of V does not matter.
+/// The slot assignments that follow from a quorum of view changes (C99 §4.4; pbft.md §6.3). The new primary computes it and every backup
+/// recomputes it. It is a pure function of the set V.
 /// </summary>
 internal sealed class NewViewPlan
 {

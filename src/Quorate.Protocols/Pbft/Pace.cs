@@ -1,8 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// Whether a primary is slow and not silent (AA §4.2; pbft.md §8.7): it orders just fast enough that no request times out. In each period in which something waited all the time, it is held against the best of the last views, in two ways at once:
-/// fewer envelopes are executed, and each waits longer. Either alone may be the clients' doing: one client that asks one thing at a time, or many that ask too much.
+/// Detects a primary that orders just fast enough to avoid timeouts (AA §4.2; pbft.md §8.7). Each period with a continuous backlog is
+/// compared with the best recent view. The primary is slow only if throughput is lower and latency is higher, because client behavior can
+/// cause either one alone.
 /// </summary>
 internal sealed class Pace
 {
@@ -12,6 +13,7 @@ internal sealed class Pace
     /// <summary>Slow periods in a row that are enough.</summary>
     private const int Enough = 3;
 
+    /// <summary>The best throughput and latency measured in one view.</summary>
     private readonly record struct Best(View View, long Executed, long Waited);
 
     private Best[] _best = [];  // of the last views, one for each voter's turn

@@ -1,13 +1,18 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>An envelope from a direct client to a member (C99 §4.1, REQUEST). In full: the result is wanted from everybody, not from one.</summary>
+/// <summary>
+/// A request from a direct client (C99 §4.1, REQUEST). If <see cref="InFull"/> is set, every member replies with the full result.
+/// </summary>
 internal sealed class ClientRequest(Envelope envelope, bool inFull) : PbftMessage
 {
     public Envelope Envelope { get; } = envelope;
     public bool InFull { get; } = inFull;
 }
 
-/// <summary>A question that has no place in the order (C99 §5.1): each member answers it from its own state, or says that it does not. Who asks does not matter, so nobody signs it.</summary>
+/// <summary>
+/// A read-only query that bypasses ordering (C99 §5.1). Each member answers from its local state or declines. It is unsigned because the
+/// caller's identity does not matter.
+/// </summary>
 /// <param name="client">Whose question it is, where several share a link.</param>
 /// <param name="number">Below 0, so that no answer is taken for one to an operation.</param>
 /// <param name="question">The operation that would be ordered in its place.</param>
@@ -18,7 +23,10 @@ internal sealed class ClientRead(ulong client, long number, ReadOnlyMemory<byte>
     public ReadOnlyMemory<byte> Question { get; } = question;
 }
 
-/// <summary>A member's answer (C99 §4.1, REPLY), believed of the link that it comes on. One member in turn sends the result, the others its digest (§5.1).</summary>
+/// <summary>
+/// A member's reply (C99 §4.1, REPLY), authenticated by its link. Members take turns sending the full result; the others send its digest
+/// (§5.1).
+/// </summary>
 /// <param name="sequence">The operation's number.</param>
 /// <param name="digest">Of the result.</param>
 /// <param name="result">Null: its digest says enough.</param>
@@ -33,7 +41,7 @@ internal sealed class Reply(long sequence, Digest digest, byte[]? result, ulong 
     public byte[]? Result { get; } = result;
 }
 
-/// <summary>What a direct client's operation is inside its envelope: the client's key, the number, then the operation.</summary>
+/// <summary>The body of a direct client's envelope: the client's key, a sequence number and the operation.</summary>
 internal readonly record struct ClientOperation(long Sequence, ReadOnlyMemory<byte> Operation, PublicKey Key = default)
 {
     private const int HeadBytes = PublicKey.Bytes + 8;
@@ -56,12 +64,14 @@ internal readonly record struct ClientOperation(long Sequence, ReadOnlyMemory<by
 }
 
 /// <summary>
-/// A client that trusts no single member (C99 §4.1; pbft.md §7): it sends to all, and believes what f + 1 of them say alike. Pumped: its shell owns a connection to each member, signs what leaves, and feeds it replies and time.
-/// One operation at a time; the others wait in line. Its numbers rise for ever: a restarted client takes a new key, or a first number above all that it ever used.
-/// In a group with reads past the order it believes a quorum only, in everything (pbft.md §7.5): f + 1 that have executed a write leave a quorum that has not.
+/// A deterministic client that trusts no single member (C99 §4.1; pbft.md §7). It sends one operation at a time to all members and accepts
+/// f + 1 matching replies. With fast reads, every operation needs a full quorum, because a write executed by only f + 1 members could be
+/// missed by a read (pbft.md §7.5). The host owns the connections and signs requests. Sequence numbers must always increase, so a restarted
+/// client needs a new key or a higher first number.
 /// </summary>
 internal sealed class PbftClient(PublicKey key, Electorate members, long firstSequence, PbftClientOptions options)
 {
+    /// <summary>An operation submitted by the caller.</summary>
     private readonly record struct Wish(long Proposal, ReadOnlyMemory<byte> Operation, bool Reads);
 
     private readonly ulong _origin = key.Number;
@@ -224,7 +234,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private bool Counts(Reply reply) => !options.FastReads || (!reply.Digest.IsNull && reply.Configuration == _members.Number);
 }
 
-/// <summary>How a direct client asks.</summary>
+/// <summary>Settings of a direct client.</summary>
 internal sealed record PbftClientOptions
 {
     /// <summary>How long it waits before it asks again.</summary>

@@ -1,13 +1,14 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// Bytes of PBFT's messages, format 1: a byte of format, a byte of kind, then the fields, little-endian. Every count is checked against what can follow; nothing is allocated by an unchecked number.
-/// Signatures are only carried here: the host verifies what it decoded (<see cref="Claims"/>) before its core sees it, off the strand.
+/// Encodes PBFT messages. Format 1 is a format byte, a kind byte and the little-endian fields. Counts are validated before any allocation.
+/// The host verifies signatures after decoding (<see cref="Claims"/>).
 /// </summary>
 internal sealed class PbftCodec : IProtocolCodec
 {
     public const byte Format = 1;
 
+    /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte { Assignment = 1, Prepare, Commit, Checkpoint, ViewChange, NewView, Request, Status, GetBody, Body, GetDecisions, Decisions, Stable, GetStateList, StateList, GetStatePart, StatePart, ClientRequest, Reply, ClientRead }
 
     // ---- Out
@@ -15,6 +16,7 @@ internal sealed class PbftCodec : IProtocolCodec
     /// <summary>A message that brings no entries of a log.</summary>
     public void Encode(ProtocolMessage message, ByteWriter into) => Encode(message, NoEntries.Instance, into);
 
+    /// <summary>An empty entry source for messages that carry no log entries.</summary>
     private sealed class NoEntries : IEntrySource
     {
         public static readonly NoEntries Instance = new();

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// Decisions and batches that others have (pbft.md §8.4). Each proves itself: a decision by its certificate, a batch by its digest. So one member that does not lie is enough, and whoever answers rubbish costs one try.
+/// Fetches missing decisions and batches (pbft.md §8.4). Certificates and digests make them verifiable, so one correct peer is enough and
+/// an invalid reply costs only a retry.
 /// </summary>
 internal sealed partial class PbftCore
 {

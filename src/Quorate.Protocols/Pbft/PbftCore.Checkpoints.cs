@@ -1,6 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>Checkpoints, the window that they move, what may be forgotten, and who votes behind one (C99 §4.3; pbft.md §5 N11 to N13, §17 H5 and H7).</summary>
+/// <summary>
+/// Handles checkpoints, which advance the window, allow truncation and switch electorates (C99 §4.3; pbft.md §5 N11 to N13, §17 H5 and H7).
+/// </summary>
 internal sealed partial class PbftCore
 {
     // ---- N11: the own state

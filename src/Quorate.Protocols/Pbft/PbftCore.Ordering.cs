@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// The three phases (C99 §4.2; pbft.md §5, N3 to N10). Whatever comes is put into its slot; then <see cref="Consider"/> does what is due there, in the order of the phases. So it does not matter what came first, nor what it had to wait for.
+/// Runs the three ordering phases (C99 §4.2; pbft.md §5, N3 to N10). Each message is stored in its slot, and <see cref="Consider"/> then
+/// advances the slot as far as possible, so arrival order does not matter.
 /// </summary>
 internal sealed partial class PbftCore
 {

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>The print of a state (DESIGN §3): deadlines as armed or not, tickets relative to the durable mark, rounds relative to the newest, no times.</summary>
+/// <summary>
+/// Computes the state fingerprint (DESIGN §3). Deadlines count only as armed or not, tickets are relative to the durable mark, and rounds
+/// to the newest one.
+/// </summary>
 internal sealed partial class PbftCore
 {
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)

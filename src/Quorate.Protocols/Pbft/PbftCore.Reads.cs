@@ -1,8 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// Reads past the order (C99 §5.1; pbft.md §7.4 and §7.5), for direct clients: each member answers from its own state, and a quorum that says the same is believed. Where that is so, what is ordered needs the answers of a quorum, too: any two quorums share a member that does not lie,
-/// which had executed the one before it was asked for the other. So no member's state may fall behind what it has answered, in its clients' eyes.
+/// Supports fast reads, which bypass ordering (C99 §5.1; pbft.md §7.4 and §7.5). A direct client accepts a quorum of matching replies, for
+/// ordered operations too. Any two quorums share a correct member, so reads see earlier writes, provided that no member answers from a
+/// state older than one it has already exposed.
 /// </summary>
 internal sealed partial class PbftCore
 {

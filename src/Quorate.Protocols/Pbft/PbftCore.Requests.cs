@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>What is to be ordered: from the own host, from clients and from peers (C99 §4.1, §4.4; pbft.md §5 N1 and N2, §17 H8).</summary>
+/// <summary>Queues and forwards envelopes from the local host, clients and peers (C99 §4.1, §4.4; pbft.md §5 N1 and N2, §17 H8).</summary>
 internal sealed partial class PbftCore
 {
     // ---- From the own host

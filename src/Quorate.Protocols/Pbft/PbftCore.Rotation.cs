@@ -1,8 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// Planned rotation (pbft.md §6.1 V5, §8.7 (5)): no primary has more than <see cref="PbftOptions.RotateEvery"/> slots in a row, whatever it does with them that no rule here notices. A turn ends at a checkpoint, so that everybody leaves behind the same slot, each by itself, when that is stable;
-/// the primary gives nothing away behind it. So no view change shows a certificate, and the new view has nothing to repeat. Nobody is blamed, and no time-out grows.
+/// Rotates the primary after <see cref="PbftOptions.RotateEvery"/> slots, which bounds undetected misbehavior (pbft.md §6.1 V5, §8.7 (5)).
+/// A turn ends at a checkpoint, and each replica leaves the view when that is stable. The view change therefore carries no certificates,
+/// repeats no slots, and does not increase the timeout.
 /// </summary>
 internal sealed partial class PbftCore
 {

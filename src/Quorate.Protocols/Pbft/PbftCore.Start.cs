@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>Coming back (pbft.md §9): a replica that restarts must not look like one that lies, so everything that it said can be read again before it speaks.</summary>
+/// <summary>
+/// Recovers after a restart (pbft.md §9). The replica restores its earlier votes before it sends anything, so that it cannot contradict
+/// them.
+/// </summary>
 internal sealed partial class PbftCore
 {
     public void Start(Instant now, Recovered recovered, Outbox outbox)

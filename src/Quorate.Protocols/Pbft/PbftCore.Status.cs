@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// Beats (CT §5.2; pbft.md §8.1): every member says where it stands, and who has what it lacks sends that again, in its own words. Nothing else here is ever repeated on a timer. The echo in a beat is what a member may serve its clients by (pbft.md §17 H3).
+/// Exchanges heartbeats (CT §5.2; pbft.md §8.1). Each member reports its progress, and peers resend their own messages that it lacks; there
+/// are no other retransmission timers. Echoed heartbeats allow a member to serve clients (pbft.md §17 H3).
 /// </summary>
 internal sealed partial class PbftCore
 {

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// A certified snapshot, part by part, from everybody who has it at once (pbft.md §8.3, §17 H5). The certificate names the root, the root checks the list, the list checks each part: a liar costs the parts that it was asked for, and time.
+/// Downloads a certified snapshot in parts from several peers in parallel (pbft.md §8.3, §17 H5). The certificate verifies the root, the
+/// root the part list, and the list each part, so a Byzantine peer can only cause delay.
 /// </summary>
 internal sealed partial class PbftCore
 {

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// View changes (C99 §4.4; pbft.md §6). Nobody leaves a view alone: who is not content says so in its beats, and goes when one that does not lie wants to go, too (f + 1 of all). A false alarm at one member then costs nothing, where a VIEW-CHANGE sent at once would have silenced it.
+/// Performs view changes (C99 §4.4; pbft.md §6). A replica that suspects the primary complains in its heartbeats and leaves the view only
+/// when f + 1 replicas want to. Sending VIEW-CHANGE immediately would exclude a healthy replica after a false alarm.
 /// </summary>
 internal sealed partial class PbftCore
 {

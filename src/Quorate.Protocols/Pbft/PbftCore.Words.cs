@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>What an operator is shown, in the paper's words.</summary>
+/// <summary>Reports protocol state to operators, using the terms of the paper.</summary>
 internal sealed partial class PbftCore : ITellingCore
 {
     public void Tell(CoreWords words)

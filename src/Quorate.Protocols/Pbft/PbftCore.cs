@@ -3,8 +3,8 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// PBFT on the contract: the five inputs, and what every message goes through. The rules stand in the partials by phase: Start, Requests, Ordering, Checkpoints, Views, Status, CatchUp, Transfer.
-/// C99, C02, CT and AA are the papers that README.md names; it tells the whole on one page.
+/// Implements PBFT. This file dispatches the inputs, and the other partial files implement the phases. README.md gives an overview and
+/// lists the papers cited as C99, C02, CT and AA.
 /// </summary>
 internal sealed partial class PbftCore : IProtocolCore
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>What only the world can see of its replicas; the world implements it for <see cref="PbftGlobalInvariants"/>.</summary>
+/// <summary>Gives <see cref="PbftGlobalInvariants"/> access to the durable state of simulated replicas.</summary>
 internal interface IPbftWitness
 {
     /// <summary>This signer never lied and never lost what it had written: promises are judged over such only.</summary>
@@ -15,7 +15,7 @@ internal interface IPbftWitness
 /// <summary>Kinds of <see cref="PbftFact"/>.</summary>
 internal enum PbftFactKind : byte { Assigned, Prepared, Opened, Reached }
 
-/// <summary>Something that a record says, so that a world can ask for it.</summary>
+/// <summary>A fact that a durable record establishes, in a form that the simulator can look up.</summary>
 internal readonly record struct PbftFact(PbftFactKind Kind, ulong View, long Slot, Digest Digest)
 {
     /// <summary>Everything that a record says.</summary>
@@ -30,12 +30,14 @@ internal readonly record struct PbftFact(PbftFactKind Kind, ulong View, long Slo
 }
 
 /// <summary>
-/// The promises about all replicas that do not lie, by the names of pbft.md §13, with a ghost record of everything that they ever said, prepared and decided, from before crashes, too. The world reports what happens; a broken promise throws <see cref="InvariantException"/>.
+/// Checks the global invariants of pbft.md §13 against a history of everything that correct replicas sent, prepared and decided, including
+/// before crashes. A violation throws <see cref="InvariantException"/>.
 /// </summary>
 /// <param name="witness">The world.</param>
 /// <param name="recordsVotes">False where replicas abstain after a restart (D3').</param>
 internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVotes = true)
 {
+    /// <summary>The correct replicas that hold a prepared certificate for one view.</summary>
     private readonly record struct Holder(ulong View, Digest Digest, SortedSet<Signer> Correct);
 
     private SortedDictionary<(Signer, StatementTag, ulong, long), Digest> _said = [];

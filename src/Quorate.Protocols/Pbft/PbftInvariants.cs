@@ -2,7 +2,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous invariant check, used to validate transitions.</summary>
 internal sealed class PbftShadow
 {
     internal View View;
@@ -23,7 +23,7 @@ internal sealed class PbftShadow
     }
 }
 
-/// <summary>The local promises, by the names of pbft.md §13; each is stated here once. The global ones: <see cref="PbftGlobalInvariants"/>.</summary>
+/// <summary>Checks the local invariants of pbft.md §13. See <see cref="PbftGlobalInvariants"/> for the global ones.</summary>
 internal static class PbftInvariants
 {
     public static void CheckLocal(PbftCore core, PbftShadow shadow)

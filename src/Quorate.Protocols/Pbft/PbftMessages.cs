@@ -2,24 +2,25 @@ namespace Quorate.Protocols.Pbft;
 
 // What is signed stands in Statement.cs and travels as Signed<T>: Prepare, Commit, Checkpoint, ViewChange, NewView. StableCheckpoint (Certificates.cs) is a message, too. The rest is believed of the link that it comes on.
 
-/// <summary>PRE-PREPARE with its batch beside it (C99 §4.2: the batch is not what the primary signs, its digest is).</summary>
+/// <summary>A PRE-PREPARE together with its batch. The primary signs only the digest (C99 §4.2).</summary>
 internal sealed class Assignment(Signed<PrePrepare> order, Batch batch) : PbftMessage
 {
     public Signed<PrePrepare> Order { get; } = order;
     public Batch Batch { get; } = batch;
 }
 
-/// <summary>Envelopes that somebody wants ordered: from their member to the primary, and to everybody when that took too long (pbft.md §17 H8).</summary>
+/// <summary>Envelopes to be ordered. A member sends them to the primary, and to all members after a delay (pbft.md §17 H8).</summary>
 internal sealed class Request(Envelope[] envelopes) : PbftMessage
 {
     public Envelope[] Envelopes { get; } = envelopes;
 }
 
-/// <summary>What a member holds of a slot that is not decided there: the batch, and whose votes (a bit a voter).</summary>
+/// <summary>What a member has received for an undecided slot: the batch, and one bit per voter for each phase.</summary>
 internal readonly record struct SlotHeld(bool Assigned, uint Prepares, uint Commits);
 
 /// <summary>
-/// Beat, question and answer in one (CT §5.2, STATUS-ACTIVE and STATUS-PENDING): where a member stands, so that whoever has what it lacks sends that again; what it wants of the view; and the echo by which the other one knows that it is heard (pbft.md §17 H3).
+/// The heartbeat (CT §5.2, STATUS-ACTIVE and STATUS-PENDING). It reports the sender's progress so that peers can retransmit, any complaint
+/// about the view, and an echo of the receiver's last heartbeat (pbft.md §17 H3).
 /// </summary>
 internal sealed class Status : PbftMessage
 {
@@ -63,34 +64,38 @@ internal sealed class Status : PbftMessage
 }
 
 /// <summary>
-/// Never sent: a host says so that a status has come, while the status itself waits its turn behind messages whose signatures are verified.
+/// A local notification that a status has arrived, while the status itself is queued behind messages that await signature verification. It
+/// is never sent.
 /// </summary>
 internal sealed class Heard(Status status) : PbftMessage
 {
     public Status Status { get; } = status;
 }
 
-/// <summary>GET-BODY: somebody's certificate names a batch that the asker does not have.</summary>
+/// <summary>GET-BODY: requests a batch that a certificate refers to.</summary>
 internal sealed class GetBody(long slot, Digest digest) : PbftMessage
 {
     public long Slot { get; } = slot;
     public Digest Digest { get; } = digest;
 }
 
-/// <summary>BODY: the digest checks it.</summary>
+/// <summary>BODY: carries a batch, which the receiver verifies by its digest.</summary>
 internal sealed class Body(long slot, Batch batch) : PbftMessage
 {
     public long Slot { get; } = slot;
     public Batch Batch { get; } = batch;
 }
 
-/// <summary>Decisions are wanted from this slot on.</summary>
+/// <summary>Requests the decisions starting at a slot.</summary>
 internal sealed class GetDecisions(long first) : PbftMessage
 {
     public long First { get; } = first;
 }
 
-/// <summary>DECISION: entries of the sender's log, each of which proves itself. At the sender it names the range, whose bytes the codec copies from the journal; at the receiver <see cref="Entries"/> holds them.</summary>
+/// <summary>
+/// DECISION: carries self-certifying log entries. The sender specifies a range that the codec copies from the journal; the receiver finds
+/// them in <see cref="Entries"/>.
+/// </summary>
 internal sealed class Decisions(long first, long last, Decision[]? entries = null) : PbftMessage
 {
     public long First { get; } = first;
@@ -99,10 +104,12 @@ internal sealed class Decisions(long first, long last, Decision[]? entries = nul
     public override (long First, long Last) Range => (First, Last);
 }
 
-/// <summary>FETCH: which certified snapshot is there, and of which parts is it made? The answer is its <see cref="StableCheckpoint"/> and a <see cref="StateList"/>.</summary>
+/// <summary>
+/// FETCH: requests a peer's certified snapshot. The reply is a <see cref="StableCheckpoint"/> and a <see cref="StateList"/>.
+/// </summary>
 internal sealed class GetStateList : PbftMessage;
 
-/// <summary>META-DATA: the digests of all parts; together they have the root that was certified (pbft.md §8.3, §17 H5).</summary>
+/// <summary>META-DATA: the digests of a snapshot's parts, which hash to the certified root (pbft.md §8.3, §17 H5).</summary>
 internal sealed class StateList(long slot, Digest[] parts) : PbftMessage
 {
     public long Slot { get; } = slot;
@@ -118,14 +125,17 @@ internal sealed class StateList(long slot, Digest[] parts) : PbftMessage
     }
 }
 
-/// <summary>One part of a snapshot is wanted.</summary>
+/// <summary>Requests one part of a snapshot.</summary>
 internal sealed class GetStatePart(long slot, int part) : PbftMessage
 {
     public long Slot { get; } = slot;
     public int Part { get; } = part;
 }
 
-/// <summary>DATA: a part of a snapshot, as a body that the hosts stream and store. Its digest is what the receiver's host found in the bytes that came; the list checks it.</summary>
+/// <summary>
+/// DATA: one part of a snapshot, streamed and stored by the hosts. The receiving host computes the digest, and the core compares it with
+/// the list.
+/// </summary>
 internal sealed class StatePart(int part, BodyHandle body, Digest digest = default) : BodyMessage(body)
 {
     public long Slot => Body.Snapshot.Index;
@@ -135,23 +145,27 @@ internal sealed class StatePart(int part, BodyHandle body, Digest digest = defau
 
 // ---- The host's words that only this core knows
 
-/// <summary>The host's turns take long: the next beat is late (<see cref="PbftCore.IsLate"/>).</summary>
+/// <summary>Notifies the core that slow host turns have delayed the heartbeat (<see cref="PbftCore.IsLate"/>).</summary>
 internal sealed class LateBeat : HostMessage;
 
-/// <summary>Apply stands at a checkpoint: a slot that is a multiple of the interval, exactly (C99 §4.3).</summary>
+/// <summary>Notifies the core that the state machine is exactly at a checkpoint slot (C99 §4.3).</summary>
 internal sealed class CheckpointReached(StateAt state, Membership membership) : HostMessage
 {
     public StateAt State { get; } = state;
     public Membership Membership { get; } = membership;
 }
 
-/// <summary>A change of the membership was executed and comes into force later: until then empty slots are filled (pbft.md §17 H7).</summary>
+/// <summary>
+/// Notifies the core of a scheduled membership change. The primary fills empty slots until it takes effect (pbft.md §17 H7).
+/// </summary>
 internal sealed class MembershipChanged(Membership membership) : HostMessage
 {
     public Membership Membership { get; } = membership;
 }
 
-/// <summary>Of which parts the stored snapshot at this slot is made. Told before <see cref="SnapshotStored"/>, and after a start for the one that was restored.</summary>
+/// <summary>
+/// Lists the parts of a stored snapshot. The host sends it before <see cref="SnapshotStored"/>, and at startup for the restored snapshot.
+/// </summary>
 internal sealed class SnapshotParts(long slot, Digest[] parts) : HostMessage
 {
     public long Slot { get; } = slot;
@@ -159,7 +173,8 @@ internal sealed class SnapshotParts(long slot, Digest[] parts) : HostMessage
 }
 
 /// <summary>
-/// These parts of the snapshot at this slot stand here already: equal ones of the own state, or of an earlier attempt; the host has put them into the file that the others will come into. Told when it was handed the list (a <see cref="StateList"/> to oneself).
+/// Lists the snapshot parts that the host found locally, in its state or from an earlier attempt, and copied into the receiving file. It is
+/// the reply to a <see cref="StateList"/> that the core sent to itself.
 /// </summary>
 internal sealed class PartsHeld(long slot, int[] parts, long token, long bytes) : HostMessage
 {

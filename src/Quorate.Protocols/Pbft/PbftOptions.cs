@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>The numbers that a PBFT group runs with; the defaults are the house's (<see cref="Limits"/>). CheckpointEvery and Window must be the same at every member: they are agreed on at formation.</summary>
+/// <summary>
+/// Settings of a PBFT group, with defaults from <see cref="Limits"/>. CheckpointEvery and Window are fixed at bootstrap and must be equal
+/// on all members.
+/// </summary>
 internal sealed record PbftOptions
 {
     /// <summary>K: slots from one checkpoint to the next (C99 §4.3).</summary>

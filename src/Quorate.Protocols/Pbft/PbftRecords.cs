@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// What a replica must not forget, beside the log (docs/decisions/0051): one record a promise or a proof, written before the message that rests on it leaves (pbft.md §9, D2 to D8). The view itself is the journal's promise (D1).
+/// A promise or proof that is stored outside the log (docs/decisions/0051) before the message that depends on it is sent (pbft.md §9, D2 to
+/// D8). The view itself is stored as the journal's promise (D1).
 /// </summary>
 internal abstract class PbftRecord
 {
@@ -26,7 +27,9 @@ internal abstract class PbftRecord
     }
 }
 
-/// <summary>D7: the window begins here. Everything that outlives its slots is said again in it, so that older records may go.</summary>
+/// <summary>
+/// D7: records the start of the window. It repeats all state that outlives individual slots, so that older records can be deleted.
+/// </summary>
 /// <param name="membership">What is known of who rules: more than three electorates where the own log lags behind.</param>
 /// <param name="latest">The newest stable checkpoint; null in the first record, which formation or an operator wrote.</param>
 /// <param name="offered">The one that certifies the snapshot which stands here.</param>
@@ -72,7 +75,7 @@ internal sealed class StableRecord(Electorate[] membership, StableCheckpoint? la
     }
 }
 
-/// <summary>D2, D3: this batch has this slot in this view, as far as this replica is concerned; nothing else ever will.</summary>
+/// <summary>D2, D3: records the only batch that this replica accepts for a slot in a view.</summary>
 internal sealed class AssignedRecord(Signed<PrePrepare> order, Batch batch) : PbftRecord
 {
     public Signed<PrePrepare> Order { get; } = order;
@@ -95,7 +98,7 @@ internal sealed class AssignedRecord(Signed<PrePrepare> order, Batch batch) : Pb
     }
 }
 
-/// <summary>D4: the certificate that every later view must be shown; with its batch where that is written nowhere else.</summary>
+/// <summary>D4: records a certificate that later view changes must include, with its batch if no other record holds it.</summary>
 internal sealed class PreparedRecord(PreparedCertificate certificate, Batch? batch) : PbftRecord
 {
     public PreparedCertificate Certificate { get; } = certificate;
@@ -119,7 +122,7 @@ internal sealed class PreparedRecord(PreparedCertificate certificate, Batch? bat
     }
 }
 
-/// <summary>D8: the NEW-VIEW that this replica sent or took. It is bound to the plan in it.</summary>
+/// <summary>D8: records the NEW-VIEW that this replica sent or accepted, which binds it to that plan.</summary>
 internal sealed class OpenedRecord(Signed<NewView> view) : PbftRecord
 {
     public Signed<NewView> View { get; } = view;
@@ -134,7 +137,7 @@ internal sealed class OpenedRecord(Signed<NewView> view) : PbftRecord
     }
 }
 
-/// <summary>D6: what this replica says that its state was at a checkpoint. After a restart the same slots must lead there again.</summary>
+/// <summary>D6: records the state that this replica reported at a checkpoint. Replay after a restart must reproduce it.</summary>
 internal sealed class ReachedRecord(StateAt state) : PbftRecord
 {
     public StateAt State { get; } = state;

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// What a replica holds of one slot above its stable checkpoint (pbft.md §3). One vote a voter and phase, in the present view only: whoever floods fills its own place.
+/// A replica's state for one slot above its stable checkpoint (pbft.md §3). It stores one vote per voter and phase, for the current view
+/// only, which bounds memory under flooding.
 /// </summary>
 internal sealed class PbftSlot(long number, int voters)
 {

@@ -2,7 +2,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>What is known of another member: its newest word, and when it came.</summary>
+/// <summary>The latest status of another member and when it arrived.</summary>
 internal sealed class PbftPeer(Signer who)
 {
     public Signer Who { get; } = who;
@@ -27,7 +27,7 @@ internal sealed class PbftPeer(Signer who)
     public PbftPeer Copy() => (PbftPeer)MemberwiseClone();
 }
 
-/// <summary>Parts of a certified snapshot on their way here (pbft.md §8.3, §17 H5).</summary>
+/// <summary>The progress of a snapshot download (pbft.md §8.3, §17 H5).</summary>
 internal sealed class StateTransfer(StableCheckpoint target)
 {
     public StableCheckpoint Target { get; } = target;
@@ -63,18 +63,16 @@ internal sealed class StateTransfer(StableCheckpoint target)
     }
 }
 
-/// <summary>A read that waits for its envelope, or a change for its approval.</summary>
+/// <summary>A read or membership approval that is waiting for its envelope to be ordered.</summary>
 internal readonly record struct PendingProposal(long Proposal, ProposalKind Kind, EnvelopeId Envelope);
 
-/// <summary>What apply reached at a checkpoint, and the record that says so.</summary>
+/// <summary>The local state at a checkpoint and the number of the record that stores it.</summary>
 internal readonly record struct OwnCheckpoint(StateAt State, Membership Membership, long Record);
 
-/// <summary>When an own round began: the time that an echo of it proves (pbft.md §17 H3).</summary>
+/// <summary>The send time of a heartbeat round, from which an echo extends the permission to serve (pbft.md §17 H3).</summary>
 internal readonly record struct RoundBegan(long Round, long Micros);
 
-/// <summary>
-/// Everything that a replica knows (pbft.md §3). Plain data: it is copied by <see cref="Copy"/> and printed by PbftCore.
-/// </summary>
+/// <summary>The complete state of a replica (pbft.md §3).</summary>
 internal sealed class PbftState
 {
     // Durable: mirrors of what was persisted, ahead of the disk by what is on its way to it.

@@ -1,9 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>An envelope that is known here and not executed. Since: judged time at which it came.</summary>
+/// <summary>An envelope that has been received but not executed, with its arrival time.</summary>
 internal readonly record struct WaitingEnvelope(Envelope Envelope, long Since, bool Assigned);
 
-/// <summary>One origin's, in the order in which they came here.</summary>
+/// <summary>The waiting envelopes of one origin, in arrival order.</summary>
 internal sealed class OriginQueue(ulong origin)
 {
     public ulong Origin { get; } = origin;
@@ -34,7 +34,8 @@ internal sealed class OriginQueue(ulong origin)
 }
 
 /// <summary>
-/// Envelopes that wait to be ordered: a queue for each origin, drained in turn, so that a flood holds up nobody but its sender (AA §4); and the names of those that were executed lately, which are not ordered again.
+/// The envelopes waiting to be ordered. Per-origin queues are drained round-robin, so a flood delays only its sender (AA §4). Recently
+/// executed envelopes are remembered so that they are not ordered again.
 /// </summary>
 internal sealed class RequestQueues
 {

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>A member as it signs: a vote belongs to (directory, key), and a directory has one key (pbft.md §17 H6). Whoever lost either is somebody else from then on.</summary>
+/// <summary>
+/// The signing identity of a member. Each directory has one key, and a member that loses either becomes a different signer (pbft.md §17
+/// H6).
+/// </summary>
 internal readonly record struct Signer(ReplicaId Id, ulong Directory) : IComparable<Signer>
 {
     public int CompareTo(Signer other) => (Id, Directory).CompareTo((other.Id, other.Directory));
@@ -21,7 +24,10 @@ internal readonly record struct Signer(ReplicaId Id, ulong Directory) : ICompara
     public override string ToString() => Id.ToString();
 }
 
-/// <summary>A signature and whose it is. What a core receives was verified by its host; an empty one is its own, and the host signs before it leaves.</summary>
+/// <summary>
+/// A signature and its signer. Incoming signatures have been verified by the host. An empty signature marks a local statement that the host
+/// must sign.
+/// </summary>
 internal readonly record struct Seal(Signer By, ReadOnlyMemory<byte> Signature)
 {
     /// <summary>The smallest that can stand in a message.</summary>
@@ -56,10 +62,10 @@ internal readonly record struct Seal(Signer By, ReadOnlyMemory<byte> Signature)
     }
 }
 
-/// <summary>Stands in front of everything that is signed: a PREPARE cannot be shown as a COMMIT (pbft.md §10).</summary>
+/// <summary>The prefix of all signed data, which prevents a PREPARE from being presented as a COMMIT (pbft.md §10).</summary>
 internal enum StatementTag : byte { Envelope = 1, PrePrepare, Prepare, Commit, Checkpoint, ViewChange, NewView, Reply }
 
-/// <summary>Something that a member says under its signature, so that a third one can be shown it.</summary>
+/// <summary>A statement that a member signs so that third parties can verify it.</summary>
 internal abstract class Statement
 {
     public abstract StatementTag Tag { get; }
@@ -78,10 +84,12 @@ internal abstract class Statement
     }
 }
 
-/// <summary>A message of PBFT. Who sent it stands in the <see cref="Sender"/>; who said it, where that matters, in its seal.</summary>
+/// <summary>The base class of PBFT messages. The <see cref="Sender"/> is passed separately and may differ from the signer.</summary>
 internal abstract class PbftMessage : ProtocolMessage;
 
-/// <summary>A statement and its signer. It counts for whoever signed it, whoever brought it (sawtooth-pbft e7b4ba2).</summary>
+/// <summary>
+/// A statement and its signature. It counts for the signer, regardless of which member relayed it (sawtooth-pbft e7b4ba2).
+/// </summary>
 internal sealed class Signed<T>(T statement, Seal seal) : PbftMessage where T : Statement
 {
     public T Statement { get; } = statement;
@@ -89,7 +97,7 @@ internal sealed class Signed<T>(T statement, Seal seal) : PbftMessage where T : 
     public Signer By => Seal.By;
 }
 
-/// <summary>What the three phases say about a slot.</summary>
+/// <summary>The base class of the statements of the three ordering phases.</summary>
 internal abstract class SlotStatement(View view, long slot, Digest digest) : Statement
 {
     public View View { get; } = view;
@@ -104,7 +112,7 @@ internal abstract class SlotStatement(View view, long slot, Digest digest) : Sta
     }
 }
 
-/// <summary>The primary gives a slot to a batch (C99 §4.2). It is its vote: it never sends a PREPARE.</summary>
+/// <summary>Assigns a slot to a batch (C99 §4.2). It is also the primary's vote, so the primary sends no PREPARE.</summary>
 internal sealed class PrePrepare(View view, long slot, Digest digest) : SlotStatement(view, slot, digest)
 {
     public override StatementTag Tag => StatementTag.PrePrepare;
@@ -112,7 +120,7 @@ internal sealed class PrePrepare(View view, long slot, Digest digest) : SlotStat
     public static PrePrepare Read(ref ByteReader r) => new(View.Read(ref r), r.Int64(), Digest.Read(ref r));
 }
 
-/// <summary>A backup has the batch durably, and will say nothing else of this slot in this view.</summary>
+/// <summary>States that a backup has accepted a batch and will accept no other for this slot and view.</summary>
 internal sealed class Prepare(View view, long slot, Digest digest) : SlotStatement(view, slot, digest)
 {
     public override StatementTag Tag => StatementTag.Prepare;
@@ -120,7 +128,7 @@ internal sealed class Prepare(View view, long slot, Digest digest) : SlotStateme
     public static Prepare Read(ref ByteReader r) => new(View.Read(ref r), r.Int64(), Digest.Read(ref r));
 }
 
-/// <summary>A member holds a prepared certificate durably, and will show it in every later view.</summary>
+/// <summary>States that a member holds a durable prepared certificate and will include it in later view changes.</summary>
 internal sealed class Commit(View view, long slot, Digest digest) : SlotStatement(view, slot, digest)
 {
     public override StatementTag Tag => StatementTag.Commit;
@@ -129,7 +137,8 @@ internal sealed class Commit(View view, long slot, Digest digest) : SlotStatemen
 }
 
 /// <summary>
-/// What apply reached at a slot, equal at all that do not lie: the root of the state there, the newest position at which a snapshot was to begin and the root there (§17 H5), and the membership as of the slot.
+/// The state at a slot, which is equal on all correct members: the state root, the position and root of the latest snapshot (§17 H5), and
+/// the membership digest.
 /// </summary>
 internal readonly record struct StateAt(long Slot, Digest State, long SnapshotSlot, Digest Snapshot, Digest Membership)
 {
@@ -145,7 +154,7 @@ internal readonly record struct StateAt(long Slot, Digest State, long SnapshotSl
     public static StateAt Read(ref ByteReader r) => new(r.Int64(), Digest.Read(ref r), r.Int64(), Digest.Read(ref r), Digest.Read(ref r));
 }
 
-/// <summary>C99 §4.3.</summary>
+/// <summary>States which state a member reached at a checkpoint (C99 §4.3).</summary>
 internal sealed class Checkpoint(StateAt state) : Statement
 {
     public StateAt State { get; } = state;
@@ -155,7 +164,8 @@ internal sealed class Checkpoint(StateAt state) : Statement
 }
 
 /// <summary>
-/// A member leaves for a view (C99 §4.4): its stable checkpoint, and for each slot above it that ever prepared there the certificate of the highest view. Nothing that prepared is ever left out: that is what keeps decisions over views.
+/// States that a member is moving to a view (C99 §4.4). It carries the stable checkpoint and, for every later slot that prepared, the
+/// certificate of the highest view. Including all of them preserves decisions across views.
 /// </summary>
 internal sealed class ViewChange(View view, StableCheckpoint? stable, PreparedCertificate[] prepared) : Statement
 {
@@ -180,7 +190,10 @@ internal sealed class ViewChange(View view, StableCheckpoint? stable, PreparedCe
     }
 }
 
-/// <summary>The primary of a view opens it: the view changes that it counted, and what follows from them (C99 §4.4, V and O). Everybody computes the second from the first again.</summary>
+/// <summary>
+/// Opens a view with the view changes that the primary counted and the resulting assignments (C99 §4.4, V and O). Every receiver recomputes
+/// O from V.
+/// </summary>
 internal sealed class NewView(View view, Signed<ViewChange>[] changes, Signed<PrePrepare>[] orders) : Statement
 {
     public View View { get; } = view;

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// A view (C99 §4): who is primary. Numbered within a configuration (pbft.md §17 H7): a new configuration begins at its view 0, and whatever was said in the views of the one before is void there.
+/// A view (C99 §4), which determines the primary. Each configuration numbers its views from 0, and votes from an earlier configuration do
+/// not count (pbft.md §17 H7).
 /// </summary>
 internal readonly record struct View(uint Configuration, ulong Number) : IComparable<View>
 {
@@ -32,7 +33,10 @@ internal readonly record struct View(uint Configuration, ulong Number) : ICompar
     public override string ToString() => Configuration == 0 ? $"{Number}" : $"{Configuration}.{Number}";
 }
 
-/// <summary>What a replica may have said in a view without a record of it (docs/decisions/0052): kept beside the view, as <see cref="Promise.Extra"/>, and written down before the first such word.</summary>
+/// <summary>
+/// Specifies which messages a replica may have sent in a view without recording them (docs/decisions/0052). It is stored in
+/// <see cref="Promise.Extra"/> before the first such message.
+/// </summary>
 internal enum Unrecorded : byte
 {
     /// <summary>It has said nothing of slots yet.</summary>

@@ -1,8 +1,9 @@
 namespace Quorate.Protocols.Totem;
 
 /// <summary>
-/// The ring alone (totem.md §17 H8): ordered messages and configurations in every component of a partition, without a quorum, a replicated state or a disk. Each member's deliveries are a log of its own, in memory:
-/// a message is a Command, a configuration a Configuration whose Members are on the ring; in a transitional one (EVS) Outgoing are those of the ring before. Proposals wait while there is no ring and belong to the next.
+/// Exposes the Totem ring without a quorum, replicated state or disk (totem.md §17 H8), so every component of a partition keeps ordering.
+/// Deliveries form a local in-memory log of commands and configurations. In a transitional configuration (EVS), Outgoing lists the previous
+/// ring. Proposals made while no ring exists wait for the next one.
 /// </summary>
 internal sealed class AgreedCore : IProtocolCore
 {

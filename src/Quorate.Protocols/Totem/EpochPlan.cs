@@ -2,7 +2,10 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Totem;
 
-/// <summary>What a member says of its log, as its first message on a new ring (totem.md §10 P3): true when it leaves, and of the disk; until the epoch is planned nothing of it changes.</summary>
+/// <summary>
+/// A member's description of its durable log, sent as its first message on a new ring (totem.md §10 P3). The log does not change until the
+/// epoch is planned.
+/// </summary>
 /// <param name="Id">Whose.</param>
 /// <param name="Directory">Words count for (member, directory), as votes do.</param>
 /// <param name="Claim">The newest entry that it ever held for certain, damaged ones counted.</param>
@@ -50,7 +53,7 @@ internal sealed record LogWord(ReplicaId Id, ulong Directory, LogClaim Claim, bo
     }
 }
 
-/// <summary>The log that an epoch begins with: that of its best member, and one entry more that opens the term.</summary>
+/// <summary>The initial log of an epoch: the best member's log, followed by an entry that opens the term.</summary>
 /// <param name="Best">Whose log it is.</param>
 /// <param name="Claim">Where that ends.</param>
 /// <param name="Configuration">In force in this epoch: the newest in that log (totem.md §17 H4).</param>
@@ -106,6 +109,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         return denied;
     }
 
+    /// <summary>Counts the voters whose log reports qualify for the plan.</summary>
     private readonly struct CountedWords(IReadOnlyList<LogWord> words, LogWord best) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)
@@ -116,6 +120,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         }
     }
 
+    /// <summary>Counts the voters that reported an undamaged log.</summary>
     private readonly struct WholeWords(IReadOnlyList<LogWord> words) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>What goes from log to log beside the ring. An entry is a byte (its kind; the top bit says that its term follows, else it is the one before's), checksum, length, payload.</summary>
+/// <summary>
+/// Encodes log transfers outside the ring. An entry is a kind byte, a term if the kind's top bit is set, a checksum, a length and the
+/// payload.
+/// </summary>
 internal sealed partial class TotemCodec
 {
     private static void WriteFetch(ByteWriter w, Fetch m)

@@ -1,8 +1,8 @@
 namespace Quorate.Protocols.Totem;
 
 /// <summary>
-/// Bytes of Totem's messages, format 1: a byte of format, a byte of kind, then the fields, little-endian. Every count is checked against what can follow; nothing is allocated by an unchecked number (totem.md §3, race 24).
-/// The entries of a Supply stand in the codec's buffer until the next is decoded; those of a Regular are its own, for it is kept.
+/// Encodes Totem messages. Format 1 is a format byte, a kind byte and the little-endian fields. Counts are validated before any allocation
+/// (totem.md §3, race 24). The entries of a Supply are valid only until the next one is decoded; a Regular owns its entries.
 /// </summary>
 internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IProtocolCodec
 {
@@ -16,6 +16,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     private TermedEntry[] _entries = [];
     private int _used;
 
+    /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte { Regular = 1, Token, Join, Probe, CommitToken, Wanted, Held, Fetch, Supply, SupplySnapshot }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>What a new ring begins with (totem.md §10 P1, P3 to P5): members say how new their logs are, the best one becomes everybody's, and one entry behind it opens the term.</summary>
+/// <summary>
+/// Starts an epoch on a new ring (totem.md §10 P1, P3 to P5). Members report their logs, all adopt the best one, and the next entry opens
+/// the term.
+/// </summary>
 internal sealed partial class TotemCore
 {
     /// <summary>A ring stands. Until its log is planned nothing of the own log changes.</summary>

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>The other side of fetching, and who gets a seat on a running ring (totem.md §17 H5): whoever lacks too much or has no vote is fed beside it.</summary>
+/// <summary>
+/// Serves fetch requests and admits members to a running ring (totem.md §17 H5). Non-voters and members that are far behind catch up
+/// outside the ring.
+/// </summary>
 internal sealed partial class TotemCore
 {
     private void OnKnock(in RingEvent e)

@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Totem;
 
 /// <summary>
-/// What this log lacks comes from another one, beside the ring, which orders on meanwhile (totem.md §10 P4, §17 H5): on the ring what the epoch began with, outside it what is decided. It is asked for, piece by piece; whoever is asked remembers nothing that matters.
+/// Fetches missing entries from a peer while the ring keeps ordering (totem.md §10 P4, §17 H5). A ring member fetches the epoch's initial
+/// log, and an outsider fetches decided entries. The fetching member drives the transfer.
 /// </summary>
 internal sealed partial class TotemCore
 {

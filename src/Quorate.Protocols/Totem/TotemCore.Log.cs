@@ -2,7 +2,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Totem;
 
-/// <summary>From the ring's order into the log, and from a quorum of disks to a decision (totem.md §10 P2, P6, P11).</summary>
+/// <summary>Appends ordered messages to the log and decides entries once a quorum has stored them (totem.md §10 P2, P6, P11).</summary>
 internal sealed partial class TotemCore
 {
     private Entry[] _batch = []; // entries of one write; emptied before a step ends

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>An operator's word that damaged entries are lost for good (storage.md §2.4). Where the others have or deny them, the next ring ends the mark by itself (<see cref="EpochPlan"/>).</summary>
+/// <summary>
+/// Handles an operator's acceptance that damaged entries are lost (storage.md §2.4). It is not needed if the other members have the entries
+/// or confirm that they never did (<see cref="EpochPlan"/>).
+/// </summary>
 internal sealed partial class TotemCore
 {
     private void OnAcceptLoss(AcceptLoss m)

@@ -3,7 +3,8 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Totem;
 
 /// <summary>
-/// Membership (totem.md §17 H4): one voter at a time, proposed in an open epoch, as its last entry; in force from the next ring on, which forms at once and is judged by the newest configuration in its best log, decided or not.
+/// Changes the membership one voter at a time (totem.md §17 H4). A change is the last entry of its epoch. The next ring forms immediately
+/// and uses the newest configuration in its best log, whether or not that is decided.
 /// </summary>
 internal sealed partial class TotemCore
 {

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>Linearizable read positions without a log entry (totem.md §10 P10): proven by a whole rotation of the token that began after the question.</summary>
+/// <summary>
+/// Provides linearizable read positions without a log entry, by waiting for a full token rotation that starts after the request
+/// (totem.md §10 P10).
+/// </summary>
 internal sealed partial class TotemCore
 {
     private void ProposeRead(long proposal)

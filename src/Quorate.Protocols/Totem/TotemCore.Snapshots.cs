@@ -1,6 +1,8 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>Compaction and installation. The host makes, stores and streams the bytes; the core decides what the log may forget.</summary>
+/// <summary>
+/// Compacts the log and installs snapshots. The host creates, stores and streams them; the core decides what to truncate.
+/// </summary>
 internal sealed partial class TotemCore
 {
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)

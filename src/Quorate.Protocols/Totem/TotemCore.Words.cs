@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>What an operator is shown, in Totem's words.</summary>
+/// <summary>Reports protocol state to operators, using Totem's terms.</summary>
 internal sealed partial class TotemCore : ITellingCore
 {
     public void Tell(CoreWords words)

@@ -1,8 +1,8 @@
 namespace Quorate.Protocols.Totem;
 
 /// <summary>
-/// A linearizable, durable log on the Totem ring (totem.md §10): the ring orders, a quorum of disks decides, and each new ring begins with the log of its best member. README.md tells the whole on one page.
-/// The rules stand in the partials: Epoch (what a ring begins with), Log (entries, decisions), Fetching and Feeding (what one log gets from another), Membership, Reads, Snapshots, Loss.
+/// Implements a linearizable, durable log on the Totem ring (totem.md §10). The ring orders entries, a quorum of disks decides them, and
+/// each new ring starts from the best log among its members. See README.md for an overview.
 /// </summary>
 internal sealed partial class TotemCore : IProtocolCore
 {

@@ -2,7 +2,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Totem;
 
-/// <summary>What only the world can see of its replicas; the world implements it for <see cref="TotemGlobalInvariants"/>.</summary>
+/// <summary>Gives <see cref="TotemGlobalInvariants"/> access to the durable state of simulated replicas.</summary>
 internal interface ITotemWitness
 {
     /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
@@ -16,7 +16,8 @@ internal interface ITotemWitness
 }
 
 /// <summary>
-/// The promises about all replicas together, with a ghost record of every epoch, everything that was appended and everything that was decided. The world reports what happens; a broken promise throws <see cref="InvariantException"/>.
+/// Checks the global invariants against a history of all epochs and all appended and decided entries. A violation throws
+/// <see cref="InvariantException"/>.
 /// </summary>
 internal sealed class TotemGlobalInvariants(ITotemWitness witness)
 {

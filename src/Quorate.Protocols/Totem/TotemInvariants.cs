@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous invariant check, used to validate transitions.</summary>
 internal sealed class TotemShadow
 {
     internal RingShadow Ring = new();
@@ -17,7 +17,9 @@ internal sealed class TotemShadow
     }
 }
 
-/// <summary>The local promises of the log on the ring, by the names of totem.md §13; the ring's own: <see cref="RingInvariants"/>; those about all replicas: <see cref="TotemGlobalInvariants"/>.</summary>
+/// <summary>
+/// Checks the local invariants of the log (totem.md §13). See also <see cref="RingInvariants"/> and <see cref="TotemGlobalInvariants"/>.
+/// </summary>
 internal static class TotemInvariants
 {
     public static void CheckLocal(TotemCore core, TotemShadow shadow)

@@ -1,11 +1,12 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>A message of Totem. Who sent it stands in the <see cref="Sender"/>, not in the message.</summary>
+/// <summary>The base class of Totem messages. The <see cref="Sender"/> is passed separately.</summary>
 internal abstract class TotemMessage : ProtocolMessage;
 
 /// <summary>
-/// A ring's name, for ever its own: who made it, in which of its runs, and the ring's number (T95's ring sequence number), which is above that of every ring that any of its members had entered.
-/// The run makes it so without a disk (totem.md §17 H8); where there is one, the number alone does, too, for rings that may decide (README, "Why it is safe").
+/// Identifies a ring by its representative, that member's run, and T95's ring sequence number, which exceeds that of every ring its members
+/// have entered. The run makes the ID unique without a disk (totem.md §17 H8). With a disk, the number alone is unique among rings that can
+/// decide (README, "Why it is safe").
 /// </summary>
 internal readonly record struct RingId(ReplicaId Representative, ulong Run, ulong Number)
 {
@@ -14,7 +15,7 @@ internal readonly record struct RingId(ReplicaId Representative, ulong Run, ulon
     public override string ToString() => IsNone ? "none" : $"{Representative}/{Number}";
 }
 
-/// <summary>What stands in a Regular; the ring does not look inside.</summary>
+/// <summary>The kind of content in a <see cref="Regular"/>. The ring does not interpret the payload.</summary>
 internal enum RingContent : byte
 {
     /// <summary>What was proposed here, in order.</summary>
@@ -27,7 +28,9 @@ internal enum RingContent : byte
     Old = 3,
 }
 
-/// <summary>A message with its place in the ring's order (T95 §4). Immutable, and kept by every member until all have it.</summary>
+/// <summary>
+/// An immutable message with its position in the ring's order (T95 §4). Every member keeps it until all have received it.
+/// </summary>
 internal sealed class Regular : TotemMessage
 {
     public required RingId Ring { get; init; }
@@ -46,7 +49,7 @@ internal sealed class Regular : TotemMessage
     public Regular? Old { get; init; }
 }
 
-/// <summary>What the token says (T95 §4); a member changes it while it has the token.</summary>
+/// <summary>The token's fields (T95 §4), which the holder updates.</summary>
 internal struct TokenWords
 {
     /// <summary>seq: the highest that was given out.</summary>
@@ -77,7 +80,7 @@ internal struct TokenWords
     public readonly bool Exchanging => InstallSeq >= 0 || !Done.IsEmpty;
 }
 
-/// <summary>Goes round the ring; only who has it orders messages. A copy with a number that is not new changes nothing.</summary>
+/// <summary>The token that circulates on the ring and permits its holder to order messages. A copy with an old number is ignored.</summary>
 internal sealed class Token(RingId ring, long number, TokenWords words, long[] requests, long[] marks) : TotemMessage
 {
     public RingId Ring { get; } = ring;
@@ -93,7 +96,10 @@ internal sealed class Token(RingId ring, long number, TokenWords words, long[] r
     public long[] Marks { get; } = marks;
 }
 
-/// <summary>How new a log is: the term of its last entry, then its length. Of two logs the one with the higher claim holds whatever was decided by then.</summary>
+/// <summary>
+/// The term and index of a log's last entry, compared in that order. The log with the higher claim contains everything that was decided by
+/// then.
+/// </summary>
 internal readonly record struct LogClaim(ulong Term, long Last) : IComparable<LogClaim>
 {
     public int CompareTo(LogClaim other) => Term != other.Term ? Term.CompareTo(other.Term) : Last.CompareTo(other.Last);
@@ -104,7 +110,7 @@ internal readonly record struct LogClaim(ulong Term, long Last) : IComparable<Lo
     public static bool operator >=(LogClaim a, LogClaim b) => a.CompareTo(b) >= 0;
 }
 
-/// <summary>What members tell each other of who hears whom, whatever ring they are on.</summary>
+/// <summary>The base class of messages that report connectivity, both within and between rings.</summary>
 internal abstract class Greeting : TotemMessage
 {
     public required ulong Run { get; init; }
@@ -122,7 +128,7 @@ internal abstract class Greeting : TotemMessage
     public abstract MemberSet Members { get; }
 }
 
-/// <summary>"I look for a ring, and these are its members as far as I know" (T95 §5).</summary>
+/// <summary>Announces that the sender is forming a ring and lists the proposed members (T95 §5).</summary>
 internal sealed class Join : Greeting
 {
     /// <summary>The highest ring number that the sender knows of.</summary>
@@ -145,7 +151,9 @@ internal sealed class Join : Greeting
     public override MemberSet Members => Proposed - Failed;
 }
 
-/// <summary>"There is a ring here": to everybody outside it, now and then and as the answer to a Join. So idle rings find each other (T95 §5; merge detect).</summary>
+/// <summary>
+/// Announces a ring to non-members, periodically and in reply to a Join, so that idle rings can merge (T95 §5; merge detect).
+/// </summary>
 internal sealed class Probe : Greeting
 {
     public required RingId Ring { get; init; }
@@ -160,7 +168,7 @@ internal sealed class Probe : Greeting
     public override MemberSet Members => On;
 }
 
-/// <summary>What a future member of a ring says of itself in the commit token, when it comes by for the first time.</summary>
+/// <summary>The information that a member writes into the commit token on its first rotation.</summary>
 internal sealed record Seat(ReplicaId Id)
 {
     public bool Filled { get; init; }
@@ -179,7 +187,7 @@ internal sealed record Seat(ReplicaId Id)
     public MemberSet Obliged { get; init; }
 }
 
-/// <summary>Goes twice round a ring that is about to be: the seats are filled, then everybody sees them (T95 §5).</summary>
+/// <summary>Circulates twice around a new ring: first to collect each member's information, and then to distribute it (T95 §5).</summary>
 internal sealed class CommitToken(RingId ring, int hop, Seat[] seats) : TotemMessage
 {
     public RingId Ring { get; } = ring;
@@ -191,13 +199,16 @@ internal sealed class CommitToken(RingId ring, int hop, Seat[] seats) : TotemMes
     public Seat[] Seats { get; } = seats;
 }
 
-/// <summary>Hold cancel: do not let the token rest, somebody has something to say.</summary>
+/// <summary>Asks the holder of a resting token to pass it on, because the sender has messages to order (hold cancel).</summary>
 internal sealed class Wanted(RingId ring) : TotemMessage
 {
     public RingId Ring { get; } = ring;
 }
 
-/// <summary>What the sender writes on the token for itself, told at once to whom it matters: decisions wait for disks, and not for the token. And, from where the token rests, how far everything is decided.</summary>
+/// <summary>
+/// Reports the sender's durable position directly, so that decisions need not wait for the token. The holder of a resting token also uses
+/// it to announce the decided position.
+/// </summary>
 internal sealed class Held(RingId ring, long mark, long decided) : TotemMessage
 {
     public RingId Ring { get; } = ring;
@@ -205,7 +216,7 @@ internal sealed class Held(RingId ring, long mark, long decided) : TotemMessage
     public long Decided { get; } = decided;
 }
 
-/// <summary>A member asks for what it lacks behind (Prev, PrevTerm): outside the ring, which orders on meanwhile (totem.md §17 H5).</summary>
+/// <summary>Requests the entries after (Prev, PrevTerm), outside the ring's ordering (totem.md §17 H5).</summary>
 internal sealed class Fetch : TotemMessage
 {
     public required ulong Run { get; init; }
@@ -223,7 +234,8 @@ internal sealed class Fetch : TotemMessage
 }
 
 /// <summary>
-/// The answer: entries behind (Prev, PrevTerm), at the sender a range of its log. Or, when they do not match there: the sender's largest index with a term not above the asked one, from which the asker goes back.
+/// Carries the entries after (Prev, PrevTerm); the sender specifies them as a range of its log. If the logs differ there, it carries the
+/// sender's highest index whose term is not above the requested one, from which the requester backtracks.
 /// </summary>
 internal sealed class Supply : TotemMessage
 {
@@ -248,7 +260,10 @@ internal sealed class Supply : TotemMessage
     public override (long First, long Last) Range => (Prev + 1, Last);
 }
 
-/// <summary>A whole snapshot for who lacks what no log holds any more. The body is streamed by the host beneath everything urgent; the message comes when it is whole.</summary>
+/// <summary>
+/// Carries a snapshot to a member that needs truncated entries. The host streams the body at low priority and delivers the message when it
+/// is complete.
+/// </summary>
 internal sealed class SupplySnapshot(ConfigurationAt configuration, BodyHandle body) : BodyMessage(body)
 {
     /// <summary>The configuration as of the snapshot.</summary>

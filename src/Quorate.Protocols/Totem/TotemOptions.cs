@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>The numbers that a Totem group runs with; the defaults are the house's (totem.md §17 H6).</summary>
+/// <summary>Settings of a Totem group (totem.md §17 H6).</summary>
 internal sealed record TotemOptions
 {
     /// <summary>Without the token for so long a member looks for a new ring.</summary>

@@ -2,20 +2,24 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Totem;
 
-/// <summary>A write of the log that is not durable yet: entries First..Last stand in it, and who waits to hear that they are held. Tickets grow with the indexes.</summary>
+/// <summary>A log write that is not yet durable, with the members to notify when it is. Tickets increase with indexes.</summary>
 internal readonly record struct LogSpan(long First, long Last, Ticket Ticket, MemberSet Owed);
 
-/// <summary>Entries that the ring ordered and that this log cannot take yet: something before them is still to come.</summary>
+/// <summary>Ordered entries that cannot be appended yet because earlier entries are missing.</summary>
 internal readonly record struct AheadOfLog(long First, ReadOnlyMemory<Entry> Entries, ReplicaId Origin);
 
-/// <summary>A read that waits until the token has been round: answered at that visit.</summary>
+/// <summary>A read that completes at a given token visit.</summary>
 internal readonly record struct WaitingRead(long Proposal, long Visit);
 
-/// <summary>Somebody who fetches from here: its last question, whether it was answered, the snapshot that is on its way to it, and that what was said did not leave. It is answered when there is something to say.</summary>
+/// <summary>
+/// A peer that is fetching from this member: its last request, the delivery state of the reply, and any snapshot in transit. The reply is
+/// deferred until there is data to send.
+/// </summary>
 internal sealed record Fetcher(ReplicaId Id, Fetch Question, bool Answered = false, long Snapshot = 0, bool Undelivered = false);
 
 /// <summary>
-/// What a replica knows of its log, beside what its ring knows (<see cref="RingState"/>). The epoch that it has adopted is the term of its last entry: both are one record, so that neither survives a crash without the other. Plain data.
+/// The log state of a replica, in addition to its <see cref="RingState"/>. The adopted epoch is the term of the last entry, so one record
+/// makes both durable.
 /// </summary>
 internal sealed class TotemState
 {
@@ -170,7 +174,7 @@ internal sealed class TotemState
     }
 }
 
-/// <summary>How far each voter's log of this epoch is durable, as the ring says.</summary>
+/// <summary>The durable position of each voter in this epoch, as reported on the ring.</summary>
 internal readonly struct HeldValues(RingOrder ring) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)

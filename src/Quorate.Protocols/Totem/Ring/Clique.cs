@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Totem;
 
 /// <summary>
-/// Whom to go on with when not everybody hears everybody (ours; totem.md §12 race 13): the best set in which they all do. Without such a rule each time-out excludes another one, and rings form and break for ever (corosync #659, #750, #760).
+/// Selects the best fully connected set of members when connectivity is partial (an extension; totem.md §12 race 13). Without it, each
+/// timeout excludes a different member and rings never stabilize (corosync #659, #750, #760).
 /// </summary>
 internal static class Clique
 {

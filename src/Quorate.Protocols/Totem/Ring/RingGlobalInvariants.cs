@@ -3,7 +3,8 @@ using System.Buffers.Binary;
 namespace Quorate.Protocols.Totem;
 
 /// <summary>
-/// What extended virtual synchrony promises about all members together (totem.md §7, §13), judged by what users of the ring alone see: messages, each with a number of its own in its first eight bytes, and configurations. Where a message stood in its ring's order is known when it leaves its origin.
+/// Checks the global invariants of extended virtual synchrony (totem.md §7, §13) on delivered messages and configurations. The first eight
+/// bytes of each message hold a unique number, and its position is recorded when its origin sends it.
 /// </summary>
 internal sealed class RingGlobalInvariants
 {
@@ -16,6 +17,7 @@ internal sealed class RingGlobalInvariants
     /// <param name="Before">How many.</param>
     private readonly record struct Place(RingId Ring, long Seq, int At, ReplicaId Origin, bool Safe, long BeforeSeq, int Before);
 
+    /// <summary>What one member sent and delivered on one ring.</summary>
     private sealed class Stay(RingId ring, MemberSet members)
     {
         public readonly RingId Ring = ring;

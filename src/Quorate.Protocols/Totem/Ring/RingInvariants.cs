@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous invariant check, used to validate transitions.</summary>
 internal sealed class RingShadow
 {
     internal ulong Number;
@@ -11,7 +11,7 @@ internal sealed class RingShadow
     internal RingShadow Copy() => (RingShadow)MemberwiseClone();
 }
 
-/// <summary>The ring's promises at one member, by the names of totem.md §13; those about all members together: <see cref="RingGlobalInvariants"/>.</summary>
+/// <summary>Checks the ring's local invariants (totem.md §13). See <see cref="RingGlobalInvariants"/> for the global ones.</summary>
 internal static class RingInvariants
 {
     public static void CheckLocal(TotemRing ring, RingShadow shadow)

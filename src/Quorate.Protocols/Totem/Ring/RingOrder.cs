@@ -1,6 +1,8 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>What one ring ordered, as far as it came here, and this member's part in its token. A new ring begins with a new one, so nothing is carried over by mistake.</summary>
+/// <summary>
+/// The messages received on one ring and this member's token state. Each ring gets a new instance, so no state carries over by accident.
+/// </summary>
 internal sealed class RingOrder
 {
     private List<Regular?> _came = []; // from Discarded + 1 on

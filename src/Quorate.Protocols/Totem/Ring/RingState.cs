@@ -16,10 +16,10 @@ internal enum RingPhase : byte
     Operational,
 }
 
-/// <summary>What waits for the token.</summary>
+/// <summary>A message waiting for the token.</summary>
 internal readonly record struct Submission(RingContent Content, bool Safe, Entry Entry);
 
-/// <summary>Another member, as far as this one knows it.</summary>
+/// <summary>What this member knows about another member.</summary>
 internal sealed class RingPeer(ReplicaId id)
 {
     public ReplicaId Id { get; } = id;
@@ -47,7 +47,7 @@ internal sealed class RingPeer(ReplicaId id)
     public RingPeer Copy() => (RingPeer)MemberwiseClone();
 }
 
-/// <summary>Everything that a member knows of rings. Plain data.</summary>
+/// <summary>The complete state of a <see cref="TotemRing"/>.</summary>
 internal sealed class RingState
 {
     /// <summary>Durable, with what the layer above keeps in the same record. Term: the highest ring number that this member entered; it only grows.</summary>

@@ -2,7 +2,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Totem;
 
-/// <summary>Who is there? (T95 §5; totem.md §6.1, by its numbers G1 to G8, and what it says of links that work one way only.)</summary>
+/// <summary>Agrees on the members of the next ring, including over one-way links (T95 §5; totem.md §6.1, G1 to G8).</summary>
 internal sealed partial class TotemRing
 {
     /// <summary>Rounds without an agreement, after which a member goes alone: the one that it counts on may have another ring (G5).</summary>
@@ -306,7 +306,7 @@ internal sealed partial class TotemRing
         return QuorumSystem.Reached(voters, QuorumPhase.Election, present) >= 1 && QuorumSystem.Reached(voters, QuorumPhase.Write, present) >= 1;
     }
 
-    /// <summary>1 for each voter in a ring, by the directory under which it was heard.</summary>
+    /// <summary>Counts the voters that are on a ring with their configured directory.</summary>
     private readonly struct PresentVoters(RingState state, MemberSet ring) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)

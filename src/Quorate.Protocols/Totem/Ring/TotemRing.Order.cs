@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>Ordering on a ring that stands (T95 §4; totem.md §4, by its numbers T1 to T14, and §5).</summary>
+/// <summary>Orders messages on an operational ring (T95 §4; totem.md §4, T1 to T14, and §5).</summary>
 internal sealed partial class TotemRing
 {
     /// <summary>rtr entries of one token.</summary>

@@ -1,6 +1,9 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>From an agreement to a ring that orders: the commit token, the exchange of old rings' messages, and what is delivered where (T95 §5; totem.md §6.2 to §6.4, by its numbers C1 to C4 and R1 to R5).</summary>
+/// <summary>
+/// Installs an agreed ring: circulates the commit token, exchanges messages of old rings, and delivers them (T95 §5; totem.md §6.2 to §6.4,
+/// C1 to C4 and R1 to R5).
+/// </summary>
 internal sealed partial class TotemRing
 {
     // ---- The commit token

@@ -1,5 +1,6 @@
 namespace Quorate.Protocols.Totem;
 
+/// <summary>The kind of a <see cref="RingEvent"/>.</summary>
 internal enum RingEventKind : byte
 {
     /// <summary>A message, in order.</summary>
@@ -18,7 +19,7 @@ internal enum RingEventKind : byte
     Offer,
 }
 
-/// <summary>What a ring tells the layer above, in order. Read only the fields of its kind.</summary>
+/// <summary>An ordered event from the ring to the layer above. Only the fields that belong to its kind are valid.</summary>
 /// <param name="Kind">Which.</param>
 /// <param name="Ring">The ring that it belongs to.</param>
 /// <param name="Seats">Transitional, Installed: who.</param>
@@ -30,8 +31,9 @@ internal enum RingEventKind : byte
 internal readonly record struct RingEvent(RingEventKind Kind, RingId Ring = default, Seat[]? Seats = null, Regular? Message = null, bool BehindHole = false, ReplicaId Peer = default, bool Better = false, bool Asks = false);
 
 /// <summary>
-/// The Totem single ring (T95): total order by a token, membership, recovery, extended virtual synchrony. Pure as every core, in memory, and told nothing of logs: <see cref="AgreedCore"/> gives it to users as it is, TotemCore builds a durable log on it.
-/// Whoever stands above calls <see cref="Enter"/> first in each step, then an input, then takes what there is to take (<see cref="TryTakeEvent"/>), and <see cref="Flush"/> last.
+/// Implements the Totem single-ring protocol (T95) in memory: token-based total order, membership, recovery and extended virtual synchrony.
+/// <see cref="AgreedCore"/> exposes it directly, and <see cref="TotemCore"/> builds a durable log on it. In each step, call
+/// <see cref="Enter"/>, then an input, then <see cref="TryTakeEvent"/> until it is drained, and finally <see cref="Flush"/>.
 /// </summary>
 internal sealed partial class TotemRing
 {
