@@ -2,24 +2,24 @@ using Quorate.Cli.Serve;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>The table of settings in docs/operations.md is made from <see cref="Settings.All"/>.</summary>
+/// <summary>The table of settings in docs/reference/settings.md is made from <see cref="Settings.All"/>.</summary>
 public class SettingsPageTests
 {
     private const string Head = "| setting | default | what it is for |\n";
 
     [Fact]
-    public void The_page_of_operations_has_the_table_of_settings()
+    public void The_settings_reference_has_the_table_of_settings()
     {
-        string path = PathOf("docs", "operations.md"), page = File.ReadAllText(path), table = SettingsCommand.Markdown();
+        string path = PathOf("docs", "reference", "settings.md"), page = File.ReadAllText(path), table = SettingsCommand.Markdown();
         int begin = page.IndexOf(Head, StringComparison.Ordinal);
-        Assert.True(begin >= 0, "docs/operations.md has no table of settings");
+        Assert.True(begin >= 0, "docs/reference/settings.md has no table of settings");
         int end = page.IndexOf("\n\n", begin, StringComparison.Ordinal) + 1;
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
         {
             File.WriteAllText(path, page[..begin] + table + page[end..]);
             return;
         }
-        Assert.True(page[begin..end] == table, "docs/operations.md has another table of settings than Settings.cs. To write it anew: "
+        Assert.True(page[begin..end] == table, "docs/reference/settings.md differs from Settings.cs. To regenerate its table: "
             + "QUORATE_REWRITE=1 dotnet test tests/Quorate.Cli.Tests --filter SettingsPage");
     }
 

@@ -62,9 +62,10 @@ public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)
     }
 
     [Fact]
-    public async Task Every_metric_that_the_operations_page_names_is_exported()
+    public async Task Every_metric_that_the_metrics_reference_names_is_exported()
     {
-        string page = await File.ReadAllTextAsync(Path.Combine(Mode.Root, "docs", "operations.md"), Stop);
+        string page = await File.ReadAllTextAsync(Path.Combine(Mode.Root, "docs", "reference", "metrics.md"), Stop);
+        page = page[..page.IndexOf("## Protocol-specific metrics", StringComparison.Ordinal)];
         string[] names = [.. page.Split('`', ' ', '(', ')', '[').Where(word => word.StartsWith("quorate_"))];
         Assert.Contains("quorate_status_level", names);
         string metrics = (await Cluster[0].UntilAsync("/metrics", response => response.Body.Contains("quorate_partition_"))).Body;
