@@ -3,7 +3,7 @@ using Quorate.Simulation.Scenarios;
 namespace Quorate.Simulation.Tests.Faults;
 
 /// <summary>
-/// The table "Storage promises" of docs/faults.md, a test a cell: each fault of a disk at a lone member, at a minority (one of three) and at all. Plays of whole members with clients;
+/// The table "Single disk faults" of docs/faults.md, a test a cell: each fault of a disk at a lone member, at a minority (one of three) and at all. Plays of whole members with clients;
 /// equal states at equal positions, Raft's own promises and one leader a term are held after every turn of them.
 /// </summary>
 public class StoragePromisesTests
