@@ -56,7 +56,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>Returns the concatenated siblings of an entry, or an empty span if the entry does not exist.</summary>
     public ReadOnlySpan<byte> Find(ReadOnlySpan<byte> key) => _rows.Find(key) is not 0 and var row ? _rows.Value(row) : default;
 
-    /// <summary>The first entry from this key on; false: there is none behind it.</summary>
+    /// <summary>Gets the first entry at or after this key. Returns false if there is none.</summary>
     public bool TryGetFrom(ReadOnlySpan<byte> from, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> siblings)
     {
         int row = _rows.At(_rows.Seek(from));

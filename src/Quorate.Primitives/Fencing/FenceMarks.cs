@@ -81,7 +81,7 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
         WriteHead(evicted, count - 1);
     }
 
-    /// <summary>Throws <see cref="LockedException"/> if a prepared transaction was judged under this mark.</summary>
+    /// <summary>Throws <see cref="LockedException"/> if a prepared transaction was validated under this mark.</summary>
     public void ThrowIfLocked(Rows asker, ReadOnlySpan<byte> key) => locks.ThrowIfHeld(asker, Open(asker).FullKey(key), changes: true);
 
     public bool IsLocked(Rows asker, ReadOnlySpan<byte> key) => locks.IsHeld(asker, Open(asker).FullKey(key));

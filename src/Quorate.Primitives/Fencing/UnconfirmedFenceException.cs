@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Fencing;
 
-/// <summary>Reports that a request cannot be judged until its token is confirmed and marked. The request has no effect.</summary>
+/// <summary>Reports that a request cannot be validated until its token is confirmed and marked. The request has no effect.</summary>
 internal sealed class UnconfirmedFenceException : Exception
 {
     private readonly ByteWriter _answer = new(64);

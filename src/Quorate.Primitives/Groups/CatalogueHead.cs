@@ -15,7 +15,7 @@ internal sealed class CatalogueHead
     /// <summary>The number of the next partition; the root has 0.</summary>
     public int Next { get; private set; } = 1;
 
-    /// <summary>Rows of groups. A reader who finds fewer reads a state that is just being restored.</summary>
+    /// <summary>Gets or sets the number of group rows. A reader that finds fewer is reading a state that is being restored.</summary>
     public int Groups { get; set; }
 
     public static CatalogueHead Read(ReadOnlySpan<byte> value)
@@ -46,7 +46,7 @@ internal sealed class CatalogueHead
     private const int Apart = 1_000_000;
 
     /// <summary>Allocates partition numbers that were never used, and returns the first.</summary>
-    /// <param name="count">So many.</param>
+    /// <param name="count">How many numbers to allocate.</param>
     /// <param name="held">
     /// Above every number that members hold and this catalog does not know: it was set back, and gave them out before that
     /// (partitions.md §4.4). 0: there is none.

@@ -67,7 +67,7 @@ internal sealed partial class GroupCatalogue
         var present = ClusterConfiguration.Decode(r.Sized());
         if (r.Failed || present is null) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
-        if (group.Protocol == GroupRow.PrimaryBackup) return AnswerCode.No; // its row says who holds it
+        if (group.Protocol == GroupRow.PrimaryBackup) return AnswerCode.No; // its view determines its replicas
         var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
         Mutants.Swap(Mutant.MovedOfAnotherMove, ref move, at.Moves);
         if (move != at.Moves || index <= at.PresentAt || !at.IsSettledBy(present) || !at.IsNews(present)) return AnswerCode.No;

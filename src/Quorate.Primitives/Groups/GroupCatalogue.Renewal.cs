@@ -26,7 +26,7 @@ internal sealed partial class GroupCatalogue
 
     /// <summary>Checks whether the view has an in-sync replica. A member that is being removed and is not running does not count.</summary>
     private bool SomebodyHasAll(Rows rows, GroupRow group, GroupPartition at) => !IsLeft(rows, group, at with { Said = [] })
-        && views?.IsLeft(ViewOf(rows, group, at), id => !group.Drained.Contains(id.Value)) != false; // somebody else is among them
+        && views?.IsLeft(ViewOf(rows, group, at), id => !group.Drained.Contains(id.Value)) != false; // another member is in sync
 
     private AnswerCode Renew(ref ByteReader r, Rows rows)
     {

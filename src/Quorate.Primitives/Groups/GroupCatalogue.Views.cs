@@ -63,11 +63,13 @@ internal sealed partial class GroupCatalogue
         CatalogueRows.PutView(rows, at.Number, view);
         next = WithDirectories(next, view);
         if (!ReferenceEquals(next.Present, at.Present)) next = next with { PresentAt = at.PresentAt + 1 };
-        if (group.Partitions.Contains(next)) CatalogueRows.Put(rows, CatalogueRows.Head(rows)); // its version tells that something is new
+        if (group.Partitions.Contains(next)) CatalogueRows.Put(rows, CatalogueRows.Head(rows)); // its version signals the change
         else Change(rows, group, next);
     }
 
-    /// <summary>A member may have come back with another directory: what it says when the group is deleted counts by that one.</summary>
+    /// <summary>
+    /// Updates the directories of members that returned with a new one, because their reports on deletion are matched against it.
+    /// </summary>
     private GroupPartition WithDirectories(GroupPartition at, byte[] view)
     {
         var present = at.Present;

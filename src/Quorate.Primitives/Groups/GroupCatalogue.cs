@@ -260,7 +260,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         bool isForced = group.IsForced;
         Mutants.Swap(Mutant.AbandonedWithoutForce, ref isForced, true);
         if (!isForced) throw new FunctionException($"\"{group.Name}\" was not deleted by force: its members must end it");
-        // Nobody says any more which epochs it has named, and it may name more while somebody cut off goes on with it.
+        // Its epochs are no longer reported, and replicas that are cut off may still start new ones.
         uint highest = CatalogueRows.HighestEpoch(rows, group.Name);
         foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
         CatalogueRows.PutEpoch(rows, group.Name, Math.Min(highest + UnknownEpochs, MostEpoch));
@@ -287,7 +287,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
 
     private static void Change(Rows rows, GroupRow group)
     {
-        CatalogueRows.Put(rows, CatalogueRows.Head(rows)); // its version tells that something is new
+        CatalogueRows.Put(rows, CatalogueRows.Head(rows)); // its version signals the change
         CatalogueRows.Put(rows, group);
     }
 

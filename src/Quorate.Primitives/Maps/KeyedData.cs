@@ -157,7 +157,7 @@ internal sealed partial class KeyedData : IPrimitive
         bool found = rows.TryGetFrom(change.Key, out var row);
         while (found && IsBefore(row.Key, change.Value) && removed < MostRemoved && rows.HasRoom)
         {
-            if (row.IsLocked && removed > 0) break; // what is behind it is removed by the next command
+            if (row.IsLocked && removed > 0) break; // the next command removes the rest
             rows.Delete(row.Key);
             removed++;
             found = rows.TryGetAfter(row.Key, out row);

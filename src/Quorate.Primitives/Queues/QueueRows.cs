@@ -69,10 +69,10 @@ internal enum QueueRow : byte
     /// <summary>Part: <see cref="QueueHead"/>.</summary>
     Head = 1,
 
-    /// <summary>Session, number of the Take: a taker's <see cref="TakenItem"/>, which goes with its session.</summary>
+    /// <summary>Session, number of the Take: a taker's <see cref="TakenItem"/>, owned by its session.</summary>
     Taker = 2,
 
-    /// <summary>Id: the item's value. It is nobody's, and written once, in whichever part the item is.</summary>
+    /// <summary>Id: the item's value. It has no owner and is written once, regardless of the item's part.</summary>
     Value = 3,
 
     /// <summary>Part, id: <see cref="ItemState"/>.</summary>

@@ -102,10 +102,10 @@ internal sealed partial class WorkQueue
     }
 
     /// <summary>Requeues or dead-letters an item that its consumer did not complete.</summary>
-    /// <param name="taken">What the taker's row said; it is gone.</param>
+    /// <param name="taken">The value of the consumer's deleted row.</param>
     /// <param name="hasFailed">Whether the attempt counts.</param>
     /// <param name="rows">The queue's.</param>
-    /// <param name="delayMillis">Until the next attempt; below 0: as the terms say.</param>
+    /// <param name="delayMillis">The delay until the next attempt, or a negative value to use the consumer's terms.</param>
     private void GoBack(scoped in TakenItem taken, bool hasFailed, Rows rows, long delayMillis = -1)
     {
         var part = taken.Terms.Part;

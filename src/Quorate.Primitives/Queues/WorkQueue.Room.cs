@@ -85,7 +85,7 @@ internal sealed partial class WorkQueue
     {
         Served,
 
-        /// <summary>Its fence no longer passes, and its row is deleted. Its client then sends the call again to be judged.</summary>
+        /// <summary>Its fence no longer passes, and its row is deleted. Its client then sends the call again for validation.</summary>
         Fenced,
 
         /// <summary>The queue continues when the due list reports the end of that session.</summary>

@@ -88,7 +88,7 @@ internal sealed partial class WorkQueue : IPrimitive
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, rows.Session, rows.Number);
         var head = HeadOf(terms.Part, rows);
-        bool isNext = head.Waiting == 0; // else somebody was here before
+        bool isNext = head.Waiting == 0; // otherwise, earlier consumers go first
         Mutants.Swap(Mutant.QueueTakerPassesWhoWaits, ref isNext, true);
         bool isGiven = isNext && head.Ready > 0;
         if (isGiven) Give(ref head, key, rows.Session, terms, rows);

@@ -29,7 +29,7 @@ internal sealed class OwnPrimitives(IReadOnlyDictionary<string, OwnFunction> fun
                 $"no primitive \"{kind}\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive");
         }
         byte[] told = Run(kind, function, request, rows);
-        rows.Spend(0); // the function may have gone on after it was told that it does too much
+        rows.Spend(0); // the function may have caught the exception for exceeding its budget
         answer.Sized(told);
         return AnswerCode.Done;
     }

@@ -59,7 +59,7 @@ internal sealed class PendingRows(RowTable applied)
     public bool IsThere(in SpaceRow row) =>
         (row.Marks & RowMarks.Gone) == 0 && (row.Owner == 0 || _ended.Count == 0 || !_ended.ContainsKey(row.Owner));
 
-    /// <summary>Value, owner and end are these from now on, whatever they were.</summary>
+    /// <summary>Writes a row, replacing its value, owner and expiry.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, RowMarks marks, RowEnd end, long version)
     {
         int row = Touch(key);
@@ -67,7 +67,7 @@ internal sealed class PendingRows(RowTable applied)
         _rows.SetEnd(row, end);
     }
 
-    /// <summary>The value is this from now on, and the rest stays; without such a row it is made, as nobody's.</summary>
+    /// <summary>Sets a row's value and keeps the rest. A missing row is created without an owner.</summary>
     public void SetValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long version)
     {
         int row = Touch(key);
@@ -76,7 +76,7 @@ internal sealed class PendingRows(RowTable applied)
         else Change(row, value, 0, RowMarks.None, RowChanges.Value, version);
     }
 
-    /// <summary>The end of a row that is there is this from now on; the rest stays, its version too.</summary>
+    /// <summary>Sets the expiry of an existing row, and keeps its version.</summary>
     /// <param name="key">The full key.</param>
     /// <param name="value">The one that it has.</param>
     /// <param name="end">The new one.</param>
@@ -89,7 +89,7 @@ internal sealed class PendingRows(RowTable applied)
     }
 
     /// <param name="key">The full key.</param>
-    /// <param name="isTold">Its time is over, and its primitive is told if it asked for that.</param>
+    /// <param name="isTold">Whether the row expired, so that its primitive is notified if it requested that.</param>
     public void Delete(ReadOnlySpan<byte> key, bool isTold = false)
     {
         int row = Touch(key);
@@ -200,7 +200,7 @@ internal sealed class PendingRows(RowTable applied)
         return row;
     }
 
-    /// <summary>The applied row as a pending one; without its value, since whoever touches a row deletes it or gives it another.</summary>
+    /// <summary>Copies an applied row to the pending rows, without its value, which every change replaces or deletes.</summary>
     private int Copy(ReadOnlySpan<byte> key)
     {
         int below = applied.Find(key), row = _rows.Add(key, default, 0);

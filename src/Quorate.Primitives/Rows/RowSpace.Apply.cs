@@ -59,9 +59,7 @@ internal sealed partial class RowSpace
         _timeTaken = 0;
     }
 
-    /// <summary>
-    /// Deletes what the session owns, in order of keys, and what is kept for it; at most so many rows at a time. True: nothing is left.
-    /// </summary>
+    /// <summary>Deletes a bounded number of a session's rows and kept responses, in key order. Returns true if none is left.</summary>
     internal bool ApplySessionEnd(in ApplyContext context, long session, int most)
     {
         for (; FirstOf(session) is not 0 and var row; most--)

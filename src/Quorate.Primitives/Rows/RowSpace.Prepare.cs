@@ -149,7 +149,7 @@ internal sealed partial class RowSpace
         _answer.Text(reason);
     }
 
-    /// <param name="due">What is taken off the due list, whatever became of its function: else it would come again forever.</param>
+    /// <param name="due">The due list entry to remove. It is removed even if its function failed, or it would repeat forever.</param>
     private void End(in PrepareContext context, long number, long confirmed, ReadOnlySpan<byte> due, ByteWriter transaction)
     {
         if (due.Length > 0) _pending.Delete(due);

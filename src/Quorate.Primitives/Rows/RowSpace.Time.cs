@@ -117,10 +117,10 @@ internal sealed partial class RowSpace
     }
 
     /// <summary>Writes the running time down, and ends some of the rows whose time is over.</summary>
-    /// <param name="context">What prepare was told.</param>
-    /// <param name="asked">What it is for whoever asked: the leader itself, or who does the chores where nobody leads.</param>
+    /// <param name="context">The context of prepare.</param>
+    /// <param name="asked">The running time of the requester: the leader, or without one the member that runs background tasks.</param>
     /// <param name="before">
-    /// What stood there when that was asked. Where nobody leads several may ask for the same span, and each would count it once more.
+    /// The logged value at the time of the request. Without a leader, several members may report the same interval, which must count once.
     /// </param>
     private void PrepareTime(in PrepareContext context, long asked, long before)
     {
@@ -130,7 +130,7 @@ internal sealed partial class RowSpace
         else if (!_isLed) now = Math.Clamp(Witnessed(context, asked), written, written + LongestStepMillis);
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
-        if (_isLed || before == written) WriteTime(context, now); // else what passed since it was written would count for nothing
+        if (_isLed || before == written) WriteTime(context, now); // otherwise, the time since that write is lost
         EndRows(context, now);
     }
 

@@ -210,7 +210,7 @@ internal sealed class Rows
     internal void ThrowIfAdding() => Locks!.ThrowIfAdding(this);
 
     /// <param name="key">Within the primitive.</param>
-    /// <param name="alone">To change it; else it must only stay as it is.</param>
+    /// <param name="alone">Whether the lock is exclusive.</param>
     /// <param name="id">The transaction's.</param>
     internal void Lock(ReadOnlySpan<byte> key, bool alone, in TransactionId id) => Locks!.Take(this, Full(key), alone, id);
 
@@ -241,7 +241,7 @@ internal sealed class Rows
 
     internal ReadOnlySpan<byte> Scope => _key.Written[.._scope];
 
-    /// <param name="context">What prepare was told.</param>
+    /// <param name="context">The context of prepare.</param>
     /// <param name="kind">The primitive's.</param>
     /// <param name="name">The primitive's.</param>
     /// <param name="number">The command's.</param>
@@ -306,7 +306,7 @@ internal sealed class Rows
     public RowScan ScanBack(ReadOnlySpan<byte> until)
     {
         Full(until);
-        if (until.IsEmpty) _key.Array[_scope - 1]++; // the zero behind the name: so all of its rows come before this key
+        if (until.IsEmpty) _key.Array[_scope - 1]++; // the zero after the name, so all of its rows come before this key
         var scan = new RowScan(this, _applied, _reads ? null : _pending, _key.Written, backwards: true);
         if (until.IsEmpty) _key.Array[_scope - 1]--;
         return scan;

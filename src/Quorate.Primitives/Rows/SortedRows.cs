@@ -63,7 +63,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
     /// <summary>A position in the order. It is valid until the order changes.</summary>
     public readonly record struct Place(int Leaf, int Slot);
 
-    /// <summary>The row at a place; 0 behind the last.</summary>
+    /// <summary>The row at a place; 0 after the last.</summary>
     public int At(Place place) => place.Leaf == 0 ? 0 : _nodes[place.Leaf].Slots[place.Slot];
 
     public Place Next(Place place)
@@ -72,7 +72,9 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
         return place.Slot + 1 < leaf.Count ? place with { Slot = place.Slot + 1 } : new Place(leaf.Next, 0);
     }
 
-    /// <summary>The row before it; the last one when the place is behind all rows, and 0 is found before the first.</summary>
+    /// <summary>
+    /// Returns the previous position. From the end, this is the last row; before the first row, it is a position without a row.
+    /// </summary>
     public Place Previous(Place place)
     {
         if (place.Slot > 0) return place with { Slot = place.Slot - 1 };
@@ -173,7 +175,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
         }
     }
 
-    /// <summary>How many of the node's rows come before the key, or, with <paramref name="orEqual"/>, not behind it.</summary>
+    /// <summary>How many of the node's rows come before the key, or, with <paramref name="orEqual"/>, not after it.</summary>
     private int LowerBound(ref Node node, int from, long group, ReadOnlySpan<byte> key, bool orEqual)
     {
         int low = 0, high = node.Count;
@@ -191,9 +193,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
 
     private int FirstBelow(int node, int level) => _nodes[node].Slots[level == 1 ? 0 : Fanout];
 
-    /// <summary>
-    /// Adds below this node; a node that was full gives half of what it has to a new sibling behind it, whose number is returned.
-    /// </summary>
+    /// <summary>Adds a row below this node. Returns the new right sibling if the node was split.</summary>
     private int Add(int at, int level, int row, long group, ReadOnlySpan<byte> key)
     {
         ref var node = ref _nodes[at];
@@ -210,7 +210,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
         int sibling = 0;
         if (node.Count == width)
         {
-            // What only grows at its end leaves full nodes behind it.
+            // Appending at the end keeps the earlier nodes full.
             int stays = slot == width && node.Next == 0 ? width : width / 2;
             sibling = Split(at, stays, width);
             if (slot > stays || stays == width) (at, slot) = (sibling, slot - stays);

@@ -51,7 +51,7 @@ internal static class SpaceKeys
         into.Byte(0);
     }
 
-    /// <summary>Takes a primitive's key apart. False for the space's own.</summary>
+    /// <summary>Splits a primitive's key into its parts. Returns false for an internal row.</summary>
     public static bool TrySplit(ReadOnlySpan<byte> full, out PrimitiveKind kind, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> key)
     {
         kind = full.IsEmpty ? default : (PrimitiveKind)full[0];

@@ -177,7 +177,7 @@ internal sealed class Decisions(TransactionParts parts)
 
     /// <summary>
     /// Creates the record of an abort. The first question may carry a later version than the transaction's id has, or none. So the record
-    /// keeps what was forgotten by then, and each later question is judged by its own version.
+    /// keeps what was forgotten by then, and each later query is evaluated against its own version.
     /// </summary>
     private static byte[] AbortRecord(bool isForgotten, long? lastForgotten, RulesLevel level)
     {

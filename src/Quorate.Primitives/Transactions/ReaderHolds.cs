@@ -84,7 +84,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
         _finishedAt = rows.ClockMillis;
     }
 
-    /// <summary>Stops counting the decisions that a Settle with these arguments has deleted. One that is still kept lives anew.</summary>
+    /// <summary>Stops counting the decisions that a Settle with these arguments has deleted. Those that remain are renewed.</summary>
     public void OnSettled(ByteReader arguments, Rows rows)
     {
         Span<byte> key = stackalloc byte[KeyBytes], decision = stackalloc byte[Decisions.IdBytes];

@@ -78,7 +78,7 @@ internal sealed class AccessLists
         Intern(Canonical(TreePerms.Read));
     }
 
-    /// <summary>For a restore: takes a list under the number that the snapshot names, held by nobody yet.</summary>
+    /// <summary>Restores a list under its number from the snapshot, without references.</summary>
     public bool Restore(int list, ReadOnlySpan<byte> bytes)
     {
         if (list <= ReadOnly) return IsLive(list) && bytes.SequenceEqual(_lists[list].Bytes);

@@ -151,7 +151,7 @@ internal sealed partial class ByteSlabs
         _current = _released.Count > 0 ? _released.Pop() : _slabCount++;
         _slabs[_current] = GC.AllocateArray<byte>(bytes, pinned: true);
         _slabBytes += bytes;
-        _used = _current == 0 ? 1 << UnitBits : 0;   // reference 0 is nobody's
+        _used = _current == 0 ? 1 << UnitBits : 0;   // reference 0 means none
     }
 
     /// <summary>Cuts what the slab has left into pieces, so that nothing of it is lost.</summary>

@@ -164,7 +164,7 @@ internal sealed partial class DataTree
         if (output is not null) Stat(node).WriteTo(output.Take(TreeStat.Size));
     }
 
-    /// <summary>Deletes a node; its access list stands until the events were given.</summary>
+    /// <summary>Deletes a node. Its access list is released only after the events are delivered.</summary>
     private void Remove(in ApplyContext context, int node, ReadOnlySpan<byte> path, IApplySink sink)
     {
         int parent = _rows[node].Parent, access = _rows[node].Access;

@@ -10,7 +10,7 @@ internal sealed partial class DataTree : IBucketedMachine
     private readonly List<ReadOnlyMemory<byte>> _restored = []; // rows, by path at the end
     private readonly Comparison<int> _byPath;
     private TreeBuckets? _buckets;
-    private readonly ByteWriter _pathOfX = new(), _pathOfY = new(); // whoever is about to change a row holds the tree's own scratch
+    private readonly ByteWriter _pathOfX = new(), _pathOfY = new(); // the caller may be using the tree's scratch path
     private int[] _bucket = new int[16];
 
     public int Buckets => TreeBuckets.Count;

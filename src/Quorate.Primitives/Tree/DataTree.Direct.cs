@@ -7,7 +7,7 @@ internal sealed partial class DataTree : IDirectMachine
 {
     public void BeginNobodys(ByteWriter request) => TreeRequests.Begin(request, []);
 
-    /// <summary>What stands in access lists for a direct client: <c>key</c> and the text of its key.</summary>
+    /// <summary>Returns the identity of a direct client: the scheme <c>key</c> and the text of its key.</summary>
     private static byte[] IdentityOf(in PublicKey key) => Identities.Encode([("key", key.ToString())]);
 
     public void Answer(in PublicKey asker, ReadOnlySpan<byte> question, ByteWriter answer)

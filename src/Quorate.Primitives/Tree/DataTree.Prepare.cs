@@ -182,7 +182,7 @@ internal sealed partial class DataTree
         else if (sub.Op == TreeOp.CreateContainer) owner = NodeOwner.Container;
         else if (sub.Flags is 1 or 3)
         {
-            // Nobody's ephemeral would be a persistent node.
+            // An ephemeral node without a session would never be deleted.
             if (!NodeOwner.IsSession(session)) return TreeError.BadArguments;
             owner = session;
         }
@@ -321,7 +321,7 @@ internal sealed partial class DataTree
         if (Look(path, out _, out var node) && node.Owner == session) Gone(path, hash, node);
     }
 
-    /// <summary>The node goes, and its parent has a child less.</summary>
+    /// <summary>Records a pending deletion, and decrements the parent's child count.</summary>
     private void Gone(ReadOnlySpan<byte> path, ulong hash, in NodeFacts node)
     {
         _pending.Change(hash, path, node, default);

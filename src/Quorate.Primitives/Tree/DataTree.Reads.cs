@@ -161,7 +161,7 @@ internal sealed partial class DataTree
         return _scratchRows.AsSpan(0, count);
     }
 
-    /// <summary>The next node in preorder within a subtree; 0 behind the last. A subtree can so be walked in slices.</summary>
+    /// <summary>Returns the next node of a subtree in preorder, or 0 after the last, so a subtree can be walked in slices.</summary>
     public int Below(int node, int top)
     {
         int child = FirstChild(node);

@@ -11,7 +11,7 @@ internal sealed partial class DataTree
     private byte[]? _ensemble;
     private long _ensembleZxid, _ensembleMillis;
 
-    /// <summary>What /zookeeper/config shows from here on; null: what is stored. Who watches it is told by the caller.</summary>
+    /// <summary>Sets the content of /zookeeper/config, or restores the stored data if null. The caller notifies watchers.</summary>
     /// <param name="text">Server lines and a version.</param>
     /// <param name="zxid">As of which it shows that: a client that comes back and saw less has missed the change.</param>
     /// <param name="timeMillis">When it changed.</param>
@@ -22,7 +22,7 @@ internal sealed partial class DataTree
         _ensembleMillis = timeMillis;
     }
 
-    /// <summary>After a restore: which rows show something else than they store.</summary>
+    /// <summary>Marks the rows whose data is computed, after a restore.</summary>
     private void FindShown()
     {
         _quotas.Clear();

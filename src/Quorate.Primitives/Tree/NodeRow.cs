@@ -27,7 +27,7 @@ internal struct NodeRow : IHashed
     /// <summary>0 for the root.</summary>
     public int Parent;
 
-    /// <summary>The next sibling, 0 behind the last. In a free row: the next free one.</summary>
+    /// <summary>The next sibling, 0 after the last. In a free row: the next free one.</summary>
     public int Next;
 
     /// <summary>The sibling before; the first one's is the last of all. In a free row: the free one before.</summary>
@@ -41,10 +41,10 @@ internal struct NodeRow : IHashed
     /// <summary>In <see cref="AccessLists"/>; <see cref="FreeMark"/> when the row is free.</summary>
     public int Access;
 
-    /// <summary>0: a leaf that nobody owns and that was never changed.</summary>
+    /// <summary>The side record, or 0 for a leaf that has no owner and was never modified.</summary>
     public int Side;
 
-    /// <summary>Made anew by a restore; no part of the state.</summary>
+    /// <summary>The source of the node's data. It is not part of the state, and a restore rebuilds it.</summary>
     public Shown Shown;
 
     public readonly int StoredLength => Math.Max(0, DataLength);

@@ -22,7 +22,7 @@ internal sealed class QuotaTable
     /// <summary>Gets or sets whether pending usage is tracked (enforceQuota), so that limits also hold for overlapping requests.</summary>
     public bool Holds { get; set; }
 
-    /// <summary>The quotas over a path, its own included, from the root down; good until the next call.</summary>
+    /// <summary>Returns the quotas that cover a path, from the root down. The list is valid until the next call.</summary>
     public List<Quota> Over(ReadOnlySpan<byte> path)
     {
         _over.Clear();
@@ -45,7 +45,7 @@ internal sealed class QuotaTable
         foreach (var quota in Over(path)) quota.Add(nodes, bytes);
     }
 
-    /// <summary>A change that is being judged: it counts until <see cref="Rollback"/>, or until it is applied.</summary>
+    /// <summary>Counts a change that is being prepared, until <see cref="Rollback"/>, or until it is applied.</summary>
     public void Expect(ReadOnlySpan<byte> path, int nodes, long bytes)
     {
         if (!Any || (nodes == 0 && bytes == 0)) return;
@@ -110,7 +110,7 @@ internal sealed class QuotaTable
         if (quota.LimitsRow == 0 && quota.StatsRow == 0) Drop(hash, quota);
     }
 
-    /// <summary>A node's data changed: limits are read anew.</summary>
+    /// <summary>Invalidates the cached limits if the changed node holds them.</summary>
     public void Changed(ReadOnlySpan<byte> path)
     {
         if (!TryTarget(path, out var target, out bool isStats) || isStats) return;

@@ -18,7 +18,7 @@ internal sealed class StructPool<T>
     /// <summary>The slot must have been covered by <see cref="Cover"/> or <see cref="Extend"/>.</summary>
     public ref T this[int slot] => ref _chunks[slot >> ChunkBits]![slot & ChunkMask];
 
-    /// <summary>A slot behind all others, zeroed.</summary>
+    /// <summary>Appends a zeroed slot.</summary>
     public int Extend()
     {
         int slot = Limit;

@@ -10,7 +10,8 @@ internal sealed record TreeOptions
     public const byte FirstRules = 1;
 
     /// <summary>
-    /// Access lists that nobody can satisfy are refused, a quota may hold, createTTL without a TTL's flags is -8 in any case.
+    /// The current rules: unsatisfiable access lists are rejected, quotas can be enforced, and createTTL without TTL flags always fails
+    /// with -8.
     /// </summary>
     public const byte NewestRules = 2;
 

@@ -45,7 +45,7 @@ internal static class TreePaths
 
     public static ReadOnlySpan<byte> Name(ReadOnlySpan<byte> path) => path[(path.LastIndexOf((byte)'/') + 1)..];
 
-    /// <summary>Nodes that nobody may delete.</summary>
+    /// <summary>Checks whether a path is a built-in node, which cannot be deleted.</summary>
     public static bool IsSpecial(ReadOnlySpan<byte> path) =>
         path.SequenceEqual("/"u8) || path.SequenceEqual("/zookeeper"u8) || path.SequenceEqual("/zookeeper/quota"u8) || path.SequenceEqual("/zookeeper/config"u8);
 

@@ -38,7 +38,9 @@ internal ref struct TreeResult
 
     public int Error { get; private set; }
 
-    /// <summary>It was a multi that could be judged. One that could not (-5) is no multi here: Op Multi, Error -5.</summary>
+    /// <summary>
+    /// Gets whether the result has per-operation entries. A malformed multi has none: its Op is Multi and its Error is -5.
+    /// </summary>
     public bool IsMulti { get; }
 
     /// <summary>A sub-operation failed: every entry is an error.</summary>

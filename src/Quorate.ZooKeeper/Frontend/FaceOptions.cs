@@ -61,6 +61,6 @@ internal interface IMemberFigures
     /// <summary>More lines for `mntr`: key without `zk_`, and value.</summary>
     void AddTo(List<KeyValuePair<string, string>> lines);
 
-    /// <summary>What `conf` tells of an ensemble beside its members.</summary>
+    /// <summary>Adds the ensemble settings that <c>conf</c> reports in addition to the members.</summary>
     void AddConfiguration(List<KeyValuePair<string, string>> lines);
 }

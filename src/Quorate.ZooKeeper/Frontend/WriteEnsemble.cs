@@ -8,8 +8,8 @@ namespace Quorate.ZooKeeper;
 /// <param name="Id">Its number.</param>
 /// <param name="Address">HOST:PORT by which the other members dial it.</param>
 /// <param name="Votes">Else it is an observer.</param>
-/// <param name="Client">HOST:PORT of its client port as it was bound; empty: none, or nobody knows it.</param>
-/// <param name="IsSelf">The member that says all this.</param>
+/// <param name="Client">HOST:PORT of its client port as it was bound; empty if there is none or it is unknown.</param>
+/// <param name="IsSelf">Whether it is the local member.</param>
 internal readonly record struct EnsembleMember(byte Id, string Address, bool Votes, string Client, bool IsSelf);
 
 /// <summary>Supplies the content of /zookeeper/config from the member's view of its ensemble.</summary>
@@ -38,7 +38,7 @@ internal static class WriteEnsemble
         var text = new StringBuilder();
         foreach (var m in members)
         {
-            if (m.Address.Length == 0) continue; // who began alone and was never told an address
+            if (m.Address.Length == 0) continue; // a member that started alone and was never given an address
             string role = m.Votes ? "participant" : "observer";
             text.Append(CultureInfo.InvariantCulture, $"server.{m.Id}={m.Address}:{NoElectionPort}:{role}");
             if (ClientPlaces.Reachable(m.Client, m.Address, m.IsSelf) is { Length: > 0 } client) text.Append(';').Append(client);

@@ -10,7 +10,7 @@ internal sealed partial class ZooKeeperConnection
 
     private LongAnswer? _long, _last;
 
-    /// <summary>Where the next bytes for the client go: behind the last answer that is being made.</summary>
+    /// <summary>Gets the buffer for new output, which follows the last long response in progress.</summary>
     private ByteWriter Out => _last?.Behind ?? _connection.Output;
 
     private protected override bool IsBehind => _long is not null;
@@ -41,7 +41,7 @@ internal sealed partial class ZooKeeperConnection
     {
         if (_long is null) return 0;
         BeginTurn();
-        if (_left == 0 && _stage == Stage.Open) _sessions.Touch(this); // it waits for us, and its pings wait behind the answer
+        if (_left == 0 && _stage == Stage.Open) _sessions.Touch(this); // the client's pings are not read until the response is complete
         int before = _turnBytes;
         if (MakeLong())
         {

@@ -32,7 +32,7 @@ internal sealed partial class ZooKeeperConnection
         if (bytes.Length - 4 < length) return 0;
         if (!_sessions.Serving)
         {
-            // Before the window: without a leader that opens for nobody, and who waits for it would wait here (sessions.md §6.2).
+            // Check this before the window, which never opens without a leader (sessions.md §6.2).
             Refuse(1, ClosingReasons.NotServing);
             return 0;
         }

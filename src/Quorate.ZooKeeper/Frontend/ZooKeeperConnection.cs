@@ -13,7 +13,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
     private const int LongestFrame = 128 * 1024 * 1024;
 
     private readonly ZooKeeperFace _face;
-    private bool _noMore; // behind a close or an unknown operation nothing is read
+    private bool _noMore; // nothing is read after a close or an unknown operation
 
     internal ZooKeeperConnection(ZooKeeperFace face, Connection connection, ISessions sessions, int slot, long now)
         : base(face.Shares, connection, sessions)

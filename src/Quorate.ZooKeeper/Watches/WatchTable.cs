@@ -70,10 +70,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
 
     public int PathCount { get; private set; }
 
-    /// <summary>
-    /// What ZooKeeper has in its table of data watches, which is all that wchs, wchc and wchp tell of; then the paths and the owners in
-    /// it.
-    /// </summary>
+    /// <summary>Gets the number of watches that ZooKeeper would keep as data watches. wchs, wchc and wchp report only these.</summary>
     public int DataCount { get; private set; }
 
     public int DataPaths { get; private set; }
@@ -125,7 +122,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         return true;
     }
 
-    /// <summary>Takes an owner's watches away, at most so many, which it counts down; true when none is left.</summary>
+    /// <summary>Removes an owner's watches, up to a budget that it decrements. Returns true if none is left.</summary>
     public bool RemoveOwner(int owner, ref int most)
     {
         if (owner >= _owners.Length) return true;
@@ -136,7 +133,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     /// <summary>Data watches of an owner.</summary>
     public int DataOf(int owner) => owner < _owners.Length ? _owners[owner].Data : 0;
 
-    /// <summary>The next path with data watches behind this number, which begins at -1; -1 behind the last.</summary>
+    /// <summary>Returns the next path that has data watches. Start with -1; the result is -1 after the last.</summary>
     public int NextPath(int path)
     {
         while (++path < _pathsUsed)
@@ -154,7 +151,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         _walks.Add(walk);
     }
 
-    /// <summary>The next data watch; false behind the last.</summary>
+    /// <summary>The next data watch; false after the last.</summary>
     public bool Step(WatchWalk walk, out int owner, out int path)
     {
         while (walk.Next >= 0)

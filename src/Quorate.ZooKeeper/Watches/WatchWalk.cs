@@ -5,7 +5,7 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class WatchWalk
 {
-    /// <summary>The row that comes next; -1 behind the last.</summary>
+    /// <summary>The row that comes next; -1 after the last.</summary>
     public int Next = -1;
     public bool OfPath;
 }
