@@ -198,7 +198,8 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
             PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
             PlaceEnd.Unavailable => new QuorateUnavailableException($"The {Kind} \"{Text}\" is unavailable: {reason}"),
             PlaceEnd.NoRoom => RoomErrors.Of(reason),
-            _ => new InvalidOperationException($"The cluster rejected the request for the {Kind} \"{Text}\": {reason}"),
+            _ => new InvalidOperationException(
+                $"The cluster rejected the request for the {Kind} \"{Text}\": {RefusalTexts.Reword(reason)}"),
         });
     }
 

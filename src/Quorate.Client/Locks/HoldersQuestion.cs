@@ -27,7 +27,7 @@ internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind
         {
             string reason = rest.Text();
             _answer.TrySetException(code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(reason)
-                : new QuorateException($"Cannot get the holders of \"{name}\": {reason}."));
+                : new QuorateException($"Cannot get the holders of \"{name}\": {RefusalTexts.Reword(reason)}"));
             return;
         }
         var holders = new List<Holder>();

@@ -158,7 +158,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     [InlineData("POST", "/api/counters/a?add=much", null, "a whole number")]
     [InlineData("PUT", "/api/maps/bad/a?ttl=soon", "5", "a duration such as")]
     [InlineData("POST", "/api/locks/a?lease=2y", null, "a duration such as")]
-    [InlineData("POST", "/api/locks/a?lease=2d", null, "a lease has 1 to")]
+    [InlineData("POST", "/api/locks/a?lease=2d", null, "lease must be between 1 and")]
     [InlineData("DELETE", "/api/locks/a", null, "the value that POST returned")]
     public async Task What_is_wrong_with_a_request_is_said(string method, string path, string? body, string what)
     {

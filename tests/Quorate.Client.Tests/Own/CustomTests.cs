@@ -70,7 +70,7 @@ public sealed class CustomTests : IAsyncLifetime
         var wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => tonight.AskAsync<Reserve, Reserved>(new("c1", "")));
         Assert.Contains("who comes?", wrong.Message, StringComparison.Ordinal);
         wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => _client.GetCustom("cinema", "a").AskAsync<int, int>(1));
-        Assert.Contains("no primitive \"cinema\" is registered at the leader", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("No primitive \"cinema\" is registered at the leader", wrong.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class CustomTests : IAsyncLifetime
         var stuck = await Assert.ThrowsAsync<InvalidOperationException>(() => endless.AskAsync<int, int>(0));
         Assert.Contains("nothing changed", stuck.Message, StringComparison.Ordinal);
         stuck = await Assert.ThrowsAsync<InvalidOperationException>(() => endless.AskAsync<int, int>(1));
-        Assert.Contains("has not ended yet", stuck.Message, StringComparison.Ordinal);
+        Assert.Contains("is still running", stuck.Message, StringComparison.Ordinal);
         Assert.Equal(1, await _client.GetCounter("others").IncrementAsync());
     }
 }

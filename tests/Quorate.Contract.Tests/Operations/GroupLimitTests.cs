@@ -46,12 +46,12 @@ public sealed partial class GroupLimitTests
         var group = await client.GroupAsync(name);
         Assert.Equal((8, "raft", "disk", 1), (group.Partitions, group.Protocol, group.Storage, group.Replicas));
         var taken = await Assert.ThrowsAsync<InvalidOperationException>(() => client.Groups.CreateAsync(name.ToUpperInvariant()));
-        Assert.Contains("there is a group", taken.Message);
+        Assert.Contains("already exists", taken.Message);
 
         var gossip = new QuorateGroupOptions { Protocol = "gossip" };
         await Task.WhenAll(Enumerable.Range(1, 1023).Select(i => client.Groups.CreateAsync($"g{i}", gossip)));
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => client.Groups.CreateAsync("more", gossip));
-        Assert.Contains("a cluster has at most 1024 groups", refusal.Message);
+        Assert.Contains("its limit of 1024 groups", refusal.Message);
         await cluster[0].UntilLevelAsync("ok");
     }
 

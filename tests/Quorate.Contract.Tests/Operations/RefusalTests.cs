@@ -4,23 +4,23 @@ namespace Quorate.Contract.Tests.Operations;
 public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory]
-    [InlineData("--partitions 0", "a group has 1 to 64 partitions")]
-    [InlineData("--partitions 65", "a group has 1 to 64 partitions")]
+    [InlineData("--partitions 0", "must have 1 to 64 partitions")]
+    [InlineData("--partitions 65", "must have 1 to 64 partitions")]
     [InlineData("--partitions 61", "do not fit")]
     [InlineData("--replicas 4", "4 replicas need 4 members, and the cluster has 3")]
     [InlineData("--replicas 9", "9 replicas need 9 members")]
-    [InlineData("--replicas 10", "a partition has 1 to 9 replicas")]
+    [InlineData("--replicas 10", "must have 1 to 9 replicas")]
     [InlineData("--label disk=tape", "members with the label disk=tape")]
-    [InlineData("--protocol pbft", "a group's protocol is one of")]
-    [InlineData("--storage tape", "a group's storage is")]
-    [InlineData("--replication asynchronous", "only primary-backup can be asynchronous")]
+    [InlineData("--protocol pbft", "cannot use the protocol")]
+    [InlineData("--storage tape", "cannot use the storage")]
+    [InlineData("--replication asynchronous", "primary-backup can be asynchronous")]
     public Task A_group_that_the_members_cannot_hold_is_refused(string options, string reason) =>
         AssertUnchangedAsync(() => Cluster.Command($"groups create {Name} {options}").Expect(1, reason));
 
     [Theory]
-    [InlineData("a/b", "1 to 64 letters")]
-    [InlineData("n1234567890123456789012345678901234567890123456789012345678901234", "1 to 64 letters")]
-    [InlineData("Default", "the group that every cluster has")]
+    [InlineData("a/b", "1 to 64 ASCII letters")]
+    [InlineData("n1234567890123456789012345678901234567890123456789012345678901234", "1 to 64 ASCII letters")]
+    [InlineData("Default", "reserved for the built-in group")]
     public async Task A_name_that_is_not_allowed_is_refused(string name, string reason)
     {
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => Connect().Groups.CreateAsync(name, Stop));
@@ -29,10 +29,10 @@ public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(share
 
     [Theory]
     [InlineData("groups set orders --replicas 4", "there is no other member")]
-    [InlineData("groups set orders --replicas 10", "a partition has 1 to 9 replicas")]
+    [InlineData("groups set orders --replicas 10", "must have 1 to 9 replicas")]
     [InlineData("groups set presence --replicas 2", "every member holds all of a gossip group")]
     [InlineData("groups set unknown --replicas 2", "there is no such group")]
-    [InlineData("groups promote orders --partition 1 --member 1 --yes", "raft chooses its leaders by itself")]
+    [InlineData("groups promote orders --partition 1 --member 1 --yes", "raft elects its leaders automatically")]
     [InlineData("map get m k --group unknown --timeout 80", "does not exist")]
     public Task A_change_that_cannot_succeed_is_refused(string line, string reason) =>
         AssertUnchangedAsync(() => Cluster.Command(line).Expect(1, reason));

@@ -1,0 +1,43 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Quorate.Client.Tests;
+
+/// <summary>Checks that the client rewords the replicated texts with which members reject a command.</summary>
+public sealed class RefusalTextsTests
+{
+    [Fact]
+    public void Every_pattern_matches_a_string_literal_in_the_sources()
+    {
+        string root = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(root, "Quorate.slnx"))) root = Path.GetDirectoryName(root)!;
+        string[] folders = ["Quorate.Primitives", "Quorate.Wire", "Quorate.Protocols/PrimaryBackup", "Quorate/Custom"];
+        string sources = string.Concat(folders
+            .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(root, "src", folder), "*.cs", SearchOption.AllDirectories))
+            .Select(File.ReadAllText)).Replace("\\\"", "\"", StringComparison.Ordinal);
+
+        Assert.All(RefusalTexts.Table, entry =>
+            Assert.True(Regex.IsMatch(sources, $"\"{string.Join(".+", entry.Pattern.Split('*').Select(Regex.Escape))}\""), entry.Pattern));
+    }
+
+    [Fact]
+    public void Every_pattern_is_reworded_by_its_own_entry() => Assert.All(RefusalTexts.Table, entry =>
+    {
+        string expected = string.Format(CultureInfo.InvariantCulture, entry.Format, 7, 7, 7);
+        Assert.Equal(expected, RefusalTexts.Reword(entry.Pattern.Replace('*', '7')));
+    });
+
+    [Theory]
+    [InlineData("5 permits never fit into 3", "Cannot acquire 5 permits, because the semaphore has only 3.")]
+    [InlineData("Log \"audit\": it cannot take part", "Log \"audit\": This kind of primitive cannot be used in a transaction.")]
+    [InlineData("partition 4 is not given to member 2: there is a primary, which has everything",
+        "Cannot promote member 2 in partition 4: The partition has a primary, which holds all committed data.")]
+    public void Names_and_numbers_are_kept(string reason, string expected) => Assert.Equal(expected, RefusalTexts.Reword(reason));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("Map \"a\": ")]
+    [InlineData("it cannot take part today")]
+    [InlineData("the primitive \"cinema\" failed, and nothing changed: InvalidOperationException: seat {0} is taken")]
+    public void Unknown_texts_are_unchanged(string reason) => Assert.Equal(reason, RefusalTexts.Reword(reason));
+}
