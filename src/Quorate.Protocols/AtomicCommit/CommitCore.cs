@@ -40,7 +40,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         foreach (ref readonly var p in proposals)
         {
             if (p.Kind == ProposalKind.Command && CommitRequest.Decode(p.Payload.Span) is { } request) BeginVote(p.Id, request);
-            else _out.Answer(p.Id, AnswerKind.Refused, reason: $"{Name} commits transactions, nothing else");
+            else _out.Answer(p.Id, AnswerKind.Refused, reason: $"{Name} accepts only commit requests");
         }
         HearOneself();
     }

@@ -42,7 +42,7 @@ internal sealed record CommitRequest(TransactionId Id, ReplicaId[] Participants)
     {
         if (Id.Coordinator != self) return $"{Id} is coordinated by {Id.Coordinator}";
         foreach (var p in Participants)
-            if (configuration.Find(p) is null) return $"{p} is no member";
+            if (configuration.Find(p) is null) return $"{p} is not a member";
         return null;
     }
 

@@ -39,7 +39,7 @@ internal static class TreeCodec
                 into.Int64(m.AgeMicros);
                 break;
             case TreePrune m: Begin(into, Kind.Prune, m.Source, m.Life); break;
-            default: throw new ArgumentException($"{message.GetType().Name} is no message of the trees", nameof(message));
+            default: throw new ArgumentException($"{message.GetType().Name} is not a broadcast tree message", nameof(message));
         }
     }
 

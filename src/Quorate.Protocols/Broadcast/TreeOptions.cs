@@ -3,37 +3,37 @@ namespace Quorate.Protocols.Broadcast;
 /// <summary>Settings of the broadcast trees. See README.md for the rationale.</summary>
 internal sealed record TreeOptions
 {
-    /// <summary>A source sends to so many itself; the others have it from those.</summary>
+    /// <summary>The maximum number of members that a source sends to directly.</summary>
     public int MostDirect { get; init; } = 30;
 
-    /// <summary>What a member has to tell waits so long for more.</summary>
+    /// <summary>How long announcements are batched.</summary>
     public long TellMicros { get; init; } = 20_000;
 
-    /// <summary>What a full link refused is told again after so long.</summary>
+    /// <summary>The delay before announcing messages that a full link rejected.</summary>
     public long RetryMicros { get; init; } = 50_000;
 
-    /// <summary>A message that others have, and that should come by itself, is asked for after so long.</summary>
+    /// <summary>How long to wait for an announced message before requesting it.</summary>
     public long WaitMicros { get; init; } = 100_000;
 
-    /// <summary>How long the one that was asked has, before the next one is. It doubles with every four.</summary>
+    /// <summary>How long to wait for a requested message before asking the next peer. It doubles every four requests.</summary>
     public long AskMicros { get; init; } = 100_000;
 
-    /// <summary>After so many a message is given up. They count, and not the time: whoever slept gives nothing up by that.</summary>
+    /// <summary>The number of requests after which a message is abandoned. A count, unlike a time, is unaffected by pauses.</summary>
     public int MostAsks { get; init; } = 16;
 
-    /// <summary>How long messages are kept for those who lack them. Longer than it takes to ask everybody.</summary>
+    /// <summary>How long messages are retained for repair. It must exceed <see cref="AskingMicros"/>.</summary>
     public long KeepMicros { get; init; } = 30_000_000;
 
-    /// <summary>Bytes of all that are kept; the oldest go first.</summary>
+    /// <summary>The maximum size of all retained messages. The oldest are dropped first.</summary>
     public long KeepBytes { get; init; } = 16 << 20;
 
-    /// <summary>Bytes of all that came before their turn, and wait for an earlier one.</summary>
+    /// <summary>The maximum size of all messages buffered out of order.</summary>
     public long EarlyBytes { get; init; } = 4 << 20;
 
-    /// <summary>Bytes that one request brings at most; who asked then asks again.</summary>
+    /// <summary>The maximum size of the reply to one request.</summary>
     public int AnswerBytes { get; init; } = 256 << 10;
 
-    /// <summary>How long a message is asked for at most.</summary>
+    /// <summary>The maximum total time spent requesting one message.</summary>
     public long AskingMicros
     {
         get
@@ -44,11 +44,12 @@ internal sealed record TreeOptions
         }
     }
 
-    /// <summary>Refuses numbers that break a promise.</summary>
+    /// <summary>Throws <see cref="ArgumentException"/> if the settings would violate a guarantee.</summary>
     public void Check()
     {
-        if (MostDirect < 1) throw new ArgumentException($"{nameof(MostDirect)}: {MostDirect} is not allowed; say 1 or more");
+        if (MostDirect < 1) throw new ArgumentException($"{nameof(MostDirect)} must be at least 1, but is {MostDirect}");
         if (KeepMicros <= AskingMicros)
-            throw new ArgumentException($"messages are kept for {KeepMicros} µs and asked for during {AskingMicros}: keep them longer");
+            throw new ArgumentException(
+                $"messages are kept for {KeepMicros} µs but requested for up to {AskingMicros} µs: keep them longer");
     }
 }

@@ -88,7 +88,8 @@ internal sealed partial class CasPaxosCore
         if (S.Change is { } change)
         {
             bool own = next.Number == left.Number + 1 && change.Next.Members.SequenceEqual(next.Configuration.Members);
-            EndChange(own ? AnswerKind.Done : next.Number == left.Number + 1 ? AnswerKind.Busy : AnswerKind.Unknown, own ? null : "the group was changed by somebody else meanwhile");
+            EndChange(own ? AnswerKind.Done : next.Number == left.Number + 1 ? AnswerKind.Busy : AnswerKind.Unknown,
+                own ? null : "another membership change completed first");
         }
         LeaveBallots();
         S.LookPause = 0;
@@ -123,7 +124,8 @@ internal sealed partial class CasPaxosCore
         S.Voters = S.Epoch.Configuration.VoterCount;
         S.Votes = me is { Voter: true } && me.Directory == S.Directory;
         Mutants.Swap(Mutant.RegisterWipedCounts, ref S.Votes, me is { Voter: true });
-        string? aside = S.Votes || me?.Directory == S.Directory ? null : me is null ? "it is not in the group, or not any more" : "the group knows it by another directory, and has not taken this one in yet";
+        string? aside = S.Votes || me?.Directory == S.Directory ? null : me is null ? "it is not in the group's configuration"
+            : "the group has not yet added its new data directory";
         if (aside == S.Aside) return;
         S.Aside = aside;
         if (aside is null) _out.Note(S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch", S.Epoch.Number, level: 1);

@@ -91,19 +91,21 @@ internal sealed partial class CasPaxosCore
         foreach (var m in next.Members)
             if (m.Voter && (m.Id == S.Self ? m.Directory == S.Directory : S.Linked.TryGetValue(m.Id, out ulong directory) && directory == m.Directory)) here++;
         int voters = next.VoterCount;
-        return here > voters / 2 ? null : string.Create(System.Globalization.CultureInfo.InvariantCulture, $"it would leave {voters} voters of which {here} are here: no majority");
+        return here > voters / 2 ? null
+            : string.Create(System.Globalization.CultureInfo.InvariantCulture,
+                $"the change would leave no majority: only {here} of {voters} voters are reachable");
     }
 
     /// <summary>An operator's word.</summary>
     private void WantChange(in Proposal p)
     {
-        string? wrong = S.Aside is { } aside ? "this member stands aside: " + aside
+        string? wrong = S.Aside is { } aside ? "this member is not participating: " + aside
             : !S.Votes ? "this member is catching up: ask another one"
-            : p.Configuration is not { } next ? "no configuration was named"
+            : p.Configuration is not { } next ? "no configuration was given"
             : S.Epoch.Refusal(next) ?? Unreachable(next);
         if (wrong is not null) _out.Answer(p.Id, AnswerKind.Refused, reason: wrong);
         else if (S.Change is not null) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change of the group is under way");
-        else if (S.LogSpaceLow) _out.Answer(p.Id, AnswerKind.Busy, reason: "the journal is short of room");
+        else if (S.LogSpaceLow) _out.Answer(p.Id, AnswerKind.Busy, reason: "the journal is low on disk space");
         else BeginChange(p.Configuration!, p.Id);
     }
 

@@ -149,7 +149,9 @@ internal sealed partial class CasPaxosCore
         {
             var bytes = result.Encode();
             foreach (long proposal in attempt.Wanted.Proposals) Answer(key, proposal, bytes);
-            if (attempt.Wanted.Decides) EndChange(result.Outcome == RegisterOutcome.Done ? AnswerKind.Done : AnswerKind.Busy, "the group was changed by somebody else meanwhile");
+            if (attempt.Wanted.Decides)
+                EndChange(result.Outcome == RegisterOutcome.Done ? AnswerKind.Done : AnswerKind.Busy,
+                    "another membership change completed first");
         }
         else AnswerAll(attempt.Wanted, AnswerKind.Unknown);
         NextChange(key, proposer);

@@ -108,8 +108,9 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         foreach (ref readonly var p in proposals)
         {
             if (p.Kind == ProposalKind.Configuration) WantChange(p);
-            else if (p.Kind != ProposalKind.Change || RegisterChange.Decode(p.Payload.Span) is not { } change) _out.Answer(p.Id, AnswerKind.Refused, reason: "no change of a register");
-            else if (S.Aside is { } why) _out.Answer(p.Id, AnswerKind.Refused, reason: "this member stands aside: " + why);
+            else if (p.Kind != ProposalKind.Change || RegisterChange.Decode(p.Payload.Span) is not { } change)
+                _out.Answer(p.Id, AnswerKind.Refused, reason: "the proposal is not a valid register change");
+            else if (S.Aside is { } why) _out.Answer(p.Id, AnswerKind.Refused, reason: "this member is not participating: " + why);
             else if (S.QueuedBytes + p.Payload.Length > _options.MaxQueuedBytes || (S.LogSpaceLow && change.Kind != ChangeKind.Read)) _out.Answer(p.Id, AnswerKind.Busy);
             else if (change.Kind == ChangeKind.Read) WantRead(change.Key, p.Id);
             else Want(new Wanted(change, [p.Id], S.LastNow + _options.PatienceMicros, p.Payload.Length));

@@ -16,19 +16,21 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
     /// </summary>
     public string? Refusal(ClusterConfiguration next)
     {
-        if (next.Outgoing.Length > 0 || next.Rule != default || next.Members.Any(m => m.Weight != 1)) return "registers are decided by majorities of equal votes";
+        if (next.Outgoing.Length > 0 || next.Rule != default || next.Members.Any(m => m.Weight != 1))
+            return "registers support only unweighted majority quorums";
         if (next.VoterCount == 0) return "the last voter cannot be removed";
-        if (next.Members.Length > Limits.MaxVoters) return "there are more members than may vote";
+        if (next.Members.Length > Limits.MaxVoters) return "the configuration exceeds the maximum number of voters";
         int others = 0;
         foreach (var m in Configuration.Members)
         {
             if (!m.Voter || next.IsVoter(m.Id, m.Directory)) continue;
-            if (next.Names(m.Id, m.Directory)) return "a member that loses its vote leaves the group, or comes back with another directory"; // what it promised would be forgotten under its name
+            // A demoted voter would discard its promises while keeping its identity.
+            if (next.Names(m.Id, m.Directory)) return "a voter cannot be demoted: remove it or give it a new data directory";
             others++;
         }
         foreach (var m in next.Members)
             if (m.Voter && !Configuration.IsVoter(m.Id, m.Directory)) others++;
-        return others > 1 ? "one voter is changed at a time" : null;
+        return others > 1 ? "only one voter can change at a time" : null;
     }
 
     /// <summary>Somebody with a directory has no vote yet and is catching up.</summary>

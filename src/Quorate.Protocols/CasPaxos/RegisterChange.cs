@@ -3,34 +3,41 @@ namespace Quorate.Protocols.CasPaxos;
 /// <summary>Specifies the operation that a <see cref="RegisterChange"/> performs.</summary>
 public enum ChangeKind : byte
 {
-    /// <summary>The identity: what stands there (CAS §2.2).</summary>
+    /// <summary>Reads the register (the identity function, CAS §2.2).</summary>
     Read = 1,
+
+    /// <summary>Writes the value unconditionally.</summary>
     Write = 2,
 
-    /// <summary>Only when the version is <see cref="RegisterChange.Version"/>; 0: when there is no such register.</summary>
+    /// <summary>Writes the value if the version equals <see cref="RegisterChange.Version"/>. An absent register has version 0.</summary>
     WriteIf = 3,
+
+    /// <summary>Deletes the register unconditionally.</summary>
     Delete = 4,
 
-    /// <summary>Only when the version is <see cref="RegisterChange.Version"/>.</summary>
+    /// <summary>Deletes the register if the version equals <see cref="RegisterChange.Version"/>.</summary>
     DeleteIf = 5,
 }
 
 /// <summary>
 /// Describes an operation on one register (a change function, CAS §2.2). The proposer evaluates it and replicates the resulting state.
 /// </summary>
-/// <param name="Kind">What is to be done.</param>
-/// <param name="Key">Which register; 1 to <see cref="Limits.MaxRegisterKeyBytes"/> bytes of UTF-8, the first not NUL.</param>
-/// <param name="Value">What to write.</param>
-/// <param name="Version">What a conditional change expects.</param>
-/// <param name="Client">Who asks, so that a change that is asked for again takes effect once (paxos.md, bug 9); 0: nobody in particular. Below 2^63.</param>
-/// <param name="Sequence">The client's number of this change, growing with each new one, the same when it asks again.</param>
+/// <param name="Kind">The operation to perform.</param>
+/// <param name="Key">The key: 1 to <see cref="Limits.MaxRegisterKeyBytes"/> bytes of UTF-8, not starting with NUL.</param>
+/// <param name="Value">The value to write.</param>
+/// <param name="Version">The version that a conditional change expects.</param>
+/// <param name="Client">The client ID (below 2^63) used to deduplicate retries (paxos.md, bug 9), or 0 if anonymous.</param>
+/// <param name="Sequence">The client's sequence number. Increase it for each new change and reuse it for a retry.</param>
 public sealed record RegisterChange(ChangeKind Kind, string Key, Payload Value = default, long Version = 0, ulong Client = 0, long Sequence = 0)
 {
+    /// <summary>The version of the encoding.</summary>
     public const byte Format = 1;
 
-    /// <summary>Client numbers from here on are the proposers' own.</summary>
+    /// <summary>The first client ID that is reserved for proposers.</summary>
     public const ulong FirstProposer = 1UL << 63;
 
+    /// <summary>Encodes this change.</summary>
+    /// <returns>The encoded change.</returns>
     public Payload Encode()
     {
         var w = new ByteWriter(40 + Key.Length + Value.Length);
@@ -44,7 +51,9 @@ public sealed record RegisterChange(ChangeKind Kind, string Key, Payload Value =
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>Null when the bytes are no change, or beyond the limits.</summary>
+    /// <summary>Decodes a change.</summary>
+    /// <param name="bytes">The output of <see cref="Encode"/>.</param>
+    /// <returns>The change, or <see langword="null"/> if the bytes are malformed or exceed a limit.</returns>
     public static RegisterChange? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

@@ -3,21 +3,29 @@ namespace Quorate.Protocols.CasPaxos;
 /// <summary>Specifies the outcome of a <see cref="RegisterChange"/>.</summary>
 public enum RegisterOutcome : byte
 {
-    /// <summary>Read, written or deleted. Version and, of a read, value are those of now; of a deletion the version that the deletion itself took.</summary>
+    /// <summary>The operation succeeded. The result has the current version, or that of the deletion, and the value of a read.</summary>
     Done = 1,
 
-    /// <summary>The condition did not hold: version and value are what stands there instead; version 0: nothing.</summary>
+    /// <summary>The condition failed. The result has the current version and value. An absent register has version 0.</summary>
     Refused = 2,
 
-    /// <summary>A read or deletion of what does not exist.</summary>
+    /// <summary>The register to read or delete does not exist.</summary>
     NotFound = 3,
 }
 
 /// <summary>Represents the result of a <see cref="RegisterChange"/>, as returned with <see cref="AnswerKind.Value"/>.</summary>
+/// <param name="Outcome">The outcome of the operation.</param>
+/// <param name="Version">
+/// The number of the ballot that computed the value. Versions increase with gaps and are never reused, even after a deletion.
+/// </param>
+/// <param name="Value">The current value after a read or a failed condition; otherwise empty.</param>
 public sealed record RegisterResult(RegisterOutcome Outcome, long Version, Payload Value)
 {
+    /// <summary>The version of the encoding.</summary>
     public const byte Format = 1;
 
+    /// <summary>Encodes this result.</summary>
+    /// <returns>The encoded result.</returns>
     public Payload Encode()
     {
         var w = new ByteWriter(16 + Value.Length);
@@ -28,7 +36,9 @@ public sealed record RegisterResult(RegisterOutcome Outcome, long Version, Paylo
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>Null when the bytes are no result.</summary>
+    /// <summary>Decodes a result.</summary>
+    /// <param name="bytes">The output of <see cref="Encode"/>.</param>
+    /// <returns>The result, or <see langword="null"/> if the bytes are malformed.</returns>
     public static RegisterResult? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

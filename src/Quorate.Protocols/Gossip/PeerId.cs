@@ -102,6 +102,6 @@ internal sealed record PeerProperties(
     {
         int bytes = Encoding.UTF8.GetByteCount(text);
         if (bytes > MaxTextBytes)
-            throw new ArgumentException($"{what} of a peer: {bytes} bytes, and {MaxTextBytes} are allowed: shorten it");
+            throw new ArgumentException($"the peer's {what} is {bytes} bytes, but the limit is {MaxTextBytes}: shorten it");
     }
 }

@@ -27,7 +27,7 @@ internal sealed partial class SwimCore
         Believe(known, new Rumour(client, PeerState.Alive, incarnation, S.Self, properties));
     }
 
-    /// <summary>That connection ended. Whoever did not say that it leaves has a moment to come back, here or elsewhere.</summary>
+    /// <summary>Reports that a client's connection closed. A client that did not announce its departure gets time to reconnect.</summary>
     public void Disconnect(Instant now, PeerId client, uint connection, bool leaves, SwimOutbox outbox)
     {
         Enter(now, outbox);
@@ -38,8 +38,8 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>
-    /// Whoever is connected here is there, whatever others say (rule 19). And of whom others believe that he is connected here, and is not,
-    /// they are told.
+    /// Handles a rumor about a local client (rule 19): refutes accusations of a connected client, and corrects claims that an absent client
+    /// is connected here.
     /// </summary>
     private bool IsAnswered(in Rumour rumour)
     {

@@ -25,7 +25,7 @@ internal sealed partial class SwimCore
         Send(new Ping(S.Self, target, S.LastNumber) { Rumours = Riding(target) });
     }
 
-    /// <summary>Whoever was doubted first; then everybody in a random order, drawn anew when all had their turn (rule 4).</summary>
+    /// <summary>Selects doubted peers first, and then all peers in a random order that is reshuffled every round (rule 4).</summary>
     private PeerId NextTarget()
     {
         while (S.Doubted.Count > 0)
@@ -58,7 +58,7 @@ internal sealed partial class SwimCore
         if (at < S.NextOfRound) S.NextOfRound++;
     }
 
-    /// <summary>Others try over other ways: perhaps only the way between the two is bad (rule 6).</summary>
+    /// <summary>Probes through other peers, in case only the direct path has failed (rule 6).</summary>
     private void AskOthers(Probe probe)
     {
         _drawn.Clear();
@@ -70,7 +70,7 @@ internal sealed partial class SwimCore
         S.Probe = probe with { AskOthersAt = Instant.Never, Silent = helpers, HadHelpers = helpers > 0 };
     }
 
-    /// <summary>Helpers that did not even say that they tried speak for a bad ear here (rule 9).</summary>
+    /// <summary>Handles a failed probe. Intermediaries that sent no nack lower the local health (rule 9).</summary>
     private void Fail(Probe probe)
     {
         Feel(probe.HadHelpers ? probe.Silent : 1);
@@ -107,7 +107,7 @@ internal sealed partial class SwimCore
         Send(new Ping(S.Self, message.Target, S.LastNumber) { Rumours = Riding(message.Target) });
     }
 
-    /// <summary>Whoever asked learns that at least the helper heard it.</summary>
+    /// <summary>Sends a nack for each indirect probe that has timed out.</summary>
     private void TendErrands()
     {
         while (S.Errands.Count > 0 && S.Now >= S.Errands[0].NackAt)

@@ -26,8 +26,8 @@ internal sealed partial class SwimCore
         new(peer.Id, peer.State, peer.Incarnation, peer.By, peer.State == PeerState.Alive ? peer.Properties : null);
 
     /// <summary>
-    /// What a message to that peer carries. Whoever is accused hears of that, so that it can refute (rule 8), and of nothing else: news
-    /// that are sent to somebody dead are lost.
+    /// Selects the rumors to piggyback. A suspected or dead receiver gets the rumor about itself, so that it can refute (rule 8), and no
+    /// gossip, which would probably be lost.
     /// </summary>
     private Rumour[] Riding(PeerId to, bool introduces = false)
     {
@@ -71,7 +71,7 @@ internal sealed partial class SwimCore
         if (S.Hot.Count > 0) S.GossipAt = S.Now + _options.GossipMicros;
     }
 
-    /// <summary>Whoever accuses says it to the accused's face, too (rule 8).</summary>
+    /// <summary>Notifies the accused peer directly (rule 8).</summary>
     private void TellAccused(SwimPeer peer)
     {
         if (peer.Speaker == peer.Id) Send(new GossipMessage(S.Self, peer.Id) { Rumours = Riding(peer.Id) });

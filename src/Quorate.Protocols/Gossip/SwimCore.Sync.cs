@@ -108,8 +108,8 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>
-    /// Another table says that one of ours is gone. That may be very old: it is told, and probed next, but nobody dies of it (rule 11).
-    /// Who left said so itself, and of a client its member knows.
+    /// Handles a departure reported by table synchronization. The report may be stale, so the peer is only notified and probed (rule 11),
+    /// unless it left voluntarily or the report is from the client's own member.
     /// </summary>
     private void HearOfEnd(in Rumour rumour, PeerId from)
     {

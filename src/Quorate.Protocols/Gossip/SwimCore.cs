@@ -29,7 +29,7 @@ internal sealed partial class SwimCore
     /// <summary>The own one. Its start may have been raised: the host keeps the highest, and begins its next life above it.</summary>
     public Incarnation Incarnation => S.Own.Incarnation;
 
-    /// <summary>Everybody who can know that it leaves was told: the process may end.</summary>
+    /// <summary>Whether the departure has been announced, so that the process can exit.</summary>
     public bool HasLeft => S.Leaving && (!S.Own.Hot || S.Here == 0);
 
     public void CheckInvariants() => SwimInvariants.CheckLocal(this, _shadow);
@@ -93,7 +93,7 @@ internal sealed partial class SwimCore
         AskOthers(probe); // no answer will come, and it says nothing about this peer's own health (rule 6)
     }
 
-    /// <summary>The way to that peer broke: it is probed next.</summary>
+    /// <summary>Reports that the link to a peer broke. That peer is probed next.</summary>
     public void Doubt(Instant now, PeerId id, SwimOutbox outbox)
     {
         Enter(now, outbox);
@@ -102,14 +102,14 @@ internal sealed partial class SwimCore
         S.ProbeAt = Math.Min(S.ProbeAt, S.Probe is { Answered: false } open ? Math.Max(S.Now, open.EndsAt) : S.Now);
     }
 
-    /// <summary>There is a way to that peer: whoever was apart so finds each other at once.</summary>
+    /// <summary>Reports that a link to a peer came up, which triggers a table comparison.</summary>
     public void Meet(Instant now, PeerId id, SwimOutbox outbox)
     {
         Enter(now, outbox);
         if (!S.Leaving) AskForTable(id);
     }
 
-    /// <summary>The peer says something new about itself.</summary>
+    /// <summary>Updates this peer's properties.</summary>
     public void Change(Instant now, PeerProperties properties, SwimOutbox outbox)
     {
         properties.Check();
@@ -125,7 +125,7 @@ internal sealed partial class SwimCore
         }
     }
 
-    /// <summary>It goes in order: nobody needs to suspect it (rule 12). The process ends once <see cref="HasLeft"/>.</summary>
+    /// <summary>Starts a graceful departure (rule 12). The process can exit when <see cref="HasLeft"/> is true.</summary>
     public void Leave(Instant now, SwimOutbox outbox)
     {
         Enter(now, outbox);
@@ -180,7 +180,7 @@ internal sealed partial class SwimCore
 
     private void Send(SwimMessage message) => _out.Messages.Add(message);
 
-    /// <summary>The peer's own word about itself: the only place where an incarnation is raised (rule 1).</summary>
+    /// <summary>Announces this peer with a new incarnation. Only this method raises it (rule 1).</summary>
     private void Speak(Incarnation incarnation, PeerProperties properties)
     {
         S.Own.Incarnation = S.Own.Told = incarnation;
@@ -199,7 +199,7 @@ internal sealed partial class SwimCore
         S.Hot.Remove(S.Own);
     }
 
-    /// <summary>Puts up to <paramref name="count"/> of the chosen ones in front, by chance; says how many.</summary>
+    /// <summary>Moves up to <paramref name="count"/> random peers to the front of the list and returns their number.</summary>
     private int Draw(List<PeerId> among, int count)
     {
         count = Math.Min(count, among.Count);

@@ -3,67 +3,67 @@ namespace Quorate.Protocols.Gossip;
 /// <summary>Settings of the failure detector. See README.md for costs and measurements.</summary>
 internal sealed record SwimOptions
 {
-    /// <summary>Between two probes of a healthy peer.</summary>
+    /// <summary>The interval between probes while this peer is healthy.</summary>
     public long ProbeMicros { get; init; } = 250_000;
 
-    /// <summary>How long the target has to answer before others are asked to try; and how long they try.</summary>
+    /// <summary>The timeout of a direct probe, and of each indirect probe that follows.</summary>
     public long ProbeTimeoutMicros { get; init; } = 100_000;
 
-    /// <summary>A probe that is not answered has failed after so long, or with the next one.</summary>
+    /// <summary>The time after which an unanswered probe fails, if the next probe does not start first.</summary>
     public long FailMicros { get; init; } = long.MaxValue;
 
-    /// <summary>How many others try.</summary>
+    /// <summary>The number of peers asked to probe indirectly.</summary>
     public int Helpers { get; init; } = 3;
 
     /// <summary>The shortest suspicion in probe intervals, times the logarithm of the number of peers.</summary>
     public int SuspicionFactor { get; init; } = 2;
 
-    /// <summary>No suspicion is shorter, however few there are: a process may stand still for a moment.</summary>
+    /// <summary>The minimum suspicion timeout, which lets small groups tolerate process pauses.</summary>
     public long LeastSuspicionMicros { get; init; } = 1_000_000;
 
-    /// <summary>The longest one is so many times the shortest.</summary>
+    /// <summary>The ratio of the longest suspicion timeout to the shortest.</summary>
     public int LongestSuspicionFactor { get; init; } = 4;
 
-    /// <summary>So many others must suspect it too for the shortest one.</summary>
+    /// <summary>The number of independent confirmations that reduce a suspicion to the shortest timeout.</summary>
     public int Confirmations { get; init; } = 2;
 
     /// <summary>The worst score of local health: intervals and timeouts are (score + 1) times as long.</summary>
     public int WorstHealth { get; init; } = 7;
 
-    /// <summary>How long a client has to come back whose member is gone. Its own member waits for the shortest suspicion.</summary>
+    /// <summary>The time a client has to reconnect after its member fails. Otherwise the shortest suspicion timeout applies.</summary>
     public long MoveMicros { get; init; } = 5_000_000;
 
     public long GossipMicros { get; init; } = 100_000;
     public int GossipPeers { get; init; } = 3;
 
-    /// <summary>Each peer sends a rumour so many times, times the logarithm of the number of peers.</summary>
+    /// <summary>The number of times that a peer sends a rumor, multiplied by the logarithm of the number of peers.</summary>
     public int Repeats { get; init; } = 4;
 
-    /// <summary>Between two comparisons of the whole table with another peer.</summary>
+    /// <summary>The interval between table comparisons.</summary>
     public long SyncMicros { get; init; } = 10_000_000;
 
-    /// <summary>The same while nobody else is known.</summary>
+    /// <summary>The interval between table comparisons while no other peer is known.</summary>
     public long JoinMicros { get; init; } = 1_000_000;
 
-    /// <summary>How long a peer that died or left is remembered. Longer than any old word about it may travel.</summary>
+    /// <summary>How long a dead or departed peer is remembered. It must exceed the lifetime of stale rumors.</summary>
     public long MemoryMicros { get; init; } = 60_000_000;
 
-    /// <summary>How long whoever leaves goes on telling so at most.</summary>
+    /// <summary>The maximum time that a leaving peer spends announcing it.</summary>
     public long LeaveMicros { get; init; } = 5_000_000;
 
-    /// <summary>A peer tells of a new load once in so long, times the number of peers.</summary>
+    /// <summary>The minimum interval between load updates, multiplied by the number of peers.</summary>
     public long LoadMicros { get; init; } = 300_000;
 
-    /// <summary>Peers that one table holds: clients above that are in none. With the longest texts they still fit into one frame.</summary>
+    /// <summary>The maximum table size. Further clients are not tracked, so that a table always fits in one frame.</summary>
     public int MostPeers { get; init; } = 3_000;
 
-    /// <summary>Bytes of rumours that one message carries.</summary>
+    /// <summary>The maximum size of the rumors piggybacked on one message.</summary>
     public int RumourBytes { get; init; } = 1_200;
 
-    /// <summary>A gap between two steps counts so much at most: whoever slept judges nobody by that.</summary>
+    /// <summary>The most that a gap between two steps counts toward timeouts, so that a local pause does not fail other peers.</summary>
     public long MaxJudgedGapMicros { get; init; } = 400_000;
 
-    /// <summary>How long whoever is accused among so many has at least to refute.</summary>
+    /// <summary>Returns the minimum time that a suspect has to refute in a group of the given size.</summary>
     public long ShortestSuspicionMicros(int peers) =>
         Math.Max(LeastSuspicionMicros, SuspicionFactor * ProbeMicros * Math.Max(1000, Logarithm.OfTen(peers)) / 1000);
 }

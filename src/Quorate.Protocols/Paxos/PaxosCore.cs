@@ -64,7 +64,7 @@ internal sealed class PaxosCore : IProtocolCore
         _out = outbox;
         foreach (ref readonly var p in proposals)
         {
-            if (p.Kind != ProposalKind.Command) _out.Answer(p.Id, AnswerKind.Refused, reason: "Paxos decides values, nothing else");
+            if (p.Kind != ProposalKind.Command) _out.Answer(p.Id, AnswerKind.Refused, reason: "Paxos accepts only commands");
             else S.Wanted.Add((p.Id, p.Payload));
         }
         if (S.IsChosen) AnswerAll();

@@ -88,15 +88,14 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
 
     /// <summary>The number of the operation that is under way or was last.</summary>
     public long Sequence => _sequence;
-
-    /// <summary>Its name in the order.</summary>
-    public ulong Origin => _origin;
     public bool IsIdle => _asked is null && _read is null && _waiting.Count == 0;
 
     /// <summary>The last answer was a read's that had no place in the order.</summary>
     public bool WasPastOrder { get; private set; }
 
-    /// <summary>One member at least that does not lie says that others vote by now: with reads past the order nothing is believed before <see cref="Follow"/>.</summary>
+    /// <summary>
+    /// Whether f + 1 members report a newer electorate. With fast reads, no reply counts until <see cref="Follow"/> is called.
+    /// </summary>
     public bool IsBehind => options.FastReads && _replies.Count(r => r?.Configuration > _members.Number) >= _members.Weak;
 
     /// <summary>An operation; its answer comes as <see cref="AnswerKind.Value"/> under this number. One that only reads may be answered past the order.</summary>
@@ -106,7 +105,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         if (_asked is null && _read is null) AskNext(now, outbox);
     }
 
-    /// <summary>Who answers changed; what was said before by those who stay still counts for nothing.</summary>
+    /// <summary>Switches to a new electorate, discards earlier replies and resends the pending operation.</summary>
     public void Follow(Instant now, Electorate members, Outbox outbox)
     {
         _members = members;
@@ -205,7 +204,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         }
     }
 
-    /// <summary>What enough members say alike; and one of them must have said it in full.</summary>
+    /// <summary>Returns the result that enough members agree on, if at least one sent it in full.</summary>
     private byte[]? Believed()
     {
         foreach (var candidate in _replies)
@@ -213,7 +212,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         return null;
     }
 
-    /// <summary>Whatever those say that are silent yet, it will not be enough.</summary>
+    /// <summary>Whether agreement is impossible, regardless of the outstanding replies.</summary>
     private bool IsHopeless => _replies.Max(r => SayingAs(r, out _)) + _replies.Count(static r => r is null) < Enough;
 
     private int SayingAs(Reply? said, out byte[]? result)

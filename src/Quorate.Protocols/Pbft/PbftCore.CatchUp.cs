@@ -39,7 +39,7 @@ internal sealed partial class PbftCore
         TryOpen();
     }
 
-    /// <summary>Nobody puts a batch here that nothing asks for.</summary>
+    /// <summary>Returns whether an assignment or a view change refers to the batch. Unsolicited batches are dropped.</summary>
     private bool IsNamed(PbftSlot slot, Digest digest)
     {
         if (slot.Order?.Statement.Digest == digest) return true;
@@ -56,7 +56,8 @@ internal sealed partial class PbftCore
     private long Missing => S.Mark.Count > 0 ? S.Mark[0].Index : S.Log.Last + 1;
 
     /// <summary>
-    /// How long an answer may take that brings what is missing. It does not double with T for ever: views fail while somebody lags, and whoever waited longer for each lost answer the more views had failed would lag on (served seed 128).
+    /// The timeout of a fetch. It is capped because failed views would otherwise slow the catch-up of the lagging member that causes them
+    /// (served seed 128).
     /// </summary>
     private long FetchPatience => Math.Min(S.Timeout, 2 * _options.TimeoutMicros);
 
@@ -118,7 +119,7 @@ internal sealed partial class PbftCore
         if (last >= first && MayServe(peer, S.Log.BytesOf(first, last))) _out.Send(peer.Who.Id, new Decisions(first, last));
     }
 
-    /// <summary>Whoever asks without end is given so much a beat, and what it asks for then it does not need.</summary>
+    /// <summary>Limits the bytes served to one peer per heartbeat interval.</summary>
     private bool MayServe(PbftPeer peer, long bytes)
     {
         if (peer.Served > 0 && peer.Served + bytes > 8L * _options.MaxDecisionBytes) return false;

@@ -10,8 +10,10 @@ internal sealed partial class PbftCore
     private void OnCheckpointReached(CheckpointReached m)
     {
         if (S.Aside is not null || S.StateLost) return;
-        if (S.Stable is { } stable && stable.State.Slot == m.State.Slot && stable.State != m.State) LoseState("a quorum reached another one", m.State.Slot);
-        if (S.SaidBefore.Exists(b => b.State.Slot == m.State.Slot && b.State != m.State)) LoseState("the same decisions led elsewhere before the restart", m.State.Slot);
+        if (S.Stable is { } stable && stable.State.Slot == m.State.Slot && stable.State != m.State)
+            LoseState("it differs from the state that a quorum certified", m.State.Slot);
+        if (S.SaidBefore.Exists(b => b.State.Slot == m.State.Slot && b.State != m.State))
+            LoseState("the same decisions produced a different state before the restart", m.State.Slot);
         if (S.StateLost || m.State.Slot <= S.Low) return;
         S.Reached.Add(new OwnCheckpoint(m.State, m.Membership, S.NextRecord));
         // Behind this record the log is durable up to the slot, too: what the others may forget can be made again here (pbft.md §17 H5).
@@ -50,7 +52,7 @@ internal sealed partial class PbftCore
                 if (v is not null && v.Statement.State == candidate.Statement.State && seals.Count < ruling.Quorum) seals.Add(v.Seal);
             if (seals.Count < ruling.Quorum) continue;
             if (candidate.Statement.State == own.State) Rise(new StableCheckpoint(own.State, [.. seals], own.Membership));
-            else LoseState("a quorum reached another one", slot);
+            else LoseState("it differs from the state that a quorum certified", slot);
             return;
         }
     }
@@ -81,7 +83,8 @@ internal sealed partial class PbftCore
     private void Adopt(StableCheckpoint m)
     {
         if (m.State.Slot <= Math.Max(S.Low, S.Rising?.State.Slot ?? 0)) return;
-        if (OwnAt(m.State.Slot) is { } own && own.State != m.State) LoseState("a quorum reached another one", m.State.Slot);
+        if (OwnAt(m.State.Slot) is { } own && own.State != m.State)
+            LoseState("it differs from the state that a quorum certified", m.State.Slot);
         Rules.Reached(Rule.PbftCheckpointAdopted);
         Rise(m);
     }
@@ -239,6 +242,6 @@ internal sealed partial class PbftCore
         S.ViewTicket = PersistView();
         S.Next = S.Low + 1;
         BeginTurn(S.Low);
-        _out.Note("electorate, behind", S.Ruler.Number, S.Ruler.Above);
+        _out.Note("new electorate: number, after slot", S.Ruler.Number, S.Ruler.Above);
     }
 }

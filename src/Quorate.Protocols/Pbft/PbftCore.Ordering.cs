@@ -85,7 +85,7 @@ internal sealed partial class PbftCore
         }
         if (!IsWellFormed(m.Batch))
         {
-            Blame("a batch that no member that does not lie makes", slot.Number);
+            Blame("a malformed batch", slot.Number);
             return;
         }
         if (slot.Order is null && slot.Early is null && MayHold(slot, m.Batch)) slot.Early = m;

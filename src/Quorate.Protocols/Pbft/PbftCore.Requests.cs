@@ -30,7 +30,8 @@ internal sealed partial class PbftCore
                     S.Proposals.Add(new PendingProposal(p.Id, p.Kind, Ask(EnvelopeKind.Approval, new Approval(S.Electorates[^1].Number, wanted).Encode())));
                     break;
                 default:
-                    _out.Answer(p.Id, AnswerKind.Refused, reason: p.Kind == ProposalKind.Transfer ? "nobody leads, so there is nothing to hand over" : "unknown kind of proposal");
+                    _out.Answer(p.Id, AnswerKind.Refused,
+                        reason: p.Kind == ProposalKind.Transfer ? "PBFT has no leadership to transfer" : "unknown kind of proposal");
                     break;
             }
         }
@@ -38,7 +39,7 @@ internal sealed partial class PbftCore
         TryPropose();
     }
 
-    /// <summary>An envelope of this core's own: its host signs it and hands it back.</summary>
+    /// <summary>Creates an envelope for this core and sends it to the host for signing.</summary>
     private EnvelopeId Ask(EnvelopeKind kind, ReadOnlyMemory<byte> what)
     {
         var w = new ByteWriter(16 + what.Length);
@@ -88,7 +89,7 @@ internal sealed partial class PbftCore
         return true;
     }
 
-    /// <summary>N2: to whom it is to order them.</summary>
+    /// <summary>N2: forwards local envelopes to the primary.</summary>
     private void Forward(List<Envelope> own)
     {
         if (own.Count == 0 || S.IsPrimary || !S.Active || S.Primary == default) return;
@@ -108,8 +109,8 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>
-    /// An origin's queue whose first one has waited for half of the time goes to everybody, as much of it as a batch holds; they forward it and begin to wait for it themselves: a primary that ignores one member's clients is complained of by all (pbft.md §17 H8).
-    /// True when one was passed over.
+    /// Sends up to one batch of an origin's queue to all voters once its head has waited for half the timeout. All replicas then complain
+    /// if the primary keeps ignoring it (pbft.md §17 H8). Returns true if an envelope was passed over.
     /// </summary>
     private bool SpreadOldRequests(long patience)
     {
@@ -135,8 +136,8 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>
-    /// Overload is no lie: with more to do than the time allows, the next primary would do no better, and a group that changes views all the time does nothing else (seed 1096). So it counts whether the others' were executed meanwhile, or nothing was.
-    /// But a primary may also order just enough to look busy.
+    /// Distinguishes a faulty primary from overload, which a view change would not fix (seed 1096). An envelope is passed over if others
+    /// overtook it, if nothing was executed, or if its queue has been late for several timeouts.
     /// </summary>
     private bool IsPassedOver(OriginQueue queue, long patience) =>
         S.Queues.Executed >= queue.DueAt || S.Judged - Math.Max(S.ViewSince, S.Queues.ExecutedAt) >= patience || S.Judged - queue.SlowSince >= MostPatience * patience;

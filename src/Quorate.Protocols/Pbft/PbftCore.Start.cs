@@ -29,13 +29,13 @@ internal sealed partial class PbftCore
 #endif
         if (lost)
         {
-            StandAside("a record of what it promised cannot be read, and nobody else has it: it must be replaced, with a new directory and a new key");
+            StandAside("a record of its votes is unreadable: replace the member, with a new data directory and a new key");
             return;
         }
         var records = ReadRecords(recovered);
         if (S.Electorates.Count == 0)
         {
-            StandAside("nobody told it whose group it belongs to");
+            StandAside("it has no group configuration");
             return;
         }
         FindRuler();

@@ -24,7 +24,9 @@ internal sealed partial class PbftCore
         SayStatus();
     }
 
-    /// <summary>What a replica may hold against its primary, all of it at once: silence towards one client or all, slowness, a view that does not open, a change of the membership that is not reached.</summary>
+    /// <summary>
+    /// Complains if the primary is silent or slow, ignores a client, fails to open its view, or delays a membership change.
+    /// </summary>
     private void JudgePrimary()
     {
         if (S.Place < 0) return;
@@ -134,7 +136,7 @@ internal sealed partial class PbftCore
         ProveServing();
     }
 
-    /// <summary>H3: a quorum, this member in it, has echoed a number that it sent: whoever it serves may be served for a while from when that was sent.</summary>
+    /// <summary>H3: extends the permission to serve from the send time of the newest heartbeat that a quorum has echoed.</summary>
     private void ProveServing()
     {
         int count = S.Ruler.Quorum;
@@ -190,7 +192,7 @@ internal sealed partial class PbftCore
             if (slot > m.Stable && S.Ruling(slot)?.IndexOf(S.Self) is { } place and >= 0 && votes[place] is { } own) _out.Send(peer.Who.Id, own);
     }
 
-    /// <summary>Only what was said a beat ago or earlier: the rest is on its way.</summary>
+    /// <summary>Resends the votes that a peer lacks, except those that may still be in flight.</summary>
     private void SayVotesAgain(PbftPeer peer, Status m)
     {
         uint mine = 1U << S.Place;

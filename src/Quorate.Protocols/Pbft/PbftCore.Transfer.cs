@@ -99,7 +99,7 @@ internal sealed partial class PbftCore
         bool needed = S.StateLost || t.Slot >= Missing;
         if (!needed || S.Judged - t.Moved > 4 * FetchPatience)
         {
-            if (needed) _out.Note("a snapshot does not come: at", t.Slot);
+            if (needed) _out.Note("snapshot transfer timed out: slot", t.Slot);
             S.Transfer = null;
             return;
         }

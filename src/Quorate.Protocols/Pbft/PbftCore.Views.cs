@@ -8,7 +8,7 @@ internal sealed partial class PbftCore
 {
     // ---- V1 to V6: wanting to leave
 
-    /// <summary>Somebody was caught, and the proof is here (V2).</summary>
+    /// <summary>Complains about a primary that has provably violated the protocol (V2).</summary>
     private void Blame(string why, long slot)
     {
         if (S.Blamed) return;
@@ -18,7 +18,7 @@ internal sealed partial class PbftCore
         Complain();
     }
 
-    /// <summary>What nobody says who does not lie, and whose memory does not.</summary>
+    /// <summary>Records and logs a message that no correct member would send.</summary>
     private void Catch(Signer who, string at, long slot)
     {
         S.Caught[who.Id.Value] = S.Caught.GetValueOrDefault(who.Id.Value) + 1;
@@ -34,10 +34,10 @@ internal sealed partial class PbftCore
         JudgeViews();
     }
 
-    /// <summary>The number that a member would go to: the next one when it complains of its own, else the one where it is.</summary>
+    /// <summary>Returns the view that a peer wants: the next one if it complains, and otherwise its current one.</summary>
     private long WantOf(PbftPeer p) => p.Said is { } said && said.View.Configuration == S.Ruler.Number ? (long)said.View.Number + (said.Complains ? 1 : 0) : -1;
 
-    /// <summary>V3: the largest view that one at least which does not lie wants. Liars can name any number; f of them move nobody (pbft.md §14.12).</summary>
+    /// <summary>V3: moves to the highest view that f + 1 members want, so Byzantine members cannot force one (pbft.md §14.12).</summary>
     private void JudgeViews()
     {
         if (S.Place < 0) return;
@@ -121,7 +121,7 @@ internal sealed partial class PbftCore
         if (place < 0 || change.View.Configuration != S.Ruler.Number || change.View < S.View || S.ViewChanges[place]?.Statement.View >= change.View) return;
         if (!NewViewPlan.IsValid(change, S.Ruler, change.Stable is null || Believes(change.Stable), _options.Window))
         {
-            Catch(m.By, "a view change that does not hold", 0);
+            Catch(m.By, "an invalid view change", 0);
             return;
         }
         S.ViewChanges[place] = m;
@@ -150,7 +150,8 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>
-    /// A view change counts when every batch that it names is here: a liar may show a certificate of a batch that nobody gives away any more, and must hold nobody up. Members that do not lie keep what they show.
+    /// Returns whether all batches of a view change are available, and requests the missing ones. A Byzantine member could otherwise block
+    /// the view with a certificate for an unavailable batch.
     /// </summary>
     private bool IsBacked(Signed<ViewChange> m)
     {
@@ -179,8 +180,8 @@ internal sealed partial class PbftCore
         if (S.Place < 0 || view.Configuration != S.Ruler.Number || view < S.View || (view == S.View && S.Active) || m.By != S.Ruler.PrimaryOf(view)) return;
         if (PlanOf(m.Statement) is not { } plan)
         {
-            if (view == S.View) Blame("a new view that does not follow from what it shows", 0);
-            else Catch(m.By, "a new view that does not follow from what it shows", 0);
+            if (view == S.View) Blame("a new view that contradicts its view changes", 0);
+            else Catch(m.By, "a new view that contradicts its view changes", 0);
             return;
         }
         Rules.Reached(Rule.PbftTookView);
@@ -244,7 +245,8 @@ internal sealed partial class PbftCore
     // ---- Where the NEW-VIEW is forgotten
 
     /// <summary>
-    /// Once a stable checkpoint covers its whole plan a NEW-VIEW is kept by nobody. Then f + 1 members that are active in one view say as much as it did: one of them does not lie, and nothing of its plan is left to be bound by.
+    /// Enters a view whose NEW-VIEW was discarded after a checkpoint covered its plan. It is enough that f + 1 members are active in the
+    /// view, because one of them is correct.
     /// </summary>
     private void EnterByWord()
     {
@@ -268,7 +270,10 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>T falls by half at a time, while slots are decided: never at once, or a chain of bad primaries keeps it small (pbft.md §14.14).</summary>
+    /// <summary>
+    /// Halves the timeout gradually while slots are decided. An immediate reset would let a series of faulty primaries keep it too small
+    /// (pbft.md §14.14).
+    /// </summary>
     private void LetTimeoutFall()
     {
         (S.Progressed, S.DecidedSince) = (true, S.Judged);

@@ -5,21 +5,22 @@ internal sealed partial class PbftCore : ITellingCore
 {
     public void Tell(CoreWords words)
     {
-        if (S.Aside is { } aside) words.Says("aside", "why this member says nothing any more: it counts among those that may lie until it is replaced", aside);
-        words.Is("view", "whose turn it is, counted within the electorate", (long)S.View.Number);
-        words.Says("view.phase", "active, or pending while a new view is waited for", S.Active ? "active" : "pending");
-        words.Is("primary", "who gives slots away in this view", S.Primary.Id.Value);
+        if (S.Aside is { } aside) words.Says("aside", "why this member is inactive; it counts as faulty until it is replaced", aside);
+        words.Is("view", "the view number within the electorate", (long)S.View.Number);
+        words.Says("view.phase", "active, or pending during a view change", S.Active ? "active" : "pending");
+        words.Is("primary", "the primary of this view", S.Primary.Id.Value);
         if (S.TurnEnds != long.MaxValue) words.Is("turn.end", "the slot at which the primary's turn ends", S.TurnEnds);
         words.Is("electorate", "the number of the configuration that votes", (long)S.Ruler.Number);
-        words.Says("complaining", "members that want another view; it comes when more do than may lie", Complaining());
-        words.Says("caught", "members that were caught in a lie here since the start, and how often", string.Join(", ", S.Caught.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } liars ? liars : "none");
-        words.Is("stable", "the slot of the newest stable checkpoint: the window begins behind it", S.Low);
+        words.Says("complaining", "members that want a view change, which starts when f + 1 do", Complaining());
+        words.Says("caught", "protocol violations detected since startup, by member",
+            string.Join(", ", S.Caught.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } liars ? liars : "none");
+        words.Is("stable", "the slot of the newest stable checkpoint, after which the window starts", S.Low);
         words.Is("window.end", "the last slot that may be voted on", High);
         words.Is("decided", "the slot up to which everything is decided here", S.Log.Last);
-        words.Is("waiting", "envelopes that are known here and not executed", S.Queues.Count);
-        words.Is("timeout.ms", "how long the primary may let one wait: it doubles with each view that fails", S.Timeout / Instant.MicrosPerMilli);
-        words.Is("log.begin", "the slot that the log begins behind", S.Log.BeginIndex);
-        words.Is("snapshot", "the slot of the certified snapshot that others can take from here, 0 for none", S.Offered?.State.SnapshotSlot ?? 0);
+        words.Is("waiting", "envelopes received but not yet executed", S.Queues.Count);
+        words.Is("timeout.ms", "the request timeout, which doubles with each failed view", S.Timeout / Instant.MicrosPerMilli);
+        words.Is("log.begin", "the slot after which the log starts", S.Log.BeginIndex);
+        words.Is("snapshot", "the slot of the certified snapshot offered to peers, or 0", S.Offered?.State.SnapshotSlot ?? 0);
     }
 
     private string Complaining()

@@ -93,18 +93,22 @@ internal sealed partial class PbftCore : IProtocolCore
         return new Standing(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Ruler.Voters.Length) * MostPatience * S.Timeout); // by each that lies, one primary after the other
     }
 
-    /// <summary>Bytes that the own queue still takes. A member refuses for its own disk, or when one that does not lie says that its disk is full; never on the primary's word (pbft.md §17 H8).</summary>
+    /// <summary>
+    /// Returns the free capacity of the local queue. It is 0 if the local disk is full or f + 1 members report a full disk; the primary's
+    /// report alone is not trusted (pbft.md §17 H8).
+    /// </summary>
     private int MayPropose()
     {
         if (S.LowSpace || S.Reach(static p => p.Said is { LowSpace: true } ? 1 : 0, 0, S.Ruler.Weak) >= 1) return 0;
         return (int)Math.Clamp(_options.MaxOriginBytes - S.Queues.BytesOf(S.Self.Directory), 0, int.MaxValue);
     }
 
-    /// <summary>A position that one at least that does not lie has decided, and so have as many others as that takes (pbft.md §17 H3).</summary>
+    /// <summary>Returns a position that f + 1 members, and so at least one correct member, have decided (pbft.md §17 H3).</summary>
     private long ProvenCommit() => S.Reach(static p => p.Said?.Decided ?? -1, S.Log.Last, S.Ruler.Weak);
 
     /// <summary>
-    /// Whether a vote can still change anything: a quorum needs no fourth PREPARE of four, and to find out that one holds costs more than all the rest of it. A host may ask before it verifies; whoever is believed wrongly here has only its own vote dropped.
+    /// Returns whether a message can still have an effect, so that the host can skip its verification. The message is not yet
+    /// authenticated, so a forged one can only cause itself to be dropped.
     /// </summary>
     public bool Needs(ProtocolMessage message) => message switch
     {
@@ -188,7 +192,10 @@ internal sealed partial class PbftCore : IProtocolCore
             case LateBeat: SayStatus(); break;
             case LinkDown m: OnLinkDown(m.Peer); break;
             case LogSpace m: S.LowSpace = m.Low; break;
-            case AcceptLoss m: _out.Answer(m.Proposal, AnswerKind.Refused, reason: "decisions that are damaged here are put back from the other members; nothing is given up"); break;
+            case AcceptLoss m:
+                _out.Answer(m.Proposal, AnswerKind.Refused,
+                    reason: "PBFT repairs damaged decisions from other members, so there is no loss to accept");
+                break;
             default: break; // Undelivered, Delayed, ReceiveFailed: what did not come is asked for again; Answered: the session layer's own pulses prove that; Retire: nobody leads
         }
     }
@@ -196,7 +203,8 @@ internal sealed partial class PbftCore : IProtocolCore
     // ---- Saying things
 
     /// <summary>
-    /// To every voter, this replica among them: its host signs the statement once, and hands it back with its signature when the ticket is durable. So an own vote counts like any other, and never before its disk (pbft.md §9 D5).
+    /// Sends a message to every voter, including this replica. The host signs it and returns the local copy when the ticket is durable, so
+    /// a local vote never counts early (pbft.md §9 D5).
     /// </summary>
     private void SendToVoters(PbftMessage message, Ticket after = default)
     {
@@ -213,7 +221,7 @@ internal sealed partial class PbftCore : IProtocolCore
         }
     }
 
-    /// <summary>An own word, still without a signature: the host signs it before it leaves.</summary>
+    /// <summary>Wraps a local statement for the host to sign.</summary>
     private Signed<T> Say<T>(T statement) where T : Statement => new(statement, new Seal(S.Self, default));
 
     private Ticket Record(PbftRecord record)

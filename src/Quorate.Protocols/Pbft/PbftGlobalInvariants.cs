@@ -84,9 +84,6 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     public long DecidedLast => _decided.Count == 0 ? 0 : _decided.Last().Key;
     public int Prepared => _prepared.Count;
 
-    /// <summary>The batch that was decided in a slot, if any was.</summary>
-    public Digest? DecidedAt(long slot) => _decided.TryGetValue(slot, out var d) ? d : null;
-
     /// <summary>A replica that does not lie lets a message go: what it says must survive a crash now (D1 to D8), and contradict nothing that it ever said.</summary>
     public void Leaves(Signer from, ProtocolMessage message)
     {

@@ -12,16 +12,18 @@ internal sealed record PbftOptions
     /// <summary>L: slots above the stable checkpoint that may be voted on; at least two checkpoints' worth, or the primary waits for the slowest at each (pbft.md §5 N13).</summary>
     public int Window { get; init; } = Limits.PbftWindow;
 
-    /// <summary>V5: slots of a primary's turn, up to the next checkpoint (pbft.md §8.7); 0: it stays as long as nobody complains. The same at every member.</summary>
+    /// <summary>
+    /// V5: the slots per primary, rounded up to a checkpoint (pbft.md §8.7), or 0 to disable rotation. It must be equal on all members.
+    /// </summary>
     public int RotateEvery { get; init; }
 
-    /// <summary>Direct clients may read past the order (pbft.md §7.5), and believe a quorum in everything. The same at every member and client.</summary>
+    /// <summary>Whether direct clients may read without ordering (pbft.md §7.5). It must be equal on all members and clients.</summary>
     public bool FastReads { get; init; }
 
     /// <summary>W: slots that the primary has under way at most; 1: one at a time (pbft.md §5.1).</summary>
     public int MaxInFlight { get; init; } = Limits.PbftMaxInFlight;
 
-    /// <summary>With so many slots under way only a full batch gets another one; what comes meanwhile is gathered.</summary>
+    /// <summary>The number of slots in flight beyond which only full batches are proposed.</summary>
     public int MaxPartlyFull { get; init; } = Limits.PbftMaxPartlyFull;
 
     /// <summary>Bytes of a batch; one larger envelope stands alone.</summary>
@@ -30,13 +32,13 @@ internal sealed record PbftOptions
     /// <summary>Bytes of the largest envelope: with its certificate it is one entry of the log.</summary>
     public int MaxEnvelopeBytes { get; init; } = Limits.MaxEntryBytes - Limits.PbftProofBytes;
 
-    /// <summary>Bytes of one origin's envelopes that wait here: whoever floods fills its own queue (AA §4).</summary>
+    /// <summary>The maximum size of one origin's queued envelopes, which isolates a flooding sender (AA §4).</summary>
     public long MaxOriginBytes { get; init; } = 2L * Limits.StreamWindowBytes;
 
-    /// <summary>Bytes of all envelopes that wait here; past it the fullest queue loses its newest.</summary>
+    /// <summary>The maximum size of all queued envelopes. Beyond it, the largest queue drops its newest envelope.</summary>
     public long MaxWaitingBytes { get; init; } = Limits.MaxUncommittedBytes;
 
-    /// <summary>Bytes of batches under way that are held for a primary, which may be lying.</summary>
+    /// <summary>The maximum size of undecided batches, which bounds the memory that a Byzantine primary can consume.</summary>
     public long MaxUndecidedBytes { get; init; } = Limits.MaxUncommittedBytes;
 
     /// <summary>Payload bytes of one answer with decisions.</summary>
@@ -52,7 +54,10 @@ internal sealed record PbftOptions
 
     public long BeatMicros { get; init; } = Limits.PbftBeatMicros;
 
-    /// <summary>T: an envelope that is known here must be executed by then, or this replica complains of the primary. At half of it the envelope goes to everybody (pbft.md §17 H8).</summary>
+    /// <summary>
+    /// T: how long an envelope may wait before this replica complains about the primary. After T/2 it is sent to all members (pbft.md §17
+    /// H8).
+    /// </summary>
     public long TimeoutMicros { get; init; } = Limits.PbftTimeoutMicros;
     public long MaxTimeoutMicros { get; init; } = Limits.PbftMaxTimeoutMicros;
 
@@ -70,6 +75,6 @@ internal sealed record PbftOptions
     /// </summary>
     public bool Abstaining { get; init; }
 
-    /// <summary>Judges a primary that is slow and not silent (pbft.md §8.7).</summary>
+    /// <summary>Whether to detect a primary that is slow but responsive (pbft.md §8.7).</summary>
     public bool JudgesPace { get; init; } = true;
 }

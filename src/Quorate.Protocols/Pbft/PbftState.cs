@@ -7,7 +7,7 @@ internal sealed class PbftPeer(Signer who)
 {
     public Signer Who { get; } = who;
 
-    /// <summary>Null: it has not spoken since this replica started, or since its link or run changed.</summary>
+    /// <summary>The peer's latest status, or null if none has arrived since startup or reconnection.</summary>
     public Status? Said;
 
     /// <summary>Judged time of its last word, and of the last help that it was given: who asks all the time is helped once a beat.</summary>
@@ -118,7 +118,7 @@ internal sealed class PbftState
     public Signer Self;
     public ulong Run;
 
-    /// <summary>Why this replica takes no part; null in a healthy one (pbft.md §17 H6).</summary>
+    /// <summary>The reason that this replica is inactive, or null if it is healthy (pbft.md §17 H6).</summary>
     public string? Aside;
 
     /// <summary>h: everything up to it is covered by a certificate that is durable here.</summary>
@@ -129,7 +129,7 @@ internal sealed class PbftState
     public long Applied;
     public Ticket Durable;
 
-    /// <summary>Of the record that brought this replica into its view: nothing is said in a view before it.</summary>
+    /// <summary>The ticket of the record that entered this view. No message of the view is sent before it is durable.</summary>
     public Ticket ViewTicket;
 
     /// <summary>A checkpoint that is on its way to the disk: the window moves when it is there (D7).</summary>
@@ -163,11 +163,11 @@ internal sealed class PbftState
     /// <summary>At its primary: the NEW-VIEW of the present view is on its way.</summary>
     public bool OpensView;
 
-    /// <summary>The primary of this view was caught in a lie.</summary>
+    /// <summary>Whether the primary of this view has provably violated the protocol.</summary>
     public bool Blamed;
     public bool Complains;
 
-    /// <summary>By member: how often it was caught in a lie here; for operators, nothing is decided by it.</summary>
+    /// <summary>The number of violations detected per member. It is informational only.</summary>
     public SortedDictionary<byte, long> Caught = [];
 
     /// <summary>T, as it stands: it doubles with each view that fails, and falls step by step while slots are executed.</summary>
@@ -195,15 +195,17 @@ internal sealed class PbftState
 
     // Reads past the order.
 
-    /// <summary>Of the first record by which a later start knows that this replica may have spoken: before it is durable nothing is answered. Null: it had no view yet.</summary>
+    /// <summary>
+    /// The ticket of the first view record, or null if there is none. With fast reads, no reply is sent before it is durable.
+    /// </summary>
     public Ticket? SpokenTicket;
 
-    /// <summary>Behind this slot the state is at least as new as everything that was answered here before a restart, or from a state that was lost.</summary>
+    /// <summary>The slot from which the state is at least as new as any that this replica exposed before a restart or state loss.</summary>
     public long ReadsFrom;
 
     // Only at a primary.
 
-    /// <summary>The next slot that it gives away.</summary>
+    /// <summary>The next slot that the primary assigns.</summary>
     public long Next;
 
     // Requests, peers, time.
@@ -238,7 +240,7 @@ internal sealed class PbftState
     public int FetchedNothing;
     public long DecidedAtBeat = -1;
 
-    /// <summary>Nobody has the next decision: a certified snapshot is wanted.</summary>
+    /// <summary>Whether a snapshot is needed because no peer has the next decision.</summary>
     public bool WantsState;
     public StateTransfer? Transfer;
 
@@ -249,10 +251,10 @@ internal sealed class PbftState
         return null;
     }
 
-    /// <summary>Who rules the slots above the stable checkpoint.</summary>
+    /// <summary>The electorate of the slots above the stable checkpoint.</summary>
     public Electorate Ruler = new(0, 0, ClusterConfiguration.None);
 
-    /// <summary>The own place among the voters; -1: none.</summary>
+    /// <summary>The index of this replica among the voters, or -1.</summary>
     public int Place;
 
     public Signer Primary => Ruler.PrimaryOf(View);

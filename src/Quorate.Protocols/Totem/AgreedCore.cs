@@ -54,7 +54,7 @@ internal sealed class AgreedCore : IProtocolCore
         _log = recovered.Log.Copy();
         Ring.Start(now, recovered, outbox);
         Ring.Knows(_members);
-        Ring.Reform("it starts");
+        Ring.Reform("startup");
         Follow(outbox);
     }
 
@@ -67,9 +67,9 @@ internal sealed class AgreedCore : IProtocolCore
             case LinkDown m: Ring.OnLinkDown(m.Peer); break;
             case Undelivered m: Ring.OnUndelivered(m.To); break;
             case Applied m: Forget(m.Index, outbox); break;
-            case Retire: Ring.StandAside("it stops"); break;
+            case Retire: Ring.StandAside("shutdown"); break;
             case TotemMessage m: Ring.Receive(from, m); break;
-            default: outbox.Note("message dropped: it means nothing to a ring alone"); break;
+            default: outbox.Note("message dropped: not supported by a ring without a log"); break;
         }
         Follow(outbox);
     }
@@ -79,7 +79,8 @@ internal sealed class AgreedCore : IProtocolCore
         Ring.Enter(now, outbox);
         foreach (ref readonly var p in proposals)
         {
-            if (p.Kind != ProposalKind.Command) outbox.Answer(p.Id, AnswerKind.Refused, reason: "a ring alone orders messages: it has no state to read and nobody to elect");
+            if (p.Kind != ProposalKind.Command)
+                outbox.Answer(p.Id, AnswerKind.Refused, reason: "a ring without a log accepts only messages");
             else if (p.Payload.Length > _options.MaxEntryBytes) outbox.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
             else if (p.Payload.Length > MayPropose()) outbox.Answer(p.Id, AnswerKind.Busy);
             else Ring.Submit(RingContent.Entries, _options.Safe, new Entry(EntryKind.Command, p.Payload));

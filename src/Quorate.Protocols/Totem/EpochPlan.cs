@@ -86,8 +86,9 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     }
 
     /// <summary>
-    /// A log with damage above the best one takes no seat (totem.md §17 H3): what it lost may have been decided. Unless the others say that it was not: none of them has it, and they meet every quorum that could have decided any of it,
-    /// by whatever configuration ruled then (storage.md §2.4, docs/decisions/0009). With the damaged entries go whole ones that nobody else has, so the configurations of the whole log are asked.
+    /// Returns whether a report counts toward the quorum. A damaged log that claims more than the best one may have lost a decided entry
+    /// (totem.md §17 H3). It counts only if the intact logs, which lack that entry, intersect every quorum of every configuration in the
+    /// damaged log (storage.md §2.4, docs/decisions/0009).
     /// </summary>
     private static bool Counts(LogWord word, IReadOnlyList<LogWord> words, LogWord best)
     {

@@ -23,7 +23,9 @@ internal sealed partial class TotemCore
         LoseTrackOfChange();
     }
 
-    /// <summary>P3. It waits for the disk: for the ring's number, so that no other ring with this number can count this member, and for the whole log that it speaks of.</summary>
+    /// <summary>
+    /// P3: sends the log report once the log and the ring number are durable, so that no other ring with this number can count this member.
+    /// </summary>
     private void SayWord()
     {
         if (S.WordSaid || S.Epoch != 0 || Ring.State.Phase != RingPhase.Operational || Ring.State.Settled.Id.IsNone) return;
@@ -71,7 +73,10 @@ internal sealed partial class TotemCore
 
     private Entry TermOpened() => new(EntryKind.TermOpened, Payload.Of([S.Plan!.Configuration.VoterCount > 1 ? (byte)1 : (byte)0]));
 
-    /// <summary>The host serves by this: every member of the ring went on in it after this one had sent what is echoed, and they hold a quorum, so nobody decided anything elsewhere by then (totem.md §17 H7).</summary>
+    /// <summary>
+    /// Extends the permission to serve. A full rotation proves that a quorum was still on this ring when the token was sent (totem.md §17
+    /// H7).
+    /// </summary>
     private void Prove()
     {
         if (!IsOpen || Ring.State.ProvenMicros == long.MinValue) return;

@@ -41,11 +41,12 @@ internal sealed partial class TotemCore
         string damaged = "damaged are " + string.Join(", ", S.Mark.Take(8).Select(d => d.Index)) + (S.Mark.Count > 8 ? ", ..." : "");
         if (indexes.Count == 0) return "no index is named; " + damaged;
         if (S.AcceptedLoss != 0) return "another loss is being accepted";
-        if (S.Epoch != 0 || !S.Source.IsNone) return "another member brings this one past its damage: nothing needs to be accepted";
+        if (S.Epoch != 0 || !S.Source.IsNone) return "another member is repairing the damage, so there is no loss to accept";
         foreach (long index in indexes)
         {
             if (!S.Mark.Exists(d => d.Index == index)) return $"index {index} is not damaged; {damaged}";
-            if (S.BaseLost && index == S.Log.BeginIndex) return $"index {index} is what the log begins on: only a snapshot of another member brings it back";
+            if (S.BaseLost && index == S.Log.BeginIndex)
+                return $"index {index} is the base of the log: only a snapshot from another member can restore it";
         }
         long lowest = indexes.Min();
         foreach (var d in S.Mark)

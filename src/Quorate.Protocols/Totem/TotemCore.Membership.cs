@@ -10,7 +10,7 @@ internal sealed partial class TotemCore
 {
     private void ProposeConfiguration(in Proposal p)
     {
-        if (!IsOpen || S.Retiring) _out.Answer(p.Id, AnswerKind.Busy, reason: "no ring decides here now");
+        if (!IsOpen || S.Retiring) _out.Answer(p.Id, AnswerKind.Busy, reason: "this member is not on a ring that can decide");
         else if (S.ChangeProposal != 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
         else if (WhyNot(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
@@ -25,7 +25,7 @@ internal sealed partial class TotemCore
 
     private string? WhyNot(ClusterConfiguration next)
     {
-        if (next.Outgoing.Length > 0) return "joint configurations are not proposed";
+        if (next.Outgoing.Length > 0) return "joint configurations are not supported";
         if (next.VoterCount == 0) return "a configuration needs a voter";
         if (next.VoterCount > Limits.MaxVoters) return "more voters than MaxVoters";
         if (QuorumSystem.Refusal(next) is { } impossible) return impossible;
@@ -37,7 +37,7 @@ internal sealed partial class TotemCore
 
         // Another directory in a voter's place is two changes: one alone makes two quorums that do not meet (storage.md §6.3).
         if (changed > 1) return "more than one voter would change";
-        return Overlap.Always(S.Configuration, next) ? null : "a quorum before the change and one after it need not meet";
+        return Overlap.Always(S.Configuration, next) ? null : "quorums before and after the change need not meet";
     }
 
     /// <summary>A learner that would be promoted and lacks more than a little, or did not speak lately.</summary>
@@ -62,7 +62,8 @@ internal sealed partial class TotemCore
     {
         if (S.ChangeProposal == 0 || S.ChangeAt.Last == 0 || S.ChangeAt.Last > S.Commit) return;
         bool done = S.Log.Matches(S.ChangeAt.Last, S.ChangeAt.Term);
-        _out.Answer(S.ChangeProposal, done ? AnswerKind.Done : AnswerKind.Busy, reason: done ? null : "another log went on without it");
+        _out.Answer(S.ChangeProposal, done ? AnswerKind.Done : AnswerKind.Busy,
+            reason: done ? null : "the change was lost when the ring re-formed");
         S.ChangeProposal = 0;
     }
 

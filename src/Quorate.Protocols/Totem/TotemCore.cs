@@ -59,7 +59,7 @@ internal sealed partial class TotemCore : IProtocolCore
         Ring.Knows(S.Configuration);
         _out.Note("recovered: term, last, commit", (long)S.Log.LastTerm, S.Log.Last, S.Commit);
         TellRing();
-        Ring.Reform("it starts");
+        Ring.Reform("startup");
         Follow();
     }
 
@@ -88,7 +88,7 @@ internal sealed partial class TotemCore : IProtocolCore
                 case ProposalKind.Command: ProposeCommand(p); break;
                 case ProposalKind.Configuration: ProposeConfiguration(p); break;
                 case ProposalKind.Read: ProposeRead(p.Id); break;
-                case ProposalKind.Transfer: _out.Answer(p.Id, AnswerKind.Refused, reason: "nobody leads a ring"); break;
+                case ProposalKind.Transfer: _out.Answer(p.Id, AnswerKind.Refused, reason: "Totem has no leadership to transfer"); break;
                 default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
             }
         }
@@ -187,7 +187,7 @@ internal sealed partial class TotemCore : IProtocolCore
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire:
                 S.Retiring = true;
-                Ring.StandAside("it stops");
+                Ring.StandAside("shutdown");
                 break;
             case Delayed: break; // entries that are read from a disk hold up nobody but who fetches them
             default: _out.Note("host message dropped"); break;
@@ -234,7 +234,7 @@ internal sealed partial class TotemCore : IProtocolCore
     private void FormAnewWhenDue()
     {
         if (S.ReformDue) Ring.Reform("the configuration changes");
-        else if (IsOpen && !S.Plan!.Configuration.IsVoter(S.Self, S.Directory)) Ring.Reform("it has no vote here");
+        else if (IsOpen && !S.Plan!.Configuration.IsVoter(S.Self, S.Directory)) Ring.Reform("this member is not a voter");
         S.ReformDue = false;
     }
 

@@ -85,6 +85,7 @@ internal sealed record TotemOptions
         if (ConsensusMicros * 5 < TokenMicros * 6) return "ConsensusMicros must be at least 1.2 times TokenMicros";
         if (JoinMicros * 4 >= ConsensusMicros) return "JoinMicros must be less than a quarter of ConsensusMicros";
         if (WanderMicros * 2 >= HeardMicros) return "WanderMicros must be less than half of HeardMicros";
-        return LongestRestMicros + TokenMicros >= ServeWithoutLeaderMicros ? "an idle ring must prove itself within ServeWithoutLeaderMicros" : null;
+        return LongestRestMicros + TokenMicros >= ServeWithoutLeaderMicros
+            ? "LongestRestMicros + TokenMicros must be less than ServeWithoutLeaderMicros" : null;
     }
 }

@@ -68,8 +68,8 @@ public class GroupTests
         string? Reason(long proposal) => w.Bench.Answers.Find(a => a.Proposal == proposal)?.Reason;
         Assert.Contains("one voter", Reason(w.Change(1, c => c.Without(new ReplicaId(1)).Without(new ReplicaId(2)))), StringComparison.Ordinal);
         Assert.Contains("last voter", Reason(w.Change(1, _ => ClusterConfiguration.None)), StringComparison.Ordinal);
-        Assert.Contains("loses its vote", Reason(w.Change(1, c => c.With(c.Members[1] with { Voter = false }))), StringComparison.Ordinal);
-        Assert.Contains("aside", Reason(w.Change(4, c => c)), StringComparison.Ordinal);
+        Assert.Contains("cannot be demoted", Reason(w.Change(1, c => c.With(c.Members[1] with { Voter = false }))), StringComparison.Ordinal);
+        Assert.Contains("not participating", Reason(w.Change(4, c => c)), StringComparison.Ordinal);
         w.Bench.Crash(3);
         w.Bench.Tell(1, new LinkDown(new ReplicaId(3)));
         Assert.Contains("no majority", Reason(w.Remove(1, 2)), StringComparison.Ordinal);

@@ -11,7 +11,7 @@ internal sealed partial class TotemRing
     /// <summary>G1. What was proposed and who failed is kept over attempts; both are forgotten when a ring is installed.</summary>
     private void EnterGather(string why)
     {
-        _out.Note("looks for a ring: " + why, (long)S.Promise.Term);
+        _out.Note("forming a new ring: " + why, (long)S.Promise.Term);
         Rules.Reached(Rule.GatherEntered);
         if (S.Turning is { } turning)
         {
@@ -41,7 +41,7 @@ internal sealed partial class TotemRing
         EnterGather(why);
     }
 
-    /// <summary>The ring need not wait for this member any more, and gives it no seat until it says otherwise.</summary>
+    /// <summary>Withdraws this member, so that new rings form without it.</summary>
     public void StandAside(string why)
     {
         if (S.Aside) return;
@@ -49,13 +49,6 @@ internal sealed partial class TotemRing
         S.Proposed = MemberSet.Of(S.Self);
         S.Failed = default;
         EnterGather(why);
-    }
-
-    public void StandBy()
-    {
-        if (!S.Aside) return;
-        S.Aside = false;
-        if (S.Phase == RingPhase.Gather) SayJoin();
     }
 
     // ---- Saying
@@ -91,7 +84,7 @@ internal sealed partial class TotemRing
         return down;
     }
 
-    /// <summary>G4, and who is gone by all accounts: no link of any member that speaks leads there any more (totem.md §17 H6).</summary>
+    /// <summary>G4: resends the Join and excludes members whose links are down at every candidate (totem.md §17 H6).</summary>
     private void Seek()
     {
         if (S.Judged - S.GatherSince >= 2 * _options.JoinMicros)
@@ -108,7 +101,9 @@ internal sealed partial class TotemRing
         Agree();
     }
 
-    /// <summary>Who answered no Join of this search stands still or is gone: the others go on when they can decide without it. It is let in again when it speaks (ours; it shortens the end of a pause, totem.md §17 H6).</summary>
+    /// <summary>
+    /// Excludes members that have sent no Join, if the rest form a quorum. This extension shortens recovery from a pause (totem.md §17 H6).
+    /// </summary>
     private void LeaveTheSilentOut()
     {
         var ring = S.Proposed - S.Failed;
@@ -144,7 +139,7 @@ internal sealed partial class TotemRing
         else if (ring.Members.Has(peer.Id))
         {
             if (!HasLeft(ring, join)) return;
-            EnterGather("a member of the ring looks for another");
+            EnterGather("a ring member sent a Join");
             Merge(peer, join);
         }
         else if (S.Phase == RingPhase.Operational) Knocks(peer, join);
@@ -218,8 +213,9 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>
-    /// G5, G6: some did not agree in time. Who is left out follows from who hears whom, so that everybody leaves out the same: the best set in which all hear each other stays, and who is silent is in none. What was believed before does not count: accusations that feed on each other never end.
-    /// If that does not help for some rounds this member goes alone, so that it ends (G7); rings find each other again.
+    /// G5, G6: handles a consensus timeout by keeping the best fully connected set, so that all members exclude the same peers. Earlier
+    /// accusations are ignored, because they could reinforce each other forever. After several failed rounds, this member proceeds alone
+    /// (G7).
     /// </summary>
     private void EndRound()
     {
@@ -270,8 +266,8 @@ internal sealed partial class TotemRing
     private MemberSet Voting(in MemberSet members) => S.Voters is null ? members : (members & KnownVoters()) | S.Self;
 
     /// <summary>
-    /// By the newest log that speaks here, this member's own or another's. So members that know different configurations propose the same ring; and when the one that knows more is gone, what the others know holds again.
-    /// Who alone has that log is among them, voter or not: nobody else could begin with it (a last entry may take the vote from who ordered it).
+    /// Returns the voters according to the newest log among reachable members, so that members with different configurations propose the
+    /// same ring. If no voter holds that log, its holder is included, because the epoch must start from it.
     /// </summary>
     private MemberSet KnownVoters()
     {
@@ -319,7 +315,7 @@ internal sealed partial class TotemRing
 
     // ---- Who is outside
 
-    /// <summary>Somebody who is not on this ring greets: the layer above hears of it, and whether a ring with it would be better than the two that there are.</summary>
+    /// <summary>Reports a greeting from a non-member to the layer above, including whether merging would produce a better ring.</summary>
     private void Knocks(RingPeer peer, Greeting greeting)
     {
         var mine = S.Settled.Members;
@@ -340,7 +336,7 @@ internal sealed partial class TotemRing
     {
         Rules.Reached(Rule.Admitted);
         S.Proposed = S.Settled.Members | id;
-        EnterGather("somebody joins");
+        EnterGather("a member is joining");
         if (S.Peer(id) is { Greeting: Join join } peer) Merge(peer, join);
     }
 

@@ -225,7 +225,7 @@ internal sealed partial class TotemRing
         if (moves || ring.Token.AruHolder == S.Self || S.Judged - ring.StuckSince < _options.FailToReceiveMicros) return false;
         Rules.Reached(Rule.FailedToReceive);
         S.Failed |= ring.Token.AruHolder;
-        EnterGather("a member does not receive");
+        EnterGather("a member fails to receive");
         return true;
     }
 
@@ -247,7 +247,8 @@ internal sealed partial class TotemRing
         Hear(from);
         if (message.Ring == S.Settled.Id && S.Phase is RingPhase.Operational or RingPhase.Gather)
         {
-            // In Commit and Recovery it would be one that this member has and did not name: the others would not get it (README, divergences).
+            // Old messages are dropped in Commit and Recovery: this member did not report them in the commit token, so the others
+            // would not receive them (README, "Differences from the paper").
             if (!S.Settled.Store(message, _options.BufferMessages)) return;
             if (S.Phase != RingPhase.Operational) return;
             if (S.Settled.Passed is { } passed && message.Seq > passed.Words.Seq) S.RetransmitDeadline = Instant.Never;

@@ -137,7 +137,8 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>
-    /// R4, said outright instead of counted (README, divergences): when all have told what they had, the last place that this took is known; who has everything up to there says so; when all do, the ring is installed by whoever sees it.
+    /// R4, with explicit progress (README, "Differences from the paper"). When all members have resent their old messages, the last
+    /// sequence number is fixed. The ring is installed once every member has reported receiving all messages up to it.
     /// </summary>
     private void AdvanceRecovery(RingOrder ring)
     {

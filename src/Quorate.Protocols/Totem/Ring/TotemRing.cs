@@ -196,7 +196,8 @@ internal sealed partial class TotemRing
         peer.JoinedIn = false;
         S.Failed -= peer.Id;
         var ring = S.Forming ?? S.Settled;
-        if (S.Phase != RingPhase.Gather && ring.SeatOf(peer.Id) is var at and >= 0 && ring.Seats[at] is { Filled: true } seat && (seat.Run != run || seat.Directory != directory)) EnterGather("a member of the ring began anew");
+        if (S.Phase != RingPhase.Gather && ring.SeatOf(peer.Id) is var at and >= 0 && ring.Seats[at] is { Filled: true } seat
+            && (seat.Run != run || seat.Directory != directory)) EnterGather("a ring member restarted");
     }
 
     public void OnLinkUp(LinkUp m)
