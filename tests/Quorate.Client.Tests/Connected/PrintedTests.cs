@@ -16,7 +16,7 @@ public class PrintedTests(OneMember member) : IClassFixture<OneMember>
         await using var quorate = QuorateClient.Create(member.Address);
         await quorate.GetLock("orders").RunAsync(async (grant, cancellationToken) =>
         {
-            // one caller at a time, in all processes; the token is cancelled when the lock is lost
+            // one caller at a time, in all processes; the token is canceled when the lock is lost
             // </lock>
             Assert.True(grant.IsHeld);
             await using var other = member.Connect();

@@ -58,8 +58,8 @@ public class LinesPageTests(OneMember member) : IClassFixture<OneMember>
         {
             // printed
             await using var grant = await quorate.GetLock("store").TryAcquireAsync(TimeSpan.FromSeconds(5));
-            if (grant is null) return;                              // somebody else still has it
-            await orders.FencedBy(grant).SetAsync("last", order);   // refused as soon as a later holder was here
+            if (grant is null) return;                              // another client still holds the lock
+            await orders.FencedBy(grant).SetAsync("last", order);   // refused once a later holder has used its fence
             // /printed
         }
 

@@ -30,7 +30,7 @@ public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
             await mails.AddAsync(new Mail("ada@example.org"));
             await mails.RunAsync(parallelism: 4, async (item, cancellationToken) =>
             {
-                await SendAsync(item.Value, cancellationToken);     // returns: done. Throws: tried again later
+                await SendAsync(item.Value, cancellationToken);     // returning completes the item; throwing retries it later
             }, stopping);
             // /printed
         }
@@ -105,7 +105,7 @@ public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
         // printed
         await quorate.TransactAsync(async (transaction, cancellationToken) =>
         {
-            await journal.WriteAsync(await transaction.GetIdAsync(cancellationToken));  // a file or a database of your own
+            await journal.WriteAsync(await transaction.GetIdAsync(cancellationToken));  // your own file or database
             transaction.Set(orders, id, order);
         });
 
