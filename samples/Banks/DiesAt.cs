@@ -3,16 +3,16 @@ using Quorate;
 
 namespace Banks;
 
-/// <summary>For those who want to see it: this process is killed, as by kill -9, when its database is at a certain step.</summary>
+/// <summary>Demonstrates recovery by killing this process, as kill -9 does, at a given step of a commit.</summary>
 internal sealed class DiesAt(string step, ICommitResource resource) : ICommitResource
 {
     public static readonly string[] Steps = ["before-prepare", "after-prepare", "before-commit", "after-commit"];
 
-    /// <param name="step">One of <see cref="Steps"/>; null: it lives.</param>
+    /// <param name="step">One of <see cref="Steps"/>, or null to never kill the process.</param>
     /// <param name="resource">The database.</param>
     public static ICommitResource Step(string? step, ICommitResource resource) => step is null ? resource
         : Steps.Contains(step) ? new DiesAt(step, resource)
-        : throw new ArgumentException($"--dies: say one of {string.Join(", ", Steps)}");
+        : throw new ArgumentException($"--dies must be one of {string.Join(", ", Steps)}");
 
     public Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken) =>
         PassAsync("prepare", () => resource.PrepareAsync(transaction, cancellationToken));

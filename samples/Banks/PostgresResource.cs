@@ -4,7 +4,7 @@ using Quorate;
 
 namespace Banks;
 
-/// <summary>PostgreSQL as a part of transactions: PREPARE TRANSACTION keeps a promise that survives its crash.</summary>
+/// <summary>Makes PostgreSQL a participant in two-phase commit. A prepared transaction survives a crash of the database.</summary>
 internal sealed class PostgresResource(NpgsqlDataSource database) : ICommitResource
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
@@ -63,7 +63,7 @@ internal sealed class PostgresResource(NpgsqlDataSource database) : ICommitResou
         return true;
     }
 
-    /// <summary>False: nothing is prepared under this name.</summary>
+    /// <summary>Commits or rolls back a prepared transaction, and returns false if it does not exist.</summary>
     private async Task<bool> EndAsync(string sql)
     {
         try

@@ -1,7 +1,7 @@
-// Two banks, each a process with a PostgreSQL database of its own. Money moves between them, whatever is killed meanwhile.
-// ./try in this folder starts PostgreSQL and both, kills them at every step, and counts the money. By hand:
+// Two banks, each a process with its own PostgreSQL database. Transfers between them are atomic, even if a process is killed.
+// ./try in this folder starts PostgreSQL and both banks, kills them at every step, and checks the total. To run them manually:
 //
-//   dotnet run --project samples/Banks --bank 1           and another one with --bank 2
+//   dotnet run --project samples/Banks --bank 1           run a second instance with --bank 2
 //   curl -X POST 'http://127.0.0.1:5001/transfers?amount=5'      from this bank to the other one
 //   curl http://127.0.0.1:5001/balance
 //
@@ -19,7 +19,7 @@ await using var app = builder.Build();
 await using var database = NpgsqlDataSource.Create(settings.GetConnectionString($"{here}")!);
 await using (var make = database.CreateCommand(
     "CREATE TABLE IF NOT EXISTS safe (id int PRIMARY KEY, balance bigint NOT NULL CHECK (balance >= 0));" +
-    "INSERT INTO safe SELECT 1, 1000 WHERE NOT EXISTS (SELECT FROM safe)")) // waits for no transaction in doubt: this process ends those
+    "INSERT INTO safe SELECT 1, 1000 WHERE NOT EXISTS (SELECT FROM safe)")) // must not wait for in-doubt transactions
     await make.ExecuteNonQueryAsync();
 
 var safe = new PostgresResource(database);
@@ -33,8 +33,8 @@ await using var commit = TwoPhaseCommit.Start(new TwoPhaseCommitOptions
 });
 using var other = new HttpClient { BaseAddress = new Uri(settings[$"Banks:{there}:Http"]!), Timeout = TimeSpan.FromSeconds(5) };
 
-// The work of a transaction comes first, at each bank under the same name. It counts when the commit does.
-// Bank 1's part is done before that of bank 2, whoever pays: so two transfers never wait for each other.
+// Each bank first does its work under the same transaction name. The work takes effect only if the commit succeeds.
+// Bank 1 always goes first, regardless of which bank pays, so two transfers cannot deadlock.
 app.MapPost("/transfers", async (int amount) =>
 {
     string transaction = commit.Begin();
@@ -48,7 +48,7 @@ app.MapPost("/transfers", async (int amount) =>
     }
     catch (Exception no) when (no is NpgsqlException or InvalidOperationException or HttpRequestException or TaskCanceledException)
     {
-        await safe.AbortAsync(transaction, default); // nobody was asked to commit it, so nobody will
+        await safe.AbortAsync(transaction, default); // the commit has not started, so it is safe to abort
         return Results.Problem(no.Message, statusCode: 409);
     }
     var outcome = await commit.CommitAsync(transaction, [here, there]);

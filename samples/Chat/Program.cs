@@ -1,7 +1,7 @@
-// A chat: whoever is there reads what is said.
+// A chat room: every connected user receives the messages and sees who joins and leaves.
 //
-//   ./quorate dev                              a cluster on this machine
-//   dotnet run --project samples/Chat Ann      in two terminals, with two names
+//   ./quorate dev                              start a local cluster
+//   dotnet run --project samples/Chat Ann      run in two terminals, with different names
 using Quorate;
 
 if (args is not [var name])
@@ -17,7 +17,7 @@ using var leaving = new CancellationTokenSource();
 
 var reading = ReadAsync(await room.SubscribeAsync(leaving.Token));
 var watching = WatchAsync();
-await using (await people.RegisterAsync(name, Environment.MachineName)) // gone with this program, however it ends
+await using (await people.RegisterAsync(name, Environment.MachineName)) // removed when this program exits or crashes
     while (Console.ReadLine() is { } text)
         if (text.Length > 0) await room.PublishAsync(new Line(name, text));
 await leaving.CancelAsync();
@@ -36,7 +36,7 @@ async Task ReadAsync(IAsyncEnumerable<Message<Line>> lines)
 async Task WatchAsync()
 {
     await foreach (var change in people.WatchAsync(leaving.Token))
-        if (change.Key != name) Console.WriteLine(change.Entry is null ? $"{change.Key} left" : $"{change.Key} is there");
+        if (change.Key != name) Console.WriteLine(change.Entry is null ? $"{change.Key} left" : $"{change.Key} is online");
 }
 
 internal sealed record Line(string From, string Text);

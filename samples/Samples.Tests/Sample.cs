@@ -3,14 +3,14 @@ using System.Threading.Channels;
 
 namespace Samples.Tests;
 
-/// <summary>A sample as a process. Disposed, it is killed, as by a crash.</summary>
+/// <summary>Runs a sample as a process. Disposing it kills the process, which simulates a crash.</summary>
 internal sealed class Sample : IDisposable
 {
     private readonly Process _process;
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private bool _isOver;
 
-    /// <summary>It finds the cluster, and whatever else it needs, by these connection strings.</summary>
+    /// <summary>Starts the sample with the specified connection strings.</summary>
     public Sample(string name, params (string Name, string Value)[] connectionStrings) : this(name, [], connectionStrings)
     {
     }
@@ -33,10 +33,10 @@ internal sealed class Sample : IDisposable
         _process.BeginOutputReadLine();
     }
 
-    /// <summary>As if somebody typed it.</summary>
+    /// <summary>Writes a line to the sample's standard input.</summary>
     public void Type(string line) => _process.StandardInput.WriteLine(line);
 
-    /// <summary>What follows these words in the next line that has them.</summary>
+    /// <summary>Waits for the next output line that contains the words, and returns the text after them.</summary>
     public async Task<string> HearAsync(string words)
     {
         using var late = new CancellationTokenSource(TimeSpan.FromSeconds(60));
@@ -52,9 +52,9 @@ internal sealed class Sample : IDisposable
         }
         catch (OperationCanceledException)
         {
-            heard.Add("(and no more for a minute)");
+            heard.Add("(timed out after one minute)");
         }
-        throw new InvalidOperationException($"it never said \"{words}\", but:\n{string.Join('\n', heard)}");
+        throw new InvalidOperationException($"The sample never printed \"{words}\". Its output was:\n{string.Join('\n', heard)}");
     }
 
     public void Dispose()

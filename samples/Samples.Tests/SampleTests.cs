@@ -12,11 +12,11 @@ public class SampleTests
         await using var cluster = QuorateInMemory.Start(out string address);
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
         using var one = new Sample("LeaderService", quorate);
-        long first = long.Parse(await one.HearAsync("This instance leads, in term"), CultureInfo.InvariantCulture);
+        long first = long.Parse(await one.HearAsync("This instance is the leader in term"), CultureInfo.InvariantCulture);
         using var two = new Sample("LeaderService", quorate);
         await one.HearAsync("Sending invoices");
         one.Dispose();
-        long second = long.Parse(await two.HearAsync("This instance leads, in term"), CultureInfo.InvariantCulture);
+        long second = long.Parse(await two.HearAsync("This instance is the leader in term"), CultureInfo.InvariantCulture);
         Assert.True(second > first);
     }
 
@@ -26,12 +26,12 @@ public class SampleTests
         await using var cluster = QuorateInMemory.Start(out string address);
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
         using var one = new Sample("ShardedWorker", quorate);
-        Assert.Equal("0 1 2 3 4 5 6 7", await one.HearAsync("1 instances; this one has the shards"));
+        Assert.Equal("0 1 2 3 4 5 6 7", await one.HearAsync("1 instances; this one owns shards"));
         using var two = new Sample("ShardedWorker", quorate);
-        string[] shares = await Task.WhenAll(new[] { one, two }.Select(s => s.HearAsync("2 instances; this one has the shards")));
+        string[] shares = await Task.WhenAll(new[] { one, two }.Select(s => s.HearAsync("2 instances; this one owns shards")));
         Assert.Equal(["0 2 4 6", "1 3 5 7"], shares.Order());
         two.Dispose();
-        Assert.Equal("0 1 2 3 4 5 6 7", await one.HearAsync("1 instances; this one has the shards"));
+        Assert.Equal("0 1 2 3 4 5 6 7", await one.HearAsync("1 instances; this one owns shards"));
         var positions = cluster.GetMap<int, long>("importers:positions");
         while (await positions.CountAsync() < 8) await Task.Delay(20);
     }
@@ -43,8 +43,8 @@ public class SampleTests
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
         using var ann = new Sample("Chat", ["Ann"], quorate);
         using var bob = new Sample("Chat", ["Bob"], quorate);
-        await ann.HearAsync("Bob is there");
-        await bob.HearAsync("Ann is there");
+        await ann.HearAsync("Bob is online");
+        await bob.HearAsync("Ann is online");
         ann.Type("Hello");
         Assert.Equal("Hello", await bob.HearAsync("Ann:"));
         bob.Type("Good morning");
@@ -76,7 +76,7 @@ public class SampleTests
 
         int taken = 1;
         while ((await (taken % 2 == 0 ? here : there).PostAsync("orders?customer=Ann&product=cake", null)).IsSuccessStatusCode) taken++;
-        Assert.InRange(taken, 1, 10); // one instance may have taken some ahead
+        Assert.InRange(taken, 1, 10); // one instance may have prefetched tokens
         Assert.True((await there.PostAsync("orders?customer=Bob&product=cake", null)).IsSuccessStatusCode);
     }
 
@@ -97,12 +97,12 @@ public class SampleTests
             if (paid == first) first = one.HearAsync("the balance is");
             else second = two.HearAsync("the balance is");
         }
-        // Whoever overwrote what the other one had paid would say a balance that was there already.
+        // If one instance overwrote the other's payment, it would report a balance twice.
         Assert.Equal(["1010", "1020", "1030", "1040"], balances.Order());
-        one.Dispose(); // in the middle of anything
+        one.Dispose(); // kills it at an arbitrary point
         await second;
 
-        // A later holder was here, as if these two had slept.
+        // Simulates a later holder, as if both instances had been paused.
         using (var connection = new SqliteConnection("Data Source=" + file + ";Pooling=false"))
         {
             connection.Open();
@@ -110,7 +110,7 @@ public class SampleTests
             command.CommandText = "UPDATE account SET fence = 9223372036854775807";
             command.ExecuteNonQuery();
         }
-        Assert.Equal("the account has seen a later holder of the lock", await two.HearAsync("Not this time:"));
+        Assert.Equal("A later holder of the lock has used the account.", await two.HearAsync("Skipped this run:"));
         two.Dispose();
         Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
     }

@@ -2,8 +2,8 @@ using Microsoft.Data.Sqlite;
 using Quorate;
 
 /// <summary>
-/// An account in a database that knows nothing of Quorate. A holder of the lock may fall asleep, lose it, and wake up in the middle of its
-/// work; so the account keeps the highest token that it has seen, and refuses whoever comes with a smaller one.
+/// Stores an account in an ordinary SQL database. A lock holder may pause, lose the lock, and resume in the middle of its work, so the
+/// account records the highest fencing token that it has seen and refuses lower ones.
 /// </summary>
 internal sealed class Bank
 {
@@ -22,7 +22,7 @@ internal sealed class Bank
         create.ExecuteNonQuery();
     }
 
-    /// <summary>Reading raises the token, too: else an earlier holder could still write between this read and the write.</summary>
+    /// <summary>Reads the account and records the token, so that an earlier holder cannot write after this read.</summary>
     public Task<(long Balance, long Paid)> ReadAsync(Fence fence, CancellationToken cancellationToken) =>
         RunAsync("UPDATE account SET fence = $fence WHERE id = 1 AND fence <= $fence RETURNING balance, paid",
             fence, 0, 0, cancellationToken);
@@ -43,6 +43,6 @@ internal sealed class Bank
         command.Parameters.AddWithValue("$paid", paid);
         await using var row = await command.ExecuteReaderAsync(cancellationToken);
         return await row.ReadAsync(cancellationToken) ? (row.GetInt64(0), row.GetInt64(1))
-            : throw new QuorateLostException("the account has seen a later holder of the lock");
+            : throw new QuorateLostException("A later holder of the lock has used the account.");
     }
 }

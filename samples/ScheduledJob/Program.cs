@@ -1,7 +1,7 @@
-// A job that is done once each time it is due, however many instances there are, with its result in an SQL database.
+// A job that runs once per period, regardless of the number of instances, and stores its result in a SQL database.
 //
-//   ./quorate dev                                 a cluster on this machine
-//   dotnet run --project samples/ScheduledJob     in two terminals: each time one of them does it
+//   ./quorate dev                                 start a local cluster
+//   dotnet run --project samples/ScheduledJob     run in two terminals; one of them runs each job
 using Quorate;
 
 var builder = Host.CreateApplicationBuilder(args);
@@ -23,18 +23,18 @@ internal sealed class Interest(QuorateClient quorate, Bank bank, ILogger<Interes
             }
             catch (QuorateException failed)
             {
-                log.LogWarning("Not this time: {Reason}", failed.Message);
+                log.LogWarning("Skipped this run: {Reason}", failed.Message);
             }
         }
     }
 
     private async Task PayAsync(ExclusiveGrant grant, CancellationToken cancellationToken)
     {
-        long today = DateTimeOffset.UtcNow.ToUnixTimeSeconds(); // days are short here
+        long today = DateTimeOffset.UtcNow.ToUnixTimeSeconds(); // a day lasts one second in this sample
         var (balance, paid) = await bank.ReadAsync(grant, cancellationToken);
-        if (paid >= today) return; // another instance was faster
+        if (paid >= today) return; // another instance has already paid
         balance += balance / 100;
         await bank.WriteAsync(grant, balance, today, cancellationToken);
-        log.LogInformation("Interest is paid, the balance is {Balance}", balance);
+        log.LogInformation("Paid interest; the balance is {Balance}", balance);
     }
 }

@@ -1,7 +1,7 @@
-// Work in shards, each of which one instance does at a time. The instances share them out by themselves when one comes or goes.
+// Sharded work: one instance at a time processes each shard. The instances redistribute the shards when one joins or leaves.
 //
-//   ./quorate dev                                  a cluster on this machine
-//   dotnet run --project samples/ShardedWorker     in two terminals, or more
+//   ./quorate dev                                  start a local cluster
+//   dotnet run --project samples/ShardedWorker     run in two or more terminals
 using Quorate;
 
 var builder = Host.CreateApplicationBuilder(args);
@@ -17,7 +17,7 @@ internal sealed class Importer(QuorateClient quorate, ILogger<Importer> log) : B
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // Who is there decides who should do what.
+        // The list of live instances determines which instance owns each shard.
         var instances = quorate.GetMap<string, string>("importers");
         await using var here = await instances.RegisterAsync(_me, Environment.MachineName, stoppingToken);
         try
@@ -38,7 +38,7 @@ internal sealed class Importer(QuorateClient quorate, ILogger<Importer> log) : B
             bool isMine = alive.Length > 0 && alive[shard % alive.Length] == _me;
             if (isMine && !_mine.ContainsKey(shard))
             {
-                // Until the former owner has stopped, this one waits: an election for each shard sees to that.
+                // An election per shard makes this instance wait until the previous owner has stopped.
                 var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
                 var work = quorate.GetElection($"importers/{shard}").RunAsync((term, token) => ImportAsync(shard, term, token), stop.Token);
                 _mine.Add(shard, (stop, work));
@@ -50,12 +50,12 @@ internal sealed class Importer(QuorateClient quorate, ILogger<Importer> log) : B
                 former.Stop.Dispose();
             }
         }
-        log.LogInformation("{Instances} instances; this one has the shards {Shards}", alive.Length, string.Join(' ', _mine.Keys.Order()));
+        log.LogInformation("{Instances} instances; this one owns shards {Shards}", alive.Length, string.Join(' ', _mine.Keys.Order()));
     }
 
     private async Task ImportAsync(int shard, Leadership term, CancellationToken cancellationToken)
     {
-        // An instance that slept through its term cannot set the position back.
+        // The fence prevents a former owner that was paused from moving the position back.
         var positions = quorate.GetMap<int, long>("importers:positions").FencedBy(term.Fence);
         long position = await positions.GetValueOrDefaultAsync(shard, cancellationToken);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));

@@ -1,17 +1,17 @@
-// A web shop of several instances that share their settings, cache, rate limit and work.
+// A web shop whose instances share settings, a cache, a rate limit and a work queue.
 //
-//   ./quorate dev                                                       a cluster on this machine
-//   dotnet run --project samples/Shop --urls http://127.0.0.1:5000      and another one with port 5001
+//   ./quorate dev                                                       start a local cluster
+//   dotnet run --project samples/Shop --urls http://127.0.0.1:5000      run a second instance on port 5001
 //
 //   curl -X POST 'http://127.0.0.1:5000/orders?customer=Ann&product=tea'
 //   curl http://127.0.0.1:5001/products/tea
-//   ./quorate map put settings Shop:Discount 0.25                       both instances have it at once
+//   ./quorate map put settings Shop:Discount 0.25                       both instances reload the setting
 using System.Threading.RateLimiting;
 using Microsoft.Extensions.Caching.Hybrid;
 using Quorate;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Configuration.AddQuorate(optional: true); // the map "settings", if there is one, over appsettings.json
+builder.Configuration.AddQuorate(optional: true); // the map "settings", if it exists, overrides appsettings.json
 builder.Services.AddQuorateClient(); // ConnectionStrings:quorate in appsettings.json
 builder.Services.AddHealthChecks().AddQuorateClient();
 builder.Services.AddQuorateCache().AddHybridCache();
@@ -20,7 +20,7 @@ builder.Services.AddRateLimiter(limits => limits.AddPolicy("each customer", http
     http.Request.Query["customer"].ToString(),
     customer => http.RequestServices.GetRequiredService<QuorateClient>().GetRateLimiter($"customers/{customer}", new()
     {
-        TokenLimit = 10, TokensPerPeriod = 10, ReplenishmentPeriod = TimeSpan.FromMinutes(1), // on all instances together
+        TokenLimit = 10, TokensPerPeriod = 10, ReplenishmentPeriod = TimeSpan.FromMinutes(1), // shared by all instances
     }))));
 
 var app = builder.Build();
@@ -33,7 +33,7 @@ app.MapGet("/products/{id}", async (string id, HybridCache cache, IConfiguration
     return new { id, price = price * (1 - settings.GetValue<decimal>("Shop:Discount")) };
 });
 
-// The mail exists if and only if the order does, whatever fails in between.
+// The transaction queues the mail if and only if it stores the order, regardless of failures.
 app.MapPost("/orders", (string customer, string product, QuorateClient quorate, CancellationToken stop) =>
     quorate.TransactAsync((all, _) =>
     {
@@ -57,7 +57,7 @@ internal sealed class Mailer(QuorateClient quorate, ILogger<Mailer> log) : Backg
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         quorate.GetWorkQueue<Order>("shop:mail").RunAsync(parallelism: 4, (item, _) =>
         {
-            // Work that throws is tried again, so this may happen twice: give the item's id along, and the receiver can tell.
+            // A failed item is retried, so this may run twice. Include the item's ID so that the receiver can detect duplicates.
             var (_, customer, product) = item.Value;
             log.LogInformation("Mail {Id} to {Customer}: thank you for ordering {Product}", item.Id, customer, product);
             return Task.CompletedTask;

@@ -9,7 +9,7 @@ namespace WebService.Tests;
 
 public class OrdersTests
 {
-    /// <summary>A real member for a test: nothing on the disk, no fixed port, no container, there within milliseconds.</summary>
+    /// <summary>Starts a real member in memory on a free port, which takes milliseconds and needs no container.</summary>
     [Fact]
     public async Task A_client_reaches_the_member()
     {
@@ -18,7 +18,7 @@ public class OrdersTests
         member.Start();
         await member.Serving;
 
-        // Give `member.ZooKeeper` to the ZooKeeper client of the code under test. Here a socket asks what monitors ask: are you well?
+        // Pass `member.ZooKeeper` to the client of the code under test. This test only sends ZooKeeper's health check, "ruok".
         using var client = new TcpClient();
         await client.ConnectAsync(IPEndPoint.Parse(member.ZooKeeper));
         await client.GetStream().WriteAsync("ruok"u8.ToArray());

@@ -2,17 +2,17 @@ using Quorate.Shell;
 
 var builder = WebApplication.CreateBuilder(args);
 
-// A member of the cluster in this process. It starts before the service and stops after it.
+// Embeds a cluster member in this process. It starts before the service and stops after it.
 builder.Services.AddQuorate(builder.Configuration.GetSection("Quorate"));
 builder.Services.AddHealthChecks().AddQuorate();
 
-// Locks and elections come from any ZooKeeper client, connected to this very process. With the package DistributedLock.ZooKeeper:
+// For locks and elections, connect a client to the embedded member:
 //
-//   builder.Services.AddSingleton<IDistributedLockProvider>(_ => new ZooKeeperDistributedSynchronizationProvider("127.0.0.1:2181"));
+//   builder.Services.AddQuorateClient(o => o.ConnectionString = "127.0.0.1:2181");
 //
-//   app.MapPost("/orders", async (IDistributedLockProvider locks) =>
+//   app.MapPost("/orders", async (Quorate.QuorateClient quorate) =>
 //   {
-//       await using (await locks.AcquireLockAsync("orders")) { /* one at a time, on all machines */ }
+//       await using (await quorate.GetLock("orders").AcquireAsync()) { /* one caller at a time, on all machines */ }
 //   });
 
 var app = builder.Build();
