@@ -6,22 +6,22 @@ namespace Quorate.Simulation;
 /// <summary>The kinds of simulation.</summary>
 public enum WorldKind
 {
-    /// <summary>The real core and the real storage under a small host, over a network that loses, doubles and reorders single messages.</summary>
+    /// <summary>Real cores and storage on a minimal host, with a network that loses, duplicates and reorders messages.</summary>
     Core,
 
-    /// <summary>A core world for long runs: 100 operations a second in all, few faults.</summary>
+    /// <summary>A core simulation for long runs, with 100 operations per second in total and few faults.</summary>
     Calm,
 
-    /// <summary>A core world with hundreds of clients and large batches, few faults.</summary>
+    /// <summary>A core simulation with hundreds of clients, large batches and few faults.</summary>
     Busy,
 
-    /// <summary>Whole members: host, sessions, tree and face over byte streams, and ZooKeeper clients.</summary>
+    /// <summary>Complete members (host, sessions, tree and frontend) and ZooKeeper clients, connected by byte streams.</summary>
     Served,
 
-    /// <summary>The same with clients of typed primitives, which run the core of Quorate.Client, beside ZooKeeper's.</summary>
+    /// <summary><see cref="Served"/>, plus clients of typed primitives that run the core of Quorate.Client.</summary>
     Typed,
 
-    /// <summary>The same with other callers in those clients: of queues, logs, topics, barriers, countdowns and transactions.</summary>
+    /// <summary><see cref="Typed"/>, with callers that use queues, logs, topics, barriers, countdowns and transactions.</summary>
     Queues,
 
     /// <summary>
@@ -29,22 +29,22 @@ public enum WorldKind
     /// </summary>
     Groups,
 
-    /// <summary>The typed world. Its members and clients watch who is there, and hear lies about that all the time.</summary>
+    /// <summary><see cref="Typed"/>, plus presence tracking and a constant stream of false presence updates.</summary>
     Rumours,
 
-    /// <summary>CASPaxos, the real core and the real storage under a small host, over the same network as <see cref="Core"/>.</summary>
+    /// <summary>CASPaxos with real cores and storage, on the same network as <see cref="Core"/>.</summary>
     Cas,
 
-    /// <summary>PBFT, the real core and the real storage under a small host, with members and clients that lie.</summary>
+    /// <summary>PBFT with real cores and storage, and Byzantine members and clients.</summary>
     Pbft,
 
     /// <summary>The failure detector of members and clients, 2 to 200 of them.</summary>
     Swim,
 
-    /// <summary>Two-phase and three-phase commit beside resources; which of them, <see cref="SimOptions.Protocol"/> says.</summary>
+    /// <summary>Two-phase or three-phase commit, as selected by <see cref="SimOptions.Protocol"/>.</summary>
     Commit,
 
-    /// <summary>Data that every member changes at once, and that become the same everywhere.</summary>
+    /// <summary>Gossip data that all members change concurrently and that must converge.</summary>
     Convergent,
 
     /// <summary>Members that publish to each other over broadcast trees.</summary>
@@ -56,32 +56,32 @@ internal sealed record SimOptions
 {
     public WorldKind World { get; init; } = WorldKind.Core;
 
-    /// <summary>Whose core stands in a core world, and under the served one.</summary>
+    /// <summary>The replication protocol under test.</summary>
     public string Protocol { get; init; } = "raft";
 
-    /// <summary>Simulated microseconds of faults; healing comes on top.</summary>
+    /// <summary>The length of the fault phase in simulated microseconds, excluding healing.</summary>
     public long FaultMicros { get; init; } = 3_000_000;
 
-    /// <summary>Members of a core world; 0: as the seed draws.</summary>
+    /// <summary>The number of members in a core simulation, or 0 to let the seed choose.</summary>
     public int Members { get; init; }
 
-    /// <summary>Simulated microseconds within which everything outstanding must complete once a quorum is healed.</summary>
+    /// <summary>The simulated microseconds within which outstanding requests must complete after a quorum is healed.</summary>
     public long HealMicros { get; init; } = 20_000_000;
 
-    /// <summary>Takes one line an event; null: none are made. Does not change what happens.</summary>
+    /// <summary>Receives one trace line per event, or is null to disable them. It does not affect the run.</summary>
     public Action<string>? Line { get; init; }
 
-    /// <summary>What is done in the place of what the seed would draw; null: everything is drawn.</summary>
+    /// <summary>Overrides the seed's choice of faults and clients, or is null to let the seed choose.</summary>
     public Shrink.WorldScript? Script { get; init; }
 
-    /// <summary>Takes down what is drawn. Does not change what happens.</summary>
+    /// <summary>Records the faults and client turns. It does not affect the run.</summary>
     public Shrink.WorldRecord? Record { get; init; }
 
-    /// <summary>Takes down what a picture shows. Does not change what happens.</summary>
+    /// <summary>Records the timeline. It does not affect the run.</summary>
     public Picture.Story? Story { get; init; }
 
 #if MUTANTS
-    /// <summary>The bug that is planted.</summary>
+    /// <summary>The planted bug to enable.</summary>
     public Mutant Mutant { get; init; }
 #endif
 }
@@ -99,19 +99,19 @@ internal sealed record SimOptions
 /// <param name="FaultsByKind">All of them, by kind and by what went on.</param>
 internal sealed record SimOutcome(ulong Seed, ulong Hash, string? Broken, string Detail, long SimulatedMicros, long Steps, long Operations, int Undecided, long Faults, FaultTally FaultsByKind)
 {
-    /// <summary>What clients of typed primitives met with; null where there are none.</summary>
+    /// <summary>Lock statistics, or null if the run had no typed clients.</summary>
     public Typed.LockSights? Locks { get; init; }
 
-    /// <summary>What users of maps and counters saw; null where there are none.</summary>
+    /// <summary>Map and counter statistics, or null if the run had no such clients.</summary>
     public Typed.DataSights? Data { get; init; }
 
-    /// <summary>What users of queues and the like saw; null where there are none.</summary>
+    /// <summary>Statistics on queues and related primitives, or null if the run had no such clients.</summary>
     public Typed.Queues.WorkSights? Work { get; init; }
 
     /// <summary>Gets the drawn limits that were reached.</summary>
     public SmallLimits.LimitKinds Reached { get; init; }
 
-    /// <summary>Which messages came to whom in which roles; null where nobody looked.</summary>
+    /// <summary>The messages received in each role, or null if they were not recorded.</summary>
     public Sightings? Seen { get; init; }
 
 #if MUTANTS

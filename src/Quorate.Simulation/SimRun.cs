@@ -109,7 +109,7 @@ internal static class SimRun
         };
     }
 
-    /// <summary>What a world's end was: all well, or a promise by its name.</summary>
+    /// <summary>Runs a simulation and converts a violation into the name of the invariant.</summary>
     private static (string? Broken, string Detail) Watch(Action world)
     {
         try

@@ -2,9 +2,8 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation;
 
-/// <summary>The member that used the disk is gone in the middle of an operation; nobody but the world catches it.</summary>
 #pragma warning disable CA1710 // a crash is a crash
-/// <summary>Interrupts a disk operation to simulate a crash.</summary>
+/// <summary>Interrupts a disk operation to simulate a crash. Only the simulation may catch it.</summary>
 internal sealed class SimCrash() : Exception("the simulated machine stopped here");
 #pragma warning restore CA1710
 

@@ -25,60 +25,70 @@ internal abstract class ExploredProtocol
 
     public abstract IProtocolCodec Codec { get; }
 
-    /// <summary>Voters that have a core, and who stands by.</summary>
+    /// <summary>The number of members with a core, including standby members.</summary>
     public abstract int Members { get; }
 
-    /// <summary>What a member's first life finds promised.</summary>
+    /// <summary>The promise with which a member first starts.</summary>
     public virtual Promise FirstPromise => default;
 
-    /// <summary>A disk takes no time, and what a member says to itself comes at once: to be late with either is to be late with everything that follows. Not where somebody crashes.</summary>
+    /// <summary>
+    /// Whether disk writes and messages to self complete immediately. Delaying them is equivalent to delaying all that follows, unless
+    /// members can crash.
+    /// </summary>
     public virtual bool IsAtOnce => false;
 
-    /// <summary>Whose time-outs make a leader, or a ring of all: member 1's, and so many in all.</summary>
+    /// <summary>The number of members, counted from member 1, whose timeouts establish a leader or a complete ring.</summary>
     public virtual int Callers => 1;
 
-    /// <summary>Where the members' clocks stand when their first life has begun: nobody has heard anything lately.</summary>
+    /// <summary>The clock value after the first start, at which no member has had recent contact with another.</summary>
     public abstract long FirstNow { get; }
 
-    /// <summary>States that differ only in the members' names are one. Not where a name stands in bytes that are printed as they are.</summary>
+    /// <summary>
+    /// Whether states that differ only in member names are merged. This is impossible if names occur in bytes that are hashed unchanged.
+    /// </summary>
     public abstract bool Interchangeable { get; }
 
-    /// <summary>A snapshot takes nothing of the log above it away.</summary>
+    /// <summary>Whether installing a snapshot keeps the log entries after it.</summary>
     public virtual bool EntriesAreVotes => false;
 
     public abstract IProtocolCore MakeCore();
 
-    /// <summary>The term, ballot, epoch that the member is in.</summary>
+    /// <summary>Returns the member's term, ballot or epoch.</summary>
     public abstract ulong TermOf(ExploredNode node);
 
-    /// <summary>The configuration that this member was formed with; nothing for one that stands by.</summary>
+    /// <summary>Returns the member's initial configuration, which a standby member does not have.</summary>
     public abstract IEnumerable<ConfigurationAt> FormedOf(ReplicaId id);
 
-    /// <summary>Records of its own log, for a core that keeps a table and no log (<see cref="Recovered.Records"/>).</summary>
+    /// <summary>Returns the stored records of a core that keeps a table instead of a log (<see cref="Recovered.Records"/>).</summary>
     public virtual IReadOnlyList<Payload> RecordsOf(ExploredNode node) => [];
 
-    /// <summary>A core has begun: what its host tells it first.</summary>
+    /// <summary>Gives a newly started core its first inputs from the host.</summary>
     public virtual void Begun(ExploredNode node, ExploredStep host) { }
 
-    /// <summary>Every step of this member that is the protocol's own. Deliveries, disk completions, crashes and snapshots are everybody's.</summary>
+    /// <summary>
+    /// Adds the member's protocol-specific steps. Deliveries, disk completions, crashes and snapshots are common to all protocols.
+    /// </summary>
     public abstract void AddActs(ExploredNode node, ExploredState state, List<Act> acts);
 
-    /// <summary>Takes such a step.</summary>
+    /// <summary>Executes a protocol-specific step.</summary>
     public abstract void Do(ExploredNode node, Act act, ExploredStep host);
 
-    /// <summary>Whether the step is possible hangs on what others have done: no order in which it comes sooner shows the same.</summary>
+    /// <summary>Returns whether the step depends on other members' steps, so that it cannot be moved earlier.</summary>
     public virtual bool KeepsItsPlace(Act act) => false;
 
-    /// <summary>What its receiver has, or has no use for at the moment, is not sent, and votes of a kind come together: then a step and one of the member to which it sends do not commute.</summary>
+    /// <summary>
+    /// Whether sending depends on the receiver's state: unneeded messages are omitted and votes of a kind are delivered together. If so,
+    /// steps of a sender and its receiver do not commute.
+    /// </summary>
     public virtual bool SendsByReceiver => false;
 
-    /// <summary>A message as its host lets it go, signed; null when it says nothing that counts here.</summary>
+    /// <summary>Returns the message as the host sends it, with its signature, or null if it is irrelevant to the exploration.</summary>
     public virtual ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) => message;
 
-    /// <summary>What a core asks of the group that decides for its own, as a message to it; null: it is left out here.</summary>
+    /// <summary>Converts a core's query into a message to the management group, or returns null to omit it.</summary>
     public virtual Verb? Question(in Payload question) => null;
 
-    /// <summary>A message's print. Two that differ in nothing but what no receiver's future depends on share one.</summary>
+    /// <summary>Returns a message's fingerprint, which ignores differences that cannot affect a receiver.</summary>
     public virtual ulong PrintOf(ExploredNode sender, ProtocolMessage message, ReadOnlySpan<byte> bytes)
     {
         var print = new Fingerprint();
@@ -86,41 +96,51 @@ internal abstract class ExploredProtocol
         return print.Value;
     }
 
-    /// <summary>Votes for one thing are of one kind: only how many there are counts, so their receiver is handed all that are on their way at once. 0: it comes alone.</summary>
+    /// <summary>
+    /// Returns the group of a vote, or 0 for other messages. Only the number of votes in a group matters, so they are delivered together.
+    /// </summary>
     public virtual ulong KindOf(ProtocolMessage message) => 0;
 
-    /// <summary>One of a kind has come, and the others with it.</summary>
+    /// <summary>Called when a message has been delivered together with the rest of its group.</summary>
     public virtual void Came(ExploredNode node, ProtocolMessage message, ExploredStep host) { }
 
-    /// <summary>Its log, as far as its future depends on it.</summary>
+    /// <summary>Adds the part of the log that affects future behavior to the fingerprint.</summary>
     public virtual void AddLog(ref Fingerprint print, ExploredLog log) => log.AddTo(ref print);
 
-    /// <summary>Everything of the core's state that its future depends on; members are called as <paramref name="names"/> says.</summary>
+    /// <summary>
+    /// Adds the core state that affects future behavior to the fingerprint, renaming members by <paramref name="names"/>.
+    /// </summary>
     public abstract void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names);
 
-    /// <summary>Nothing can come of the message any more at a member whose durable promise is this one.</summary>
+    /// <summary>Returns whether the message can never affect a member with the given durable promise.</summary>
     public abstract bool IsDead(ProtocolMessage message, in Promise durable);
 
-    /// <summary>Nothing can come of it any more while its receiver lives. Asked when nobody can crash any more.</summary>
+    /// <summary>
+    /// Returns whether the message cannot affect its receiver before a restart. It is called only when no crashes remain.
+    /// </summary>
     public virtual bool IsPast(ProtocolMessage message, ReplicaId from, ExploredNode receiver) => false;
 
-    /// <summary>Its receiver takes only the first of some that are the same, as long as it lives.</summary>
+    /// <summary>Returns whether the receiver ignores duplicates of the message until it restarts.</summary>
     public virtual bool CountsOnce(ProtocolMessage message) => false;
 
     public abstract History Begin();
 
-    /// <summary>What is to be judged of a write that survives from now on, of what a step asked for, and of the step.</summary>
+    /// <summary>
+    /// Records events for the global invariants. The following hooks cover durable writes, outbox items and completed steps.
+    /// </summary>
     public virtual void Survived(Writing write, List<Event> events) { }
 
     public virtual void See(ExploredNode node, in Verb verb, List<Event> events) { }
 
     public virtual void Stepped(ExploredNode? before, ExploredNode node, List<Event> events) { }
 
-    /// <summary>The promises about all members, with everybody as the step leaves them. Throws <see cref="InvariantException"/>; returns the history behind the step.</summary>
+    /// <summary>
+    /// Checks the global invariants after a step and returns the new history. Throws <see cref="InvariantException"/> on a violation.
+    /// </summary>
     public abstract History Judge(History history, NodeStep step, ExploredNode[] members);
 
     public abstract string Say(ProtocolMessage message);
 
-    /// <summary>A step of the protocol's own, for a trace.</summary>
+    /// <summary>Formats a protocol-specific step for the trace.</summary>
     public abstract string Say(ExploredNode node, Act act);
 }

@@ -23,9 +23,6 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
     private ulong _lastKey;
     private Flying[] _lastLeft = [];
 
-    /// <summary>Members in as many states as were seen; states share them.</summary>
-    public int Known => _known.Count;
-
     public ExploredState Begin(ExploreBounds bounds)
     {
         _nodes = new ExploredNode[protocol.Members];

@@ -39,31 +39,33 @@ internal abstract class FaultPlan
         SnapshotWriteLost = Rate(ref aside, 0.1);
     }
 
-    /// <summary>Two members do not hear each other, and everybody else hears both.</summary>
+    /// <summary>Two members cannot reach each other, but all others can reach both.</summary>
     public long PartialPartition { get; }
 
-    /// <summary>A link goes and comes many times.</summary>
+    /// <summary>A link fails and recovers repeatedly.</summary>
     public long Flap { get; }
 
-    /// <summary>A random set of links clogs one after the other, and is freed in another order (FoundationDB's swizzle).</summary>
+    /// <summary>Random links are blocked one by one and released in another order (FoundationDB's swizzle).</summary>
     public long Swizzle { get; }
 
     /// <summary>The wall clocks of all machines jump together.</summary>
     public long AllWallJump { get; }
 
-    /// <summary>A machine stops at an operation on a snapshot.</summary>
+    /// <summary>A machine crashes at a disk operation on a snapshot.</summary>
     public long CrashInSnapshot { get; }
 
-    /// <summary>A machine stops while a segment is made, named or begun.</summary>
+    /// <summary>A machine crashes while a segment is created, named or opened.</summary>
     public long CrashInSegmentChange { get; }
 
-    /// <summary>A machine stops before a name changes.</summary>
+    /// <summary>A machine crashes before a directory change.</summary>
     public long CrashInRename { get; }
 
-    /// <summary>A write of a snapshot is called done and was not, or went astray: the reading back finds it (storage.md §4.3).</summary>
+    /// <summary>
+    /// A snapshot write is reported as successful but is lost or misdirected. The read-back detects it (storage.md §4.3).
+    /// </summary>
     public long SnapshotWriteLost { get; }
 
-    /// <summary>How many times slower than in the core world things go: rates and lengths of faults are multiplied by it.</summary>
+    /// <summary>The factor by which fault intervals and durations are stretched relative to the core simulation.</summary>
     public int Pace { get; }
 
     /// <summary>A member loses its power.</summary>
@@ -72,7 +74,7 @@ internal abstract class FaultPlan
     /// <summary>A member's process is killed.</summary>
     public long Kill { get; }
 
-    /// <summary>When everything loses power at once; 0: never.</summary>
+    /// <summary>The time at which all machines lose power, or 0 for never.</summary>
     public long AllCrash { get; }
     public long Pause { get; }
     public long Partition { get; }
@@ -81,20 +83,20 @@ internal abstract class FaultPlan
     public long WallJump { get; }
     public long Transfer { get; private protected set; }
 
-    /// <summary>A member's disk has no room for a while.</summary>
+    /// <summary>A member's disk is temporarily full.</summary>
     public long DiskFull { get; }
 
     /// <summary>An operation of a member's disk fails (EIO); the member stops and is started again.</summary>
     public long DiskFails { get; }
 
-    /// <summary>Bits flip and blocks die on the disk of a member that lost its power, while all the others are well.</summary>
+    /// <summary>A member loses power and suffers bit flips and unreadable blocks, while all others are healthy.</summary>
     public long Damage { get; private protected set; }
 
-    /// <summary>A member loses its disk, while all the others are well.</summary>
+    /// <summary>A member loses its disk while all others are healthy.</summary>
     public long Wipe { get; private protected set; }
     public bool SlowDisk { get; }
 
-    /// <summary>Chance that a start is cut short at some disk operation of its recovery.</summary>
+    /// <summary>The probability that a startup is interrupted at a disk operation of its recovery.</summary>
     public double CrashInRecovery { get; }
 
     public SimDisk NewDisk(ulong seed) => new(seed) { JournalMicros = SlowDisk ? (500, 8_000) : (50, 400), ReadMicros = SlowDisk ? (500, 8_000) : (20, 1_000) };

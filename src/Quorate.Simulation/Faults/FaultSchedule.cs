@@ -19,21 +19,21 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     private Aim? _aim;
     private readonly SortedSet<string> _known = new(StringComparer.Ordinal) { "pause-of-a-minority" }; // the one that is arranged at healing alone
 
-    /// <summary>The faults, said outright; null: they are drawn.</summary>
+    /// <summary>The explicit faults to inject, or null to select them randomly.</summary>
     public WorldScript? Script { get; init; }
 
     public WorldRecord? Record { get; init; }
 
-    /// <summary>What struck, and when.</summary>
+    /// <summary>The faults injected so far, by kind and phase.</summary>
     public FaultTally Tally { get; } = new();
 
-    /// <summary>The quorum is whole again, for good.</summary>
+    /// <summary>Whether the quorum has been restored permanently.</summary>
     public bool Healed { get; private set; }
 
-    /// <summary>The members are no cluster yet.</summary>
+    /// <summary>Whether the cluster is still bootstrapping.</summary>
     public bool Forming { get; set; }
 
-    /// <summary>Nothing strikes for now.</summary>
+    /// <summary>Whether fault injection is suspended.</summary>
     public bool Held { get; set; }
 
     private bool _calm, _attending;
@@ -43,7 +43,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     protected Schedule Schedule { get; } = schedule;
     protected List<TMachine> Machines { get; } = machines;
 
-    /// <summary>Places on the network, from <see cref="FirstPlace"/> on; the members' among them.</summary>
+    /// <summary>The number of network endpoints, including the members, numbered from <see cref="FirstPlace"/>.</summary>
     protected abstract int Places { get; }
     protected abstract int FirstPlace { get; }
 
@@ -76,7 +76,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
             if (!_known.Contains(fault.Name)) throw new Scenarios.ScenarioException($"no fault of this world is called {fault.Name}");
     }
 
-    /// <summary>Counts what befalls the machines' disks and clocks from now on.</summary>
+    /// <summary>Starts counting the faults of the machines' disks and clocks.</summary>
     public void Attend()
     {
         foreach (var machine in Machines)
@@ -90,10 +90,10 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         _attending = true;
     }
 
-    /// <summary>A fault struck: it changed something.</summary>
+    /// <summary>Counts a fault that had an effect.</summary>
     public void Count(FaultKind kind) => Tally.Struck(kind, Phases);
 
-    /// <summary>Nothing goes wrong any more; who is down starts, but for a minority that may stay down for ever.</summary>
+    /// <summary>Ends the fault phase and starts stopped members, except for a minority that may stay down permanently.</summary>
     public void Heal()
     {
         Healed = true;
@@ -120,7 +120,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         LingerMore();
     }
 
-    /// <summary>From here on nothing at all happens, so that the world can become quiet.</summary>
+    /// <summary>Stops all remaining faults so that the simulation can become quiescent.</summary>
     public void Calm()
     {
         if (_calm) return;
@@ -133,18 +133,18 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         }
     }
 
-    /// <summary>It stopped by its own word (storage.md §2.5) and is started again.</summary>
+    /// <summary>Restarts a member that stopped itself (storage.md §2.5).</summary>
     public void OnStopped(TMachine machine) => With(seed ^ (ulong)(machine.Number * 1_000_003 + machine.Life), () => EndFor(machine, power: false, 50_000 + Chance.Below(200_000)));
 
     protected abstract void ArrangeMore();
 
-    /// <summary>Faults of this world that break no quorum, and go on after healing.</summary>
+    /// <summary>Schedules additional faults that break no quorum and continue after healing.</summary>
     protected abstract void LingerMore();
 
-    /// <summary>Ends what <see cref="LingerMore"/> left behind.</summary>
+    /// <summary>Undoes the effects of <see cref="LingerMore"/>.</summary>
     protected abstract void Quieten();
 
-    /// <summary>No change of the configuration is under way anywhere.</summary>
+    /// <summary>Whether no configuration change is in progress on any member.</summary>
     protected virtual bool Settled => true;
 
     protected abstract void Block(int from, int to);
@@ -153,21 +153,21 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
 
     protected abstract void MendNetwork();
 
-    /// <summary>False when nobody was asked.</summary>
+    /// <summary>Requests a leadership transfer. Returns false if no member was asked.</summary>
     protected abstract bool Transfer();
 
-    /// <summary>A change of the configuration is decided nowhere yet, or somebody is to become a voter.</summary>
+    /// <summary>Whether a configuration change is undecided or a member is waiting to become a voter.</summary>
     protected abstract bool ChangesMembership { get; }
 
-    /// <summary>It takes part with the directory that it has: what it lacked was put back.</summary>
+    /// <summary>Returns whether the member has been repaired and participates with its current directory.</summary>
     protected abstract bool TakesPart(TMachine machine);
 
     protected abstract SimDisk NewDisk();
 
-    /// <summary>Everybody has its vote, so that a minority may stay down for ever.</summary>
+    /// <summary>Whether all members have their votes, so that a minority may stay down permanently.</summary>
     protected abstract bool MayLeaveOneDown { get; }
 
-    /// <summary>Any majority can do without the others.</summary>
+    /// <summary>Whether any majority can make progress without the other members.</summary>
     protected virtual bool MajoritiesDecide => true;
 
     protected virtual void Ended(TMachine machine, bool power)
@@ -196,7 +196,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
             });
     }
 
-    /// <summary>As <see cref="Every"/>, from healing until the world is to become quiet.</summary>
+    /// <summary>Like <see cref="Every"/>, but runs from healing until quiescence is required.</summary>
     protected void WhileLingering(long mean, FaultKind kind, Func<bool> strike, string? name = null)
     {
         name ??= FaultTally.NameOf(kind);
@@ -223,7 +223,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
             });
     }
 
-    /// <summary>Later, with chance of its own: what other faults draw until then does not move it.</summary>
+    /// <summary>Schedules an action with its own random stream, so that intervening faults do not affect it.</summary>
     protected void Later(long micros, Action then)
     {
         ulong own = Chance.Next();
@@ -262,13 +262,13 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
 
     protected virtual int PlaceOf(TMachine machine) => machine.Number;
 
-    /// <summary>A place on the network, as scripts and pictures call it.</summary>
+    /// <summary>Returns the name of a network endpoint in scripts and timelines.</summary>
     protected virtual string PlaceName(int place) => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"n{place}");
 
-    /// <summary>Whom the present fault hits: the script's word, or what was drawn.</summary>
+    /// <summary>Returns the target of the current fault: the scripted one if any, and otherwise the random one.</summary>
     protected int Aimed(char kind, int drawn, Func<int, bool> exists) => _aim is null ? drawn : _aim.At(kind, drawn, exists);
 
-    /// <summary>Ends a process and arranges its next start; false when none runs.</summary>
+    /// <summary>Ends a process and schedules its restart. Returns false if it is not running.</summary>
     protected bool EndFor(TMachine machine, bool power, long micros)
     {
         if (!machine.Alive) return false;
@@ -351,7 +351,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         });
     }
 
-    /// <summary>All processes end at once and begin again, those too that were left down. Or all machines do.</summary>
+    /// <summary>Restarts all processes or all machines at once, including those that were left down.</summary>
     public void RestartAll(bool power)
     {
         foreach (var machine in Machines)
@@ -507,7 +507,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         if (machine.Harm != Harm.None) MarkAsHarmed(machine, machine.Harm);
     }
 
-    /// <summary>Until it is seen mended.</summary>
+    /// <summary>Tracks a damaged member until it has been repaired.</summary>
     protected void MarkAsHarmed(TMachine machine, Harm harm)
     {
         machine.Harm = harm;

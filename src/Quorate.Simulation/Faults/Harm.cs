@@ -6,19 +6,21 @@ namespace Quorate.Simulation.Faults;
 /// </summary>
 public enum Harm
 {
-    /// <summary>Nothing: it comes back with its directory and with everything that was durable, whatever was cut short.</summary>
+    /// <summary>No damage. The member returns with its directory and all durable data, regardless of interruptions.</summary>
     None,
 
-    /// <summary>One copy of a thing that is kept twice (a header, a slot of the identity): nothing may show.</summary>
+    /// <summary>One of two copies (of a header or an identity slot) is damaged. This must have no visible effect.</summary>
     OneCopy,
 
-    /// <summary>Entries or a snapshot: it comes back with a mark and with its directory, and is repaired (storage.md §2.4).</summary>
+    /// <summary>
+    /// Entries or a snapshot are damaged. The member keeps its directory, sets a loss mark and is repaired (storage.md §2.4).
+    /// </summary>
     Entries,
 
-    /// <summary>Both headers of a batch: it draws a new directory id, or refuses in one line (§2.1).</summary>
+    /// <summary>Both headers of a batch are damaged. The member takes a new directory id or refuses to start (§2.1).</summary>
     Headers,
 
-    /// <summary>Both slots of the identity: it refuses in one line, and an operator replaces the disk (§6.1).</summary>
+    /// <summary>Both identity slots are damaged. The member refuses to start, and an operator replaces the disk (§6.1).</summary>
     Identity,
 
     /// <summary>The disk was replaced.</summary>

@@ -11,54 +11,59 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     private Alarm? _turn, _disk;
     private long _freeAt, _ownWake = Instant.Never;
 
-    /// <summary>1 and up.</summary>
+    /// <summary>The machine's number, starting at 1.</summary>
     public int Number { get; } = number;
     public SimClock Clock { get; } = clock;
     public SimDisk Disk { get; set; } = disk;
 
-    /// <summary>Its process runs.</summary>
+    /// <summary>Whether the process is running.</summary>
     public abstract bool Alive { get; }
 
-    /// <summary>Grows with each start and end of a process: what was arranged for an earlier life finds another number.</summary>
+    /// <summary>Increases whenever the process starts or ends, so that events scheduled for an earlier process can be ignored.</summary>
     public int Life { get; private set; }
     public long PausedUntil { get; set; }
 
-    /// <summary>It writes, publishes or takes over a snapshot.</summary>
+    /// <summary>Whether the process is writing, publishing or installing a snapshot.</summary>
     public abstract bool SnapshotUnderWay { get; }
 
-    /// <summary>The newest position that its state machine has; 0 while it is down.</summary>
+    /// <summary>The last position that the state machine has applied, or 0 while the process is down.</summary>
     public abstract long AppliedIndex { get; }
 
-    /// <summary>What the farthest had applied when it was last started: until it is there as well it recovers.</summary>
+    /// <summary>
+    /// The highest position applied by any member when this one last started. It counts as recovering until it gets there.
+    /// </summary>
     public long RecoversUpTo { get; set; }
 
-    /// <summary>What was done to its disk and is not mended yet.</summary>
+    /// <summary>The disk damage that has not been repaired yet.</summary>
     public virtual Harm Harm { get; set; }
 
-    /// <summary>Its process's storage; null while it is down.</summary>
+    /// <summary>The process's storage, or null while it is down.</summary>
     public abstract MemberStore? Store { get; }
 
-    /// <summary>Its process's core; null while it is down or not formed.</summary>
+    /// <summary>The process's core, or null while it is down or not bootstrapped.</summary>
     public abstract IProtocolCore? Core { get; }
 
-    /// <summary>Damaged entries that are left in its mark.</summary>
+    /// <summary>The number of damaged entries that remain in the loss mark.</summary>
     public virtual int Marked => 0;
 
-    /// <summary>It runs and nothing of its log is known to be lost.</summary>
+    /// <summary>Whether the process is running and no part of its log is known to be lost.</summary>
     public virtual bool IsUnmarked => Core is not null && Marked == 0;
 
-    /// <summary>What a picture is made of, when one is wanted.</summary>
+    /// <summary>The timeline, if one is being recorded.</summary>
     protected virtual Picture.Story? Story => null;
 
-    /// <summary>The directory id that it has, or had when it was last seen running.</summary>
+    /// <summary>The directory id with which the process is running or last ran.</summary>
     public ulong Directory { get; private set; }
 
     public Instant Now => Clock.At(schedule.NowMicros);
 
-    /// <summary>Told when the machine stops in the middle of a disk operation while its process runs; it must be ended then. Null: nobody sets such traps here.</summary>
+    /// <summary>
+    /// Called when the machine crashes during a disk operation; the handler must end the process. It is null if the simulation injects no
+    /// such crashes.
+    /// </summary>
     public Action? Stopped { get; set; }
 
-    /// <summary>Who is gone and who is back is the scenario's own doing: its transcript has that already.</summary>
+    /// <summary>Logs an event. Peer disconnects and reconnects are caused by the scenario, whose transcript already shows them.</summary>
     void INotes.Note(NoteKind kind, int level, string text)
     {
         if (kind is not (NoteKind.MemberGone or NoteKind.MemberLinked)) Note(level, text);
@@ -66,7 +71,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
 
     public abstract void Note(int level, string text);
 
-    /// <summary>Starts the process on what the disk holds; throws what its opening throws, <see cref="SimCrash"/> too.</summary>
+    /// <summary>Starts the process from its disk. Exceptions from startup, including <see cref="SimCrash"/>, propagate.</summary>
     public void Start()
     {
         BeginLife();
@@ -75,21 +80,21 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
         SeeDirectory();
     }
 
-    /// <summary>The process ends here and now, whatever it was doing, and the page cache keeps what it wrote.</summary>
+    /// <summary>Kills the process immediately. Its writes remain in the page cache.</summary>
     public void Kill()
     {
         End(silent: false);
         Disk.Kill();
     }
 
-    /// <summary>The machine loses its power: nobody is told, and what was not synced may be gone.</summary>
+    /// <summary>Cuts the power. Peers are not notified, and unsynced writes may be lost.</summary>
     public void LosePower()
     {
         End(silent: true);
         Disk.Crash();
     }
 
-    /// <summary>Dead for good: a start that was arranged finds another life.</summary>
+    /// <summary>Keeps the machine down by invalidating any scheduled start.</summary>
     public void StayDown() => Life++;
 
     public void WakeAt(long micros)
@@ -99,17 +104,20 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
 
     public void WakeAfter(long delay) => WakeAt(schedule.NowMicros + delay);
 
-    /// <summary>Microseconds that a turn takes at least: what comes meanwhile waits for the next one.</summary>
+    /// <summary>The minimum duration of a turn in microseconds. Input that arrives meanwhile waits for the next turn.</summary>
     protected virtual long TurnMicros => 1;
 
-    /// <summary>Something came by an event of its own: the turn is taken in that event, unless the last one is not over.</summary>
+    /// <summary>Runs a turn in the event that delivered the input, unless the previous turn is still in progress.</summary>
     protected void Hear()
     {
         if (schedule.NowMicros >= _freeAt) TakeTurn();
         else WakeAt(_freeAt);
     }
 
-    /// <summary>By its own monotone clock, and no sooner than a few microseconds from now, also when there is more to do at once. Asked for turn by turn, so it is worked out only when it is earlier than what was asked for last.</summary>
+    /// <summary>
+    /// Schedules a turn by the machine's monotonic clock, at least a few microseconds from now. It is called on every turn, so the time is
+    /// converted only if it is earlier than the previous request.
+    /// </summary>
     protected void WakeAtOwn(long micros, long leastPause)
     {
         if (micros >= _ownWake) return;
@@ -117,7 +125,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
         WakeAt(Math.Max(schedule.NowMicros + leastPause, Clock.WorldOf(micros)));
     }
 
-    /// <summary>The disk works by world time, whatever its process does; what it finished rings the process's bell.</summary>
+    /// <summary>Runs the disk in true simulated time, independently of the process, and wakes the process when work completes.</summary>
     public void WatchDisk() => (_disk ??= new Alarm(schedule, RunDisk)).SetEarlier(Disk.NextDue);
 
     private void Wake()
@@ -171,12 +179,12 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
 
     protected void SeeDirectory() => Directory = Store!.Identity.Directory;
 
-    /// <summary>Opens, recovers, begins.</summary>
+    /// <summary>Opens the storage, recovers and starts the process.</summary>
     protected abstract void Boot();
 
     protected abstract void Turn();
 
-    /// <summary>Everything that lived in the process's memory is gone; its connections are reset, or fall silent.</summary>
+    /// <summary>Discards the process's memory. Its connections are reset or go silent.</summary>
     protected abstract void Forget(bool silent);
 
     private void End(bool silent)

@@ -48,8 +48,6 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         return machine;
     }
 
-    public SimNetwork Machine(int number) => _machines[number];
-
     public bool IsBlocked(int from, int to) => _blocked.Contains((from, to));
 
     /// <summary>Holds back everything from one machine to another, until as many <see cref="Unblock"/> or a <see cref="Heal"/>: faults that overlap do not mend one another.</summary>

@@ -28,8 +28,6 @@ internal sealed class SimNetwork : INetwork
     /// <summary>The machine has power; a dark one answers nobody.</summary>
     public bool Powered { get; private set; } = true;
 
-    public bool HasWork => _marked.Count > 0 || _arrived.Count > 0 || _flushed.Count > 0;
-
     public Connection Connect(string address, IConnectionOwner owner)
     {
         var end = new SimConnection(this) { Number = ++_numbers, RemoteAddress = address, Owner = owner };

@@ -6,46 +6,48 @@ internal enum Lie
 {
     None = 0,
 
-    /// <summary>B1: as a primary, different batches for one slot to two halves; and it votes with both.</summary>
+    /// <summary>B1: as primary, sends different batches for one slot to two halves of the group, and votes for both.</summary>
     Equivocates = 1,
 
-    /// <summary>B2: says nothing as a primary, or nothing of one client.</summary>
+    /// <summary>B2: as primary, proposes nothing, or nothing from one client.</summary>
     Silent = 2,
 
-    /// <summary>B3: as a primary, each order just before it would be missed.</summary>
+    /// <summary>B3: as primary, delays each proposal until just before the timeout.</summary>
     Delays = 4,
 
-    /// <summary>B4: leaves slots out, uses them twice, orders requests twice.</summary>
+    /// <summary>B4: skips slots, reuses slots and orders requests twice.</summary>
     MixesSlots = 8,
 
-    /// <summary>B5: orders go to f + 1 of the others only.</summary>
+    /// <summary>B5: sends proposals to only f + 1 of the other members.</summary>
     KeepsInTheDark = 16,
 
-    /// <summary>B6: checkpoints that differ, and far ahead.</summary>
+    /// <summary>B6: sends wrong checkpoints, and checkpoints far ahead.</summary>
     LiesAboutState = 32,
 
-    /// <summary>B7: view changes with prepared slots left out (which is legal), with certificates of too few, of an earlier time, of checkpoints that never were.</summary>
+    /// <summary>
+    /// B7: sends view changes that omit prepared slots (which is legal), or have undersized or stale certificates, or invented checkpoints.
+    /// </summary>
     ForgesViewChanges = 64,
 
-    /// <summary>B8: new views that do not follow, from too few, and different ones to different members.</summary>
+    /// <summary>B8: sends new views that are inconsistent, lack a quorum, or differ between receivers.</summary>
     ForgesNewViews = 128,
 
-    /// <summary>B9: says again whatever was ever said, to anybody.</summary>
+    /// <summary>B9: replays any earlier message to any member.</summary>
     Replays = 256,
 
-    /// <summary>B10: wrong answers to clients.</summary>
+    /// <summary>B10: sends wrong responses to clients.</summary>
     LiesToClients = 512,
 
-    /// <summary>B12: votes for what nobody ever proposed, without end.</summary>
+    /// <summary>B12: floods the group with votes for batches that were never proposed.</summary>
     Floods = 1024,
 
-    /// <summary>B13: wrong parts of snapshots, wrong lists, wrong decisions.</summary>
+    /// <summary>B13: supplies wrong snapshot parts, part lists and decisions.</summary>
     GivesRubbish = 2048,
 
-    /// <summary>B14, B15: complains all the time, and wants a view beyond all others.</summary>
+    /// <summary>B14, B15: complains constantly and requests a view above all others.</summary>
     Storms = 4096,
 
-    /// <summary>Drops a part of what it should say.</summary>
+    /// <summary>Drops some of its outgoing messages.</summary>
     Forgets = 8192,
 }
 
@@ -54,15 +56,18 @@ internal sealed record PbftPlan
 {
     public int Members { get; init; } = 4;
 
-    /// <summary>Members that lie, at most f.</summary>
+    /// <summary>The number of Byzantine members, at most f.</summary>
     public int Liars { get; init; } = 1;
 
-    /// <summary>A liar is two honest cores of one identity, on two sides of every partition (TW), instead of one behind a filter.</summary>
+    /// <summary>
+    /// Whether a Byzantine member is two correct cores with one identity on opposite sides of each partition (TW), instead of a filtered
+    /// core.
+    /// </summary>
     public bool Twins { get; init; }
     public Lie Lies { get; init; } = (Lie)0x3fff;
     public int Clients { get; init; } = 3;
 
-    /// <summary>B11: one of the clients says different things to different members.</summary>
+    /// <summary>B11: one client sends different requests to different members.</summary>
     public bool LyingClient { get; init; }
     public double Loss { get; init; }
     public double Duplicate { get; init; }
@@ -73,33 +78,33 @@ internal sealed record PbftPlan
     public bool Crashes { get; init; } = true;
     public bool Cuts { get; init; } = true;
 
-    /// <summary>Durable decisions rot, or a state is harmed: at members that do not lie, one at a time.</summary>
+    /// <summary>Corrupts durable decisions or the state of correct members, one member at a time.</summary>
     public bool Damage { get; init; }
 
-    /// <summary>A member that does not lie loses its disk or its key: it counts among the f, and is replaced.</summary>
+    /// <summary>A correct member loses its disk or key, counts toward f, and is replaced.</summary>
     public bool Replaced { get; init; }
     public bool Membership { get; init; }
     public int CheckpointEvery { get; init; } = 4;
     public int InFlight { get; init; } = 4;
     public bool Abstaining { get; init; }
 
-    /// <summary>Slots of a primary's turn; 0: it stays.</summary>
+    /// <summary>The number of slots after which the primary rotates, or 0 for no rotation.</summary>
     public int RotateEvery { get; init; }
 
-    /// <summary>Clients read past the order.</summary>
+    /// <summary>Whether clients use unordered reads.</summary>
     public bool FastReads { get; init; }
     public long SnapshotBytes { get; init; } = 1_500;
     public long RecentBytes { get; init; } = 256 * 1024;
 
-    /// <summary>How long faults strike.</summary>
+    /// <summary>The length of the fault phase.</summary>
     public long ChaosMicros { get; init; } = 2_000_000;
 
-    /// <summary>Hundreds of clients that hardly think, batches of their requests, and few faults.</summary>
+    /// <summary>Whether the run has hundreds of clients with short think times, batched requests and few faults.</summary>
     public bool Busy { get; init; }
 
     public static PbftPlan Of(ulong seed, SimOptions options) => options.World == WorldKind.Busy ? BusyOf(seed, options.FaultMicros) : Of(seed, options.FaultMicros);
 
-    /// <summary>Ten seeds of forty, of every number of members, have what a group may be formed with and mostly is not.</summary>
+    /// <summary>Returns whether the seed enables uncommon group options. Ten of every forty seeds do, across all group sizes.</summary>
     private static bool HasOptions(ulong seed) => seed / 10 % 4 == 3;
 
     private static PbftPlan BusyOf(ulong seed, long faultMicros) => new()

@@ -7,7 +7,7 @@ namespace Quorate.Simulation.Planted;
 /// <summary>Loads the planted bugs from catalogue.txt and generates docs/evidence/mutants.md.</summary>
 internal static class Catalogue
 {
-    /// <summary>In the order of the file.</summary>
+    /// <summary>All planted bugs, in file order.</summary>
     public static IReadOnlyList<PlantedBug> All { get; } = Parse(Text("catalogue.txt"));
 
     public static PlantedBug? Find(string name)

@@ -17,10 +17,12 @@ internal sealed record Catch(PlantedBug Bug, Hunt? By, string? Broken, ulong See
 /// <summary>Verifies that a planted bug is detected: a simulation or scenario must fail with the bug and pass without it.</summary>
 internal static class MutantHunt
 {
-    /// <summary>As many simulated seconds of faults as everywhere else.</summary>
+    /// <summary>The default options, with the usual length of the fault phase.</summary>
     public static SimOptions Options { get; } = new();
 
-    /// <summary>The ways in their order, until one catches it. With <paramref name="seenFirst"/> the seed that was seen to do so is tried before the others.</summary>
+    /// <summary>
+    /// Tries the detection methods in order until one succeeds. With <paramref name="seenFirst"/>, the recorded seed is tried first.
+    /// </summary>
     public static Catch Run(PlantedBug bug, bool seenFirst, Func<bool> stopped)
     {
         var mutant = Enum.Parse<Mutant>(bug.Name);
@@ -71,7 +73,10 @@ internal static class MutantHunt
         return null;
     }
 
-    /// <summary>What the true code breaks. Not asked for a seed that was seen before: that was played with the true code too.</summary>
+    /// <summary>
+    /// Returns the invariant that fails without the planted bug, if any. Recorded seeds skip this check, because they have already passed
+    /// it.
+    /// </summary>
     private static string? Honest(ulong seed, SimOptions options)
     {
         var honest = SimRun.Run(seed, options);

@@ -12,22 +12,22 @@ internal enum HuntPlace
     /// <summary>Seeds of the served world with clients of typed primitives.</summary>
     Typed,
 
-    /// <summary>The same with queues, countdowns and what else waits.</summary>
+    /// <summary>Seeds of the simulation of queues, countdowns and related primitives.</summary>
     Queues,
 
-    /// <summary>The same with these clients in the partition of a group.</summary>
+    /// <summary>Seeds of the simulation with typed clients in a group partition.</summary>
     Groups,
 
-    /// <summary>Seeds of the world of registers.</summary>
+    /// <summary>Seeds of the CASPaxos simulation.</summary>
     Cas,
 
-    /// <summary>Seeds of the world in which some lie.</summary>
+    /// <summary>Seeds of the PBFT simulation.</summary>
     Pbft,
 
     /// <summary>Seeds of the core world of primary-backup.</summary>
     Backup,
 
-    /// <summary>Seeds of the world of members and clients that only want to know who is there.</summary>
+    /// <summary>Seeds of the SWIM simulation.</summary>
     Swim,
 
     /// <summary>Seeds of the world of atomic commit.</summary>
@@ -39,13 +39,13 @@ internal enum HuntPlace
     /// <summary>Seeds of the world of broadcast trees.</summary>
     Tree,
 
-    /// <summary>A scenario file (tests/Quorate.Simulation.Tests/Scenarios) that the true code plays to its end.</summary>
+    /// <summary>A scenario file (tests/Quorate.Simulation.Tests/Scenarios) that passes without the bug.</summary>
     Play,
 
-    /// <summary>Every interleaving of a small world; the number is that of the proposals.</summary>
+    /// <summary>An exhaustive exploration with the given number of proposals.</summary>
     Explorer,
 
-    /// <summary>A test that tells the schedule: named here, run by ./test.</summary>
+    /// <summary>A named test with a fixed schedule, which ./test runs.</summary>
     Story,
 }
 
@@ -56,7 +56,7 @@ internal enum HuntPlace
 /// <param name="Seen">A seed that was seen to catch it, or 0: CI begins with it.</param>
 internal sealed record Hunt(HuntPlace Place, string Name, int Bound, int Seen)
 {
-    /// <summary>By the simulator: worlds, plays and the explorer.</summary>
+    /// <summary>Whether the method uses seeds, a scenario or the explorer, rather than a separate test.</summary>
     public bool Simulated => Place != HuntPlace.Story;
 
     public override string ToString() => Place switch

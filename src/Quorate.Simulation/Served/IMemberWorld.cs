@@ -18,40 +18,40 @@ internal interface IMemberWorld
     SimFabric Fabric { get; }
     DigestChecker Digests { get; }
 
-    /// <summary>The partition in which typed clients are; 0: the root.</summary>
+    /// <summary>The partition that typed clients use, or 0 for the root.</summary>
     int Partition => 0;
 
-    /// <summary>States of the partitions of groups.</summary>
+    /// <summary>Returns the state checker of a group partition.</summary>
     DigestChecker DigestsOf(int partition) => Digests;
 
-    /// <summary>Of a partition whose answers may be lost; null: they may not.</summary>
+    /// <summary>Returns the history of a partition that may lose acknowledged writes, or null for other partitions.</summary>
     LossyHistory? LossyHistoryOf(int partition) => null;
 
-    /// <summary>How the members agree.</summary>
+    /// <summary>The replication protocol.</summary>
     string Protocol => "raft";
 
-    /// <summary>Which of ZAB's elections finds the leaders.</summary>
+    /// <summary>The election algorithm for ZAB.</summary>
     ElectionKind Election => ElectionKind.Fast;
 
-    /// <summary>What counts as a quorum.</summary>
+    /// <summary>The quorum system.</summary>
     QuorumChoice Quorums => QuorumChoice.Majority;
 
-    /// <summary>Members and clients say that they are there, and watch the others.</summary>
+    /// <summary>Whether members and clients announce their presence and watch each other.</summary>
     bool WatchesPeers => false;
 
-    /// <summary>The members' keys, where they sign what they say.</summary>
+    /// <summary>The members' keys, for protocols that sign messages.</summary>
     ServedKeys? Keys => null;
 
-    /// <summary>Every member as the command line of this one lists it.</summary>
+    /// <summary>Returns the member list on the given member's command line.</summary>
     IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member);
 
-    /// <summary>The longest time-out that this member gives to a session.</summary>
+    /// <summary>Returns the maximum session timeout of the given member.</summary>
     int LongestTimeoutMillis(SimMember member) => SimMember.LongestTimeoutMillis;
 
-    /// <summary>Bytes of log that make a snapshot due.</summary>
+    /// <summary>The log size in bytes that triggers a snapshot.</summary>
     long SnapshotBytes { get; }
 
-    /// <summary>Bytes of log that stay behind a snapshot.</summary>
+    /// <summary>The bytes of log that are kept after a snapshot.</summary>
     long TrailingBytes { get; }
 
     Storage.StorageLevel Level => Storage.StorageLevel.Disk;
@@ -61,22 +61,22 @@ internal interface IMemberWorld
 
     void Noted(SimMember member, int level, string text);
 
-    /// <summary>A member has applied this position.</summary>
+    /// <summary>Called when a member has applied a position.</summary>
     void OnApplied(SimMember member, long index)
     {
     }
 
-    /// <summary>The same in the partition of a group: the place to plant what breaks it.</summary>
+    /// <summary>Called when a member has applied a position in a group partition. Tests inject partition failures here.</summary>
     void OnApplied(SimMember member, int partition, long index)
     {
     }
 
-    /// <summary>A member has changed a row of the space.</summary>
+    /// <summary>Called when a member has changed a row in the row store.</summary>
     void OnRow(in RowChange change)
     {
     }
 
-    /// <summary>After every turn of a member.</summary>
+    /// <summary>Called after every turn of a member.</summary>
     void OnTurn(SimMember member);
 
     /// <summary>
@@ -85,6 +85,6 @@ internal interface IMemberWorld
     void OnBroken(SimMember member, int partition, Exception broken) =>
         System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(broken);
 
-    /// <summary>Its journal failed, and it stops (storage.md §2.5).</summary>
+    /// <summary>Called when a member stops because its journal failed (storage.md §2.5).</summary>
     void OnStopped(SimMember member);
 }

@@ -8,8 +8,6 @@ internal sealed class RowHistory
 {
     private readonly List<RowState>[] _rows = [.. Enumerable.Range(0, DataRows.All).Select(static _ => new List<RowState> { default })];
 
-    public IReadOnlyList<RowState> Of(int row) => _rows[row];
-
     public RowState Last(int row) => _rows[row][^1];
 
     /// <summary>What stood there at this version.</summary>

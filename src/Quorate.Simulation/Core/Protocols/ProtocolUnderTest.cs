@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Core;
 /// </summary>
 internal abstract class ProtocolUnderTest(CoreWorld world)
 {
-    /// <summary>The protocols that stand in core worlds.</summary>
+    /// <summary>The protocols that the core simulation supports.</summary>
     public static IReadOnlyList<string> Names { get; } = ["raft", "multi-paxos", "zab", "totem", "primary-backup"];
 
     protected CoreWorld World { get; } = world;
@@ -23,57 +23,64 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
         _ => throw new ArgumentException($"no core world of '{name}' is there", nameof(name)),
     };
 
-    /// <summary>What the storage is told of it (<see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/>).</summary>
+    /// <summary>The value of <see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/> for this protocol.</summary>
     public virtual bool EntriesAreVotes => false;
 
-    /// <summary>A majority lost the snapshots that their logs begin on, and nobody has one that reaches so far: whoever leads can decide nothing. Of protocols whose members elect without one.</summary>
+    /// <summary>
+    /// Whether progress is impossible if a majority lost the snapshots that their logs start from and no member has a replacement. This
+    /// applies to protocols that can elect a leader without one.
+    /// </summary>
     public virtual bool LostBasesForbidProgress(IReadOnlyList<CoreNode> nodes) => false;
 
-    /// <summary>The leader's newest configuration counts by itself: a quorum of the one before it is asked for nothing any more.</summary>
+    /// <summary>Whether the leader's latest configuration is in effect alone, without a quorum of the previous one.</summary>
     public virtual bool RulesAlone(CoreNode leader) => true;
 
-    /// <summary>A node that is down now may stay down for ever, and the others go on.</summary>
+    /// <summary>Whether the others can continue if a node that is currently down stays down permanently.</summary>
     public virtual bool MayDoWithoutOne => true;
 
-    /// <summary>A node asks the group that decides for this one.</summary>
+    /// <summary>Handles a node's query to the management group.</summary>
     public virtual void Asked(CoreNode node, in Payload question) { }
 
-    /// <summary>A fresh core for a node that starts.</summary>
+    /// <summary>Creates the core for a starting node.</summary>
     public abstract IProtocolCore MakeCore();
 
-    /// <summary>The bytes that this node writes and reads.</summary>
+    /// <summary>Returns the codec that a node uses.</summary>
     public abstract IProtocolCodec CodecOf(CoreNode node);
 
-    /// <summary>Its messages by name, for the table of coverage.</summary>
+    /// <summary>The message classifier for the coverage report.</summary>
     public abstract MessageBook Book { get; }
 
-    /// <summary>A message in a line of the log.</summary>
+    /// <summary>Formats a message for the trace.</summary>
     public abstract string Describe(ProtocolMessage message);
 
-    /// <summary>A node recovered, and has its core; nothing was asked of it yet.</summary>
+    /// <summary>Called after a node has recovered and created its core, before the core receives any input.</summary>
     public virtual void Starting(CoreNode node) { }
 
-    /// <summary>Its core's Start is over.</summary>
+    /// <summary>Called after the core's Start has returned.</summary>
     public virtual void Started(CoreNode node, Recovered recovered) { }
 
-    /// <summary>A step of this node's core is over: everything that it changed is looked at.</summary>
+    /// <summary>Checks everything that the last step of a node's core changed.</summary>
     public abstract void Stepped(CoreNode node);
 
-    /// <summary>Entries or promises were asked of the disk; <paramref name="termBefore"/> is the term of the entry before the first.</summary>
+    /// <summary>
+    /// Called when entries or promises are submitted to the disk. <paramref name="termBefore"/> is the term of the preceding entry.
+    /// </summary>
     public virtual void Persisted(CoreNode node, in Verb verb, ReadOnlySpan<Entry> entries, ulong termBefore) { }
 
-    /// <summary>A message leaves its node for good: what it claims must survive a crash now.</summary>
+    /// <summary>Called when a message is sent. Checks that its claims would survive a crash at this moment.</summary>
     public abstract void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message);
 
-    /// <summary>A node applies a decided entry.</summary>
+    /// <summary>Called when a node applies a decided entry.</summary>
     public abstract void Delivered(CoreNode node, in EntryView entry, uint checksum);
 
-    /// <summary>A node's state is a snapshot's now.</summary>
+    /// <summary>Called when a node has installed a snapshot.</summary>
     public abstract void Installed(CoreNode node, in SnapshotIdentity snapshot);
 
-    /// <summary>In full, every simulated second.</summary>
+    /// <summary>Checks all invariants in full. It is called once per simulated second.</summary>
     public abstract void CheckAll(IReadOnlyList<CoreNode> nodes);
 
-    /// <summary>So much rotted that nobody may lead, and an operator's word is needed (storage.md §2.4): no progress is promised then.</summary>
+    /// <summary>
+    /// Whether damage prevents every member from leading until an operator intervenes (storage.md §2.4). Progress is not required then.
+    /// </summary>
     public virtual bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) => false;
 }
