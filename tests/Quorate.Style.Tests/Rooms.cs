@@ -10,7 +10,8 @@ public static class Rooms
 
     /// <summary>Whom a protocol's folder may use beside itself.</summary>
     private static bool MayUse(string folder, string other) =>
-        other == folder || other == "Quorums" || (other == "Paxos" && folder is "MultiPaxos" or "CasPaxos");
+        other == folder || other == "Quorums" || (other == "Paxos" && folder is "MultiPaxos" or "CasPaxos")
+        || (other == "Leading" && folder is "Raft" or "Zab" or "MultiPaxos" or "PrimaryBackup");
 
     /// <summary>A file of one protocol that names another's namespace.</summary>
     public static IReadOnlyList<Breach> JudgeNeighbours(IEnumerable<Source> sources)
@@ -62,6 +63,7 @@ public class RoomTests
     [Theory]
     [InlineData("Raft", "Quorums")]
     [InlineData("MultiPaxos", "Paxos")]
+    [InlineData("Zab", "Leading")]
     public void What_the_design_lets_through_passes(string folder, string other) =>
         Assert.Empty(Rooms.JudgeNeighbours([new Source($"src/Quorate.Protocols/{folder}/Snippet.cs", $"using Quorate.Protocols.{other};\nnamespace Quorate.Protocols.{folder};\nclass Snippet;")]));
 

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
@@ -80,7 +81,7 @@ internal sealed partial class MultiPaxosCore
         Rules.Reached(Rule.ValuesHandedOver);
         bool forgotten = m.First <= S.Log.BeginIndex;
         if (forgotten && S.Snapshot.Index < m.First) return;
-        long last = forgotten ? m.First - 1 : LastOfAccept(m.First, Math.Min(m.Last, whole));
+        long last = forgotten ? m.First - 1 : Window.LastOfMessage(S.Log, m.First, Math.Min(m.Last, whole));
         _out.Send(from.Id, new Values { Token = m.Token, Promised = S.Promised, First = m.First, Last = last, Chosen = S.Chosen });
         if (forgotten) _out.Send(from.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
     }
@@ -183,7 +184,8 @@ internal sealed partial class MultiPaxosCore
             }
             long from = first + at;
             ulong ballot = StampFor(from, entries[at].Ballot);
-            while (at < entries.Length && !IsHeld(first + at, entries[at].Ballot) && StampFor(first + at, entries[at].Ballot) == ballot) AddToBatch(entries[at++].Entry);
+            while (at < entries.Length && !IsHeld(first + at, entries[at].Ballot) && StampFor(first + at, entries[at].Ballot) == ballot)
+                _batch.Add(entries[at++].Entry);
             PersistBatch(from, ballot);
         }
     }
@@ -198,7 +200,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>What was gathered goes into the slots from <paramref name="first"/> on: over what stands there, and behind the end of the log.</summary>
     private void PersistBatch(long first, ulong stamp)
     {
-        var entries = _batch.AsSpan(0, _batchCount);
+        var entries = _batch.Entries;
 #if MUTANTS
         if (Mutants.On(Mutant.SlotsAppendedOverVotes)) ForgetFrom(first);
 #endif
@@ -217,8 +219,7 @@ internal sealed partial class MultiPaxosCore
             else S.Log.Append(stamp, entries[i].Payload.Length);
             if (entries[i].Kind == EntryKind.Configuration) NoteConfiguration(first + i, entries[i].Payload);
         }
-        entries.Clear();
-        _batchCount = 0;
+        _batch.Clear();
     }
 
     /// <summary>As far as this replica holds the values of the ballot that says so: an older vote may be for another value (paxos.md, bug 10).</summary>
@@ -237,7 +238,7 @@ internal sealed partial class MultiPaxosCore
     {
         long upTo = S.AcceptedUpTo;
         Mutants.Swap(Mutant.SlotsAckOwnLast, ref upTo, S.Log.Last);
-        var gate = S.Covering(upTo);
+        var gate = S.Spans.Covering(upTo);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
         Mutants.Swap(Mutant.SlotsVoteUngated, ref gate, Ticket.None);
         Rules.Reached(Rule.AcceptedWhenDurable, !gate.IsNone);

@@ -42,7 +42,7 @@ internal sealed partial class MultiPaxosCore
     {
         bool changed = S.Role != Role.Follower;
         if (S.Role == Role.Leader) GiveLeadershipUp();
-        if (S.Leader != leader) FailForwardedReads();
+        if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
         if (changed) _out.Note("follower: " + why, S.Promised.Round, S.Promised.Owner.Value);
         S.Role = Role.Follower;
         S.Leader = leader;
@@ -62,7 +62,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>What only a leader has goes; whatever was proposed and not chosen is unknown, never refused.</summary>
     private void GiveLeadershipUp()
     {
-        FailReads();
+        S.Reads.EndLeadership(_out);
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
         if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, S.TransferSent ? AnswerKind.Done : AnswerKind.Unknown);
         S.ChangeProposal = S.TransferProposal = 0;
@@ -70,7 +70,6 @@ internal sealed partial class MultiPaxosCore
         S.TransferSent = false;
         S.HeartbeatDeadline = S.QuorumDeadline = S.TransferDeadline = Instant.Never;
         S.Peers = [];
-        S.RoundStarts = [];
         S.Tip = S.TermStart = S.StopAt = S.LeaseEnd = 0;
         S.Leader = ReplicaId.None;
     }
@@ -89,7 +88,7 @@ internal sealed partial class MultiPaxosCore
 
     private void BecomePreCandidate()
     {
-        FailForwardedReads();
+        S.Reads.RefuseForwarded(_out);
         Rules.Reached(Rule.PrePrepareAsked);
         bool hinted = S.LeaderSuspected && S.HintedTries < 3;
         S.Role = Role.PreCandidate;
@@ -194,7 +193,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>A fresh ballot, above every round heard of. Prepare leaves when the own promise of it is durable, so that no life of this replica uses it twice (paxos.md §2.2).</summary>
     private void BecomeCandidate(Ballot handedOverBy)
     {
-        FailForwardedReads();
+        S.Reads.RefuseForwarded(_out);
         ForgetCandidacy();
         S.Role = Role.Candidate;
         S.Leader = ReplicaId.None;
@@ -294,7 +293,7 @@ internal sealed partial class MultiPaxosCore
         }
         return best;
 
-        bool Better(PeerProgress a, PeerProgress b) => RecentlyHeard(a) != RecentlyHeard(b) ? RecentlyHeard(a) : a.UpTo > b.UpTo;
+        bool Better(PeerProgress a, PeerProgress b) => RecentlyHeard(a) != RecentlyHeard(b) ? RecentlyHeard(a) : a.Match > b.Match;
     }
 
     private void BeginTransfer(PeerProgress target)
@@ -308,7 +307,7 @@ internal sealed partial class MultiPaxosCore
 
     private void HandOverIfCaughtUp(PeerProgress p)
     {
-        if (S.TransferTarget != p.Id || S.TransferSent || p.UpTo != S.Tip) return;
+        if (S.TransferTarget != p.Id || S.TransferSent || p.Match != S.Tip) return;
         S.TransferSent = true;
         SendHandOver(p.Id);
     }

@@ -27,7 +27,7 @@ internal sealed partial class MultiPaxosCore
             Rules.Reached(Rule.StopProposed);
             S.ChangeProposal = p.Id;
             S.StopAt = ++S.Tip;
-            AddToBatch(new Entry(EntryKind.Configuration, Payload.Of(next.Encode())));
+            _batch.Add(new Entry(EntryKind.Configuration, Payload.Of(next.Encode())));
         }
     }
 
@@ -53,8 +53,8 @@ internal sealed partial class MultiPaxosCore
         foreach (var m in next.Members)
         {
             if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory)) continue;
-            bool caughtUp = S.Peer(m.Id) is { State: ProgressState.Fed } p && p.Directory == m.Directory && RecentlyHeard(p)
-                && p.UpTo >= S.Log.BeginIndex && S.Log.BytesOf(p.UpTo + 1, S.Log.Last) <= _options.CaughtUpBytes;
+            bool caughtUp = S.Peer(m.Id) is { State: PeerState.Fed } p && p.Directory == m.Directory && RecentlyHeard(p)
+                && p.Match >= S.Log.BeginIndex && S.Log.BytesOf(p.Match + 1, S.Log.Last) <= _options.CaughtUpBytes;
             if (!caughtUp) return m.Id;
         }
         return null;
@@ -97,7 +97,7 @@ internal sealed partial class MultiPaxosCore
             var p = S.Peer(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
             // A new peer counts as heard once, or adding it topples the leader.
-            peers.Add(p ?? new PeerProgress(m.Id, m.Directory) { Contact = S.Judged, AckedRound = S.ConfirmedRound });
+            peers.Add(p ?? new PeerProgress(m.Id, m.Directory) { Contact = S.Judged, AckedRound = S.Reads.Confirmed });
         }
     }
 

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>The canonical state (DESIGN §3, Copies and prints): deadlines as armed or not with their order, tickets relative to the durable mark, rounds relative to the confirmed one, no generator state.</summary>
@@ -20,16 +22,11 @@ internal sealed partial class MultiPaxosCore
         print.Add((ulong)S.Leader.Value);
         print.Add(S.Chosen);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
-        foreach (var w in S.Spans)
-        {
-            print.Add(w.First);
-            print.Add(w.Last);
-            print.Add(w.Ticket.Value - durable.Value);
-        }
+        S.Spans.AddTo(ref print, durable);
         foreach (var d in S.Mark) print.Add(d.Index);
         print.Add(S.BaseLost);
         print.Add(S.LeaderSuspected);
-        print.Add(S.ForwardedReads.Count);
+        print.Add(S.Reads.Forwarded.Count);
         print.Add(S.LastNow < S.LeasedUntil);
         AddDeadlines(ref print);
         if (S.Role is Role.PreCandidate or Role.Candidate) AddCandidate(ref print);
@@ -85,26 +82,21 @@ internal sealed partial class MultiPaxosCore
         print.Add(S.TermStart);
         print.Add(S.StopAt);
         print.Add(S.Connected);
-        print.Add(S.Round - S.ConfirmedRound);
+        print.Add(S.Round - S.Reads.Confirmed);
         print.Add((ulong)S.TransferTarget.Value);
         print.Add(S.TransferSent);
         print.Add(HoldsLease);
-        foreach (var r in S.Reads)
-        {
-            print.Add(r.Index);
-            print.Add(r.Round - S.ConfirmedRound);
-            print.Add((ulong)r.From.Value);
-        }
+        S.Reads.AddPendingTo(ref print);
         foreach (var p in S.Peers)
         {
             print.Add((ulong)p.Id.Value);
             print.Add((ulong)p.State);
-            print.Add(p.UpTo);
+            print.Add(p.Match);
             print.Add(p.Next);
             print.Add(p.Delayed);
             print.Add(p.Flights.Count);
             print.Add(p.Ruling);
-            print.Add(p.AckedRound - S.ConfirmedRound);
+            print.Add(p.AckedRound - S.Reads.Confirmed);
         }
     }
 }

@@ -1,197 +1,97 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>Linearizable read positions, and the permission to serve: both from rounds, or from a lease (paxos.md §4.6; sessions.md §6.2).</summary>
+/// <summary>Supplies the protocol's messages for forwarded reads.</summary>
+internal sealed class MultiPaxosReads : ReadRounds
+{
+    protected override ProtocolMessage NewRequest(ulong run, long token) => new ReadIndex(run, token);
+
+    protected override ProtocolMessage NewReply(ulong run, long token, long index, bool granted) =>
+        new ReadIndexReply(run, token, index, granted);
+
+    protected override bool IsRequest(ProtocolMessage? message, long token) => message is ReadIndex m && m.Token == token;
+}
+
+/// <summary>Linearizable reads and the permission to serve clients, from rounds or a lease (paxos.md §4.6; sessions.md §6.2).</summary>
 internal sealed partial class MultiPaxosCore
 {
-    /// <summary>Read rounds under way beside each other; further reads join the next.</summary>
-    private const int RoundsAtOnce = 4;
+    private bool HoldsLease => HoldsLeaseAt(new Instant(S.LastNow, 0));
 
-    // ---- Rounds
+    /// <summary>Returns whether the leader may answer reads at this time without a round.</summary>
+    public bool HoldsLeaseAt(Instant now) => S.Role == Role.Leader && !S.LeaseGivenUp && now.Micros < S.LeaseEnd;
 
-    /// <summary>An own number that grows. What every peer had sent by now is remembered: when the round is confirmed, that is proven to lie in this leadership.</summary>
-    private void StartRound()
-    {
-        S.Round++;
-        int slot = (int)(S.Round % MultiPaxosState.RoundRing);
-        S.RoundStarts[slot] = S.LastNow;
-        foreach (var p in S.Peers) p.SentAtRound[slot] = p.NewestSent;
-    }
+    private void StartRound() => S.Reads.StartRound(S.LastNow, S.Peers);
 
+    /// <summary>Records a peer's acknowledgment of a round, and the lease that it granted.</summary>
     private void TakeRound(PeerProgress p, Accepted m)
     {
         p.AckedRound = Math.Max(p.AckedRound, m.Round);
-        if (m.LeaseMicros == 0 || S.Round - m.Round >= MultiPaxosState.RoundRing) return;
+        if (m.LeaseMicros == 0 || !S.Reads.TryGetStart(m.Round, out long start)) return;
 
-        // From the round's start, before the peer heard of it; and a clock that runs slow here and fast there must not make it longer.
-        long counted = m.LeaseMicros - m.LeaseMicros / 1_000_000 * 2 * _options.ClockDriftPpm - m.LeaseMicros % 1_000_000 * 2 * _options.ClockDriftPpm / 1_000_000;
+        // Measure from the start of the round, before the peer received it, and subtract the drift of both clocks.
+        long counted = m.LeaseMicros - m.LeaseMicros / 1_000_000 * 2 * _options.ClockDriftPpm
+            - m.LeaseMicros % 1_000_000 * 2 * _options.ClockDriftPpm / 1_000_000;
 #if MUTANTS
         if (Mutants.On(Mutant.SlotsLeaseWithoutBound)) counted = m.LeaseMicros;
         if (Mutants.On(Mutant.SlotsLeaseFromReply)) p.LeaseEnd = S.LastNow + counted;
 #endif
-        p.LeaseEnd = Math.Max(p.LeaseEnd, S.RoundStarts[(int)(m.Round % MultiPaxosState.RoundRing)] + counted);
+        p.LeaseEnd = Math.Max(p.LeaseEnd, start + counted);
     }
 
     /// <summary>
-    /// The newest round that a write quorum acknowledged: it meets every quorum that could have promised a higher ballot, so nobody led one when the round began (paxos.md §4.6.1).
+    /// Confirms the latest round that a write quorum acknowledged. That quorum intersects every election quorum, so no higher ballot had
+    /// a leader when the round started (paxos.md §4.6.1).
     /// </summary>
     private void ConfirmRounds()
     {
         if (S.Role != Role.Leader) return;
-        if (_options.LeaseMicros > 0 && !S.LeaseGivenUp) S.LeaseEnd = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, Counted.LeaseEnd, long.MaxValue));
+        if (_options.LeaseMicros > 0 && !S.LeaseGivenUp)
+            S.LeaseEnd = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, Counted.LeaseEnd, long.MaxValue));
         long round = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, Counted.Round, S.Round));
-        if (round <= S.ConfirmedRound) return;
+        if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
         Rules.Reached(Rule.RoundAnsweredByAQuorum);
-        S.ConfirmedRound = round;
-        if (S.Round - round < MultiPaxosState.RoundRing)
-        {
-            int slot = (int)(round % MultiPaxosState.RoundRing);
-            S.MayServeUntil = Math.Max(S.MayServeUntil, S.RoundStarts[slot] + _options.ServeWithoutLeaderMicros); // from its start, never its end
-            foreach (var p in S.Peers) p.Proven = Math.Max(p.Proven, p.SentAtRound[slot]);
-        }
-        AnswerReads();
+        if (S.Reads.AnswerConfirmed(_out)) StartReadRound();
     }
 
-    // ---- At the leader
-
-    private bool HoldsLease => HoldsLeaseAt(new Instant(S.LastNow, 0));
-
-    /// <summary>Reads would be answered now without asking anybody.</summary>
-    public bool HoldsLeaseAt(Instant now) => S.Role == Role.Leader && !S.LeaseGivenUp && now.Micros < S.LeaseEnd;
-
-    /// <summary>True when it waits for a round.</summary>
+    /// <summary>Queues, answers or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
     private bool QueueRead(in PendingRead read)
     {
-        if (S.Reads.Count >= _options.MaxPendingReads)
-        {
-            RefuseRead(read);
-            return false;
-        }
-        bool known = S.TermIsOpen;
-        Mutants.Swap(Mutant.SlotsReadBeforeOpen, ref known, true);
-        if (known && HoldsLease)
-        {
-            Rules.Reached(Rule.ReadByLease);
-            AnswerRead(read with { Index = S.Chosen });
-            return false;
-        }
-        // Until all that it inherited is chosen a leader does not know what its predecessor answered: wait (paxos.md, bug 23).
-        Rules.Reached(Rule.ReadWaitsForTheInherited, !known);
-        S.Reads.Add(known ? read with { Index = S.Chosen, Round = S.Round + 1 } : read with { Index = -1, Round = long.MaxValue });
-        return known;
+        if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out)) return false;
+        bool open = S.TermIsOpen; // every inherited slot is chosen (paxos.md §4.3.7, bug 23)
+        Mutants.Swap(Mutant.SlotsReadBeforeOpen, ref open, true);
+        Rules.Reached(Rule.ReadWaitsForTheInherited, !open);
+        if (!open || !HoldsLease) return S.Reads.Enqueue(read, open, S.Chosen);
+        Rules.Reached(Rule.ReadByLease);
+        S.Reads.Answer(read, S.Chosen, _out);
+        return false;
     }
 
-    /// <summary>Starts the round that reads wait for, unless enough are under way: then the next confirmation starts it.</summary>
-    private void AskForReads()
+    /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
+    private void StartReadRound()
     {
-        if (S.Role != Role.Leader) return;
-        if (S.SoleVoter)
-        {
-            StartRound();
-            ConfirmRounds();
-            return;
-        }
-        if (S.Round - S.ConfirmedRound >= RoundsAtOnce) return;
+        if (S.Role != Role.Leader || (S.Reads.IsSaturated && !S.SoleVoter)) return;
         StartRound();
-        Broadcast();
-    }
-
-    private void OpenReads()
-    {
-        bool any = false;
-        for (int i = 0; i < S.Reads.Count; i++)
-        {
-            if (S.Reads[i].Index >= 0) continue;
-            S.Reads[i] = S.Reads[i] with { Index = S.Chosen, Round = S.Round + 1 };
-            any = true;
-        }
-        if (any) AskForReads();
-    }
-
-    private void AnswerReads()
-    {
-        int kept = 0;
-        bool next = false;
-        for (int i = 0; i < S.Reads.Count; i++)
-        {
-            var read = S.Reads[i];
-            if (read.Round > S.ConfirmedRound)
-            {
-                next |= read.Index >= 0 && read.Round > S.Round;
-                S.Reads[kept++] = read;
-            }
-            else AnswerRead(read);
-        }
-        S.Reads.RemoveRange(kept, S.Reads.Count - kept);
-        if (next) AskForReads();
-    }
-
-    private void AnswerRead(in PendingRead read)
-    {
-        if (read.From.IsNone) _out.Answer(read.Proposal, AnswerKind.ReadAt, read.Index);
-        else _out.Send(read.From, new ReadIndexReply(read.Life, read.Token, read.Index, true));
-    }
-
-    private void RefuseRead(in PendingRead read)
-    {
-        if (read.From.IsNone) _out.Answer(read.Proposal, AnswerKind.Busy);
-        else _out.Send(read.From, new ReadIndexReply(read.Life, read.Token, 0, false));
-    }
-
-    private void FailReads()
-    {
-        foreach (var read in S.Reads) RefuseRead(read);
-        S.Reads.Clear();
+        if (S.SoleVoter) ConfirmRounds();
+        else Broadcast();
     }
 
     private void OnReadIndex(Sender from, ReadIndex m)
     {
-        var read = new PendingRead(0, from.Id, m.Life, m.Token, 0, 0);
-        if (S.Role != Role.Leader) RefuseRead(read);
-        else if (QueueRead(read)) AskForReads();
+        var read = PendingRead.Remote(from.Id, m.Life, m.Token);
+        if (S.Role != Role.Leader) S.Reads.Refuse(read, _out);
+        else if (QueueRead(read)) StartReadRound();
     }
 
-    // ---- At a follower or learner
-
-    /// <summary>Asks the leader, once for all the reads of this step. False: no round of its own.</summary>
-    private bool ForwardRead(long proposal)
+    private void ForwardRead(long proposal)
     {
-        if (S.Leader.IsNone || S.LeaderSuspected || S.ForwardedReads.Count >= _options.MaxPendingReads)
-        {
-            // What was lost on the way is asked again under a new number; it must not fill the list for ever.
-            if (S.ForwardedReads.Count >= _options.MaxPendingReads) FailForwardedReads();
-            _out.Answer(proposal, AnswerKind.Busy);
-            return false;
-        }
-        foreach (ref readonly var v in _out.Verbs)
-        {
-            if (v.Kind != VerbKind.Send || v.Message is not ReadIndex asked || asked.Token != S.LastToken || v.To != S.Leader) continue;
-            S.ForwardedReads.Add(new ForwardedRead(proposal, S.LastToken));
-            return false;
-        }
-        Rules.Reached(Rule.ReadAskedOfTheLeader);
-        S.ForwardedReads.Add(new ForwardedRead(proposal, ++S.LastToken));
-        _out.Send(S.Leader, new ReadIndex(S.Life, S.LastToken));
-        return false;
+        var result = S.Reads.Forward(proposal, S.LeaderSuspected ? ReplicaId.None : S.Leader, S.Life, _options.MaxPendingReads, _out);
+        Rules.Reached(Rule.ReadAskedOfTheLeader, result == ForwardResult.Sent);
     }
 
     private void OnReadIndexReply(ReadIndexReply m)
     {
-        if (m.Life != S.Life) return;
-        int kept = 0;
-        for (int i = 0; i < S.ForwardedReads.Count; i++)
-        {
-            var read = S.ForwardedReads[i];
-            if (read.Token != m.Token) S.ForwardedReads[kept++] = read;
-            else _out.Answer(read.Proposal, m.Granted ? AnswerKind.ReadAt : AnswerKind.Busy, m.Index);
-        }
-        S.ForwardedReads.RemoveRange(kept, S.ForwardedReads.Count - kept);
-    }
-
-    private void FailForwardedReads()
-    {
-        foreach (var read in S.ForwardedReads) _out.Answer(read.Proposal, AnswerKind.Busy);
-        S.ForwardedReads.Clear();
+        if (m.Life == S.Life) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
     }
 }

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
@@ -181,7 +182,7 @@ internal sealed partial class MultiPaxosCore
     {
         Rules.Reached(Rule.HoleClosed);
         _out.Note("a hole is closed: from, to", first, last, level: 1);
-        for (long i = first; i <= last; i++) AddToBatch(new Entry(EntryKind.Noop, Payload.Empty));
+        for (long i = first; i <= last; i++) _batch.Add(new Entry(EntryKind.Noop, Payload.Empty));
         PersistBatch(first, S.Promised.Term);
     }
 
@@ -191,8 +192,8 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Fetching.From == holder && S.Fetching.First == first && S.Judged < S.Fetching.Deadline) return;
         Rules.Reached(Rule.ValuesAskedFor);
-        S.Fetching = new Fetching(++S.LastToken, holder, first, S.Judged + _options.FetchMicros);
-        _out.Send(holder, new Fetch(S.LastToken, first, last));
+        S.Fetching = new Fetching(S.Reads.NextToken(), holder, first, S.Judged + _options.FetchMicros);
+        _out.Send(holder, new Fetch(S.Reads.LastToken, first, last));
     }
 
     private void OnValues(Sender from, Values m)
@@ -241,7 +242,7 @@ internal sealed partial class MultiPaxosCore
             if (values[count].Ballot != c.Ballot) return false;
             if (values[count++].Entry.Kind == EntryKind.Configuration) break; // nothing follows a stop
         }
-        foreach (ref readonly var e in values[..count]) AddToBatch(e.Entry);
+        foreach (ref readonly var e in values[..count]) _batch.Add(e.Entry);
         PersistBatch(c.First, S.Promised.Term);
         long last = c.First + count - 1;
         S.Choices[S.ChoicesTaken++] = c with { Last = last };

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
@@ -16,15 +17,9 @@ internal sealed partial class MultiPaxosCore
         else
         {
             room -= p.Payload.Length;
-            AddToBatch(new Entry(EntryKind.Command, p.Payload));
+            _batch.Add(new Entry(EntryKind.Command, p.Payload));
             S.Tip++;
         }
-    }
-
-    private void AddToBatch(in Entry entry)
-    {
-        if (_batchCount == _batch.Length) Array.Resize(ref _batch, Math.Max(64, _batchCount * 2));
-        _batch[_batchCount++] = entry;
     }
 
     // ---- Leading
@@ -37,9 +32,7 @@ internal sealed partial class MultiPaxosCore
         S.ElectionDeadline = Instant.Never;
         S.LeaderSuspected = S.LeaseGivenUp = false;
         S.HintedTries = S.LostBallots = 0;
-        S.Reads.Clear();
-        S.ConfirmedRound = S.Round;
-        S.RoundStarts = new long[MultiPaxosState.RoundRing];
+        S.Reads.BeginLeadership();
         S.QuorumDeadline = S.Judged + _options.ElectionTimeoutMicros;
         S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros;
         S.Tip = S.StopAt > 0 ? S.StopAt : S.Log.Last;
@@ -51,7 +44,7 @@ internal sealed partial class MultiPaxosCore
             if (IsComplete(r) && S.Peer(r.From) is { } p && p.Directory == r.Directory && NoteRun(p, r.Run)) Feed(p, r);
         foreach (var p in S.Peers)
         {
-            if (p.State != ProgressState.Asked) continue;
+            if (p.State != PeerState.Asked) continue;
             if (S.Configuration.IsVoter(p.Id, p.Directory)) p.AskedRound = S.Round + 1; // its promise may be on the way
             else Ask(p);
         }
@@ -67,11 +60,14 @@ internal sealed partial class MultiPaxosCore
         var payload = new byte[TermOpenedBytes];
         payload[0] = S.Configuration.VoterCount > 1 ? (byte)1 : (byte)0;
         System.Buffers.Binary.BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), S.Promised.Term);
-        AddToBatch(new Entry(EntryKind.TermOpened, Payload.Of(payload)));
+        _batch.Add(new Entry(EntryKind.TermOpened, Payload.Of(payload)));
         PersistBatch(S.TermStart, S.Promised.Term);
     }
 
     // ---- Sending. Ungated: the own disk works in parallel
+
+    private WindowLimits Window =>
+        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
 
     private void Beat()
     {
@@ -81,7 +77,7 @@ internal sealed partial class MultiPaxosCore
         StartRound();
         foreach (var p in S.Peers)
         {
-            if (p.State == ProgressState.Asked && p.AskedRound < 0) Ask(p);
+            if (p.State == PeerState.Asked && p.AskedRound < 0) Ask(p);
             SendBeat(p);
         }
     }
@@ -100,36 +96,27 @@ internal sealed partial class MultiPaxosCore
 
     private void SendEntries(PeerProgress p)
     {
-        if (p.Delayed || p.State != ProgressState.Fed) return;
+        if (p.Delayed || p.State != PeerState.Fed) return;
         if (TakesOnlySnapshots(p))
         {
             if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // who is silent gets beats until it answers
             return;
         }
-        while (p.Next <= S.Tip && p.Flights.Count < _options.MaxInflightMessages && p.FlightBytes < _options.MaxInflightBytes)
-        {
-            long last = LastOfAccept(p.Next, S.Tip), bytes = S.Log.BytesOf(p.Next, last);
-            p.Flights.Add(new Flight(last, bytes));
-            p.FlightBytes += bytes;
-            SendAccept(p, p.Next - 1, last);
-            p.Next = last + 1;
-        }
+        while (p.TryReserve(S.Log, S.Tip, Window, out long first, out long last)) SendAccept(p, first - 1, last);
     }
-
-    private long LastOfAccept(long first, long most) => Math.Min(Math.Min(S.Log.LastWithin(first, _options.MaxAppendBytes), first + _options.MaxAppendEntries - 1), most);
 
     /// <summary>An empty Accept: beat, notice of what is chosen, bearer of a round; it finds out what was lost, also over a full window.</summary>
     private void SendBeat(PeerProgress p)
     {
         // One that names entries on their way would be answered as missed: it says what the peer has.
-        long behind = p.State == ProgressState.Fed && !p.Delayed && !TakesOnlySnapshots(p) ? p.Next - 1 : 0;
+        long behind = p.State == PeerState.Fed && !p.Delayed && !TakesOnlySnapshots(p) ? p.Next - 1 : 0;
         SendAccept(p, behind, behind);
     }
 
     private void SendAccept(PeerProgress p, long behind, long last)
     {
         p.RoundSent = S.Round;
-        p.ChosenSent = S.Chosen;
+        p.CommitSent = S.Chosen;
         _out.Send(p.Id, new Accept
         {
             Ballot = S.Promised,
@@ -160,7 +147,7 @@ internal sealed partial class MultiPaxosCore
 
     private static void StopFeeding(PeerProgress p)
     {
-        p.State = ProgressState.Asked;
+        p.State = PeerState.Asked;
         p.AskedRound = -1;
         p.Told = null;
         p.Delayed = false;
@@ -183,7 +170,8 @@ internal sealed partial class MultiPaxosCore
 
     private void TakePeersLog(Sender from, Promised m)
     {
-        if (HeardFrom(from, m.Run, m.SentMicros) is not { State: ProgressState.Asked } p || Assemble(p.Told, from, m) is not { } told) return;
+        if (HeardFrom(from, m.Run, m.SentMicros) is not { State: PeerState.Asked } p || Assemble(p.Told, from, m) is not { } told)
+            return;
         p.Told = told;
         if (!IsComplete(p.Told))
         {
@@ -202,7 +190,7 @@ internal sealed partial class MultiPaxosCore
     private void Feed(PeerProgress p, Report r)
     {
         StopFeeding(p);
-        p.State = ProgressState.Fed;
+        p.State = PeerState.Fed;
         p.NeedsSnapshot = !r.Feeds;
         long known = HighestEqual(r);
         if (known > r.Chosen.Index && S.Log.TryTermOf(known, out ulong stamp)) p.Known = new KnownChosen(known, stamp);
@@ -217,8 +205,8 @@ internal sealed partial class MultiPaxosCore
             next = end + 1;
         }
         p.Restamped = [.. restamped];
-        p.UpTo = Math.Max(p.UpTo, Math.Min(r.Chosen.Index, S.Tip));
-        p.Next = Math.Max(next, p.UpTo + 1); // the report may be older than what it acknowledged
+        p.Match = Math.Max(p.Match, Math.Min(r.Chosen.Index, S.Tip));
+        p.Next = Math.Max(next, p.Match + 1); // the report may be older than what it acknowledged
     }
 
     /// <summary>The highest slot known as chosen that the peer holds under the same stamp, whole up to it; 0 for none.</summary>
@@ -273,14 +261,13 @@ internal sealed partial class MultiPaxosCore
         if (p.Run != 0)
         {
             Rules.Reached(Rule.PeersNewRunForgotten);
-            p.UpTo = p.Ruling = 0;
+            p.Match = p.Ruling = 0;
             StopFeeding(p);
         }
         p.Run = run;
         p.NeedsSnapshot = false;
         p.RefusedSnapshot = 0;
-        p.NewestSent = p.Proven = 0;
-        Array.Clear(p.SentAtRound);
+        p.ForgetProof();
         return true;
     }
 
@@ -293,13 +280,13 @@ internal sealed partial class MultiPaxosCore
         if (S.Role != Role.Leader || !current || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
         if (!from.Old) TakeRound(p, m);
         p.Ruling = Math.Max(p.Ruling, m.Ruling);
-        if (m.Missed > p.UpTo && p.State == ProgressState.Fed)
+        if (m.Missed > p.Match && p.State == PeerState.Fed)
         {
             Rules.Reached(Rule.MissedHeardOf);
             if (p.LastAsked < S.Round) Ask(p);
             else StopFeeding(p); // once a beat at most, whatever keeps it from following
         }
-        else if (p.State == ProgressState.Asked && m.Round > p.AskedRound) Ask(p); // it speaks, and its promise was lost
+        else if (p.State == PeerState.Asked && m.Round > p.AskedRound) Ask(p); // it speaks, and its promise was lost
         TakeUpTo(p, m.UpTo);
         ConfirmRounds();
         AdvanceChosen();
@@ -310,19 +297,15 @@ internal sealed partial class MultiPaxosCore
     private PeerProgress? HeardFrom(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
-        if (from.Old) return p;
-        p.Contact = S.Judged;
-        p.NewestSent = Math.Max(p.NewestSent, sentMicros);
+        p.RecordContact(from, S.Judged, sentMicros);
         return p;
     }
 
     private void TakeUpTo(PeerProgress p, long upTo)
     {
         Invariant.That(upTo <= S.Tip || S.StopAt > 0, "AcceptedTruth", $"{p.Id} accepted up to {upTo}, {S.Tip} was proposed last");
-        p.UpTo = Math.Max(p.UpTo, Math.Min(upTo, S.Tip)); // replies may be reordered; behind a stop others may know more
-        p.Next = Math.Max(p.Next, p.UpTo + 1);
-        p.Land(p.UpTo);
-        if (p.State == ProgressState.Snapshot && p.UpTo >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) Ask(p); // its own answer was lost
+        p.Acknowledge(Math.Min(upTo, S.Tip)); // after a stop, a peer may know of later slots
+        if (p.State == PeerState.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) Ask(p); // its own answer was lost
         HandOverIfCaughtUp(p);
     }
 
@@ -333,16 +316,16 @@ internal sealed partial class MultiPaxosCore
     {
         long own = S.DurableIndex;
         Mutants.Swap(Mutant.SlotsCountSelfAtPropose, ref own, S.Tip);
-        long upTo = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, Counted.UpTo, Math.Min(own, S.Tip)));
+        long upTo = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, Counted.Match, Math.Min(own, S.Tip)));
         if (upTo > S.Chosen)
         {
             Rules.Reached(Rule.ChosenByCounting);
             bool opens = S.TermStart > 0 && S.Chosen < S.TermStart && upTo >= S.TermStart;
             DeliverTo(upTo);
             Rules.Reached(Rule.BallotOpened, opens);
-            if (opens) OpenReads();
+            if (opens && S.Reads.Open(S.Chosen)) StartReadRound();
             foreach (var p in S.Peers)
-                if (p.State == ProgressState.Fed && p.Next > S.Tip && p.ChosenSent < S.Chosen) SendBeat(p); // followers' reads wait for it
+                if (p.State == PeerState.Fed && p.Next > S.Tip && p.CommitSent < S.Chosen) SendBeat(p); // followers' reads wait for it
         }
         if (S.StopAt > 0 && S.Chosen >= S.StopAt) SwitchWhenKnown();
     }

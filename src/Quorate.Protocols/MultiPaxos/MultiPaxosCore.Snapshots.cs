@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>Compaction and installation (paxos.md §4.5; storage.md §4). What is below a stored snapshot is chosen and may be forgotten; a snapshot takes no vote above it away.</summary>
@@ -21,7 +23,7 @@ internal sealed partial class MultiPaxosCore
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
         long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var p in S.Peers)
-            if (p.State == ProgressState.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+            if (p.State == PeerState.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         S.Log.BeginAt(begin);
         ForgetConfigurations();
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
@@ -53,7 +55,7 @@ internal sealed partial class MultiPaxosCore
     {
         Rules.Reached(Rule.StateSent);
         StopFeeding(p);
-        p.State = ProgressState.Snapshot;
+        p.State = PeerState.Snapshot;
         p.SnapshotIndex = S.Snapshot.Index;
         _out.Send(p.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
         _out.Note("snapshot to, at", p.Id.Value, S.Snapshot.Index);
@@ -63,8 +65,8 @@ internal sealed partial class MultiPaxosCore
     {
         S.SeenRound = Math.Max(S.SeenRound, m.Ballot.Round);
         if (S.Role != Role.Leader || m.Ballot > S.Promised || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
-        if (m.TooOld && p.State == ProgressState.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
-        if (p.State != ProgressState.Snapshot) return;
+        if (m.TooOld && p.State == PeerState.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
+        if (p.State != PeerState.Snapshot) return;
         // Where it stands now its promise tells. When the snapshot came to nothing there, nothing is sent at once: the next beat asks.
         if (m.UpTo < p.SnapshotIndex) StopFeeding(p);
         else Ask(p);
@@ -76,7 +78,7 @@ internal sealed partial class MultiPaxosCore
     private bool WantsSnapshot()
     {
         foreach (var p in S.Peers)
-            if (p.State != ProgressState.Asked && TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && RecentlyHeard(p)) return true;
+            if (p.State != PeerState.Asked && TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && RecentlyHeard(p)) return true;
         return false;
     }
 

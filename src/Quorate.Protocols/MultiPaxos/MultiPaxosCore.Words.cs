@@ -15,7 +15,8 @@ internal sealed partial class MultiPaxosCore : ITellingCore
         if (S.Role != Role.Leader) return;
         words.Is("proposed", "the last slot that was proposed", S.Tip);
         words.Is("round", "the newest round that was begun: what reads and permissions are proven by", S.Round);
-        words.Is("round.confirmed", "the newest that a quorum answered", S.ConfirmedRound);
-        foreach (var p in S.Peers) words.Is($"accepted.{p.Id.Value}", "the slot up to which that member has durably accepted everything", p.UpTo);
+        words.Is("round.confirmed", "the newest that a quorum answered", S.Reads.Confirmed);
+        foreach (var p in S.Peers)
+            words.Is($"accepted.{p.Id.Value}", "the slot up to which that member has durably accepted everything", p.Match);
     }
 }

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
@@ -12,8 +13,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
     private MultiPaxosState S = new();
     private readonly MultiPaxosShadow _shadow = new();
     private Outbox _out = null!; // of the step under way
-    private Entry[] _batch = []; // entries of one persisted run; emptied before a step ends
-    private int _batchCount;
+    private readonly EntryBatch _batch = new();
 
     public MultiPaxosCore(MultiPaxosOptions options) => _options = options;
 
@@ -100,14 +100,15 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
             {
                 case ProposalKind.Command: ProposeCommand(p, ref room); break;
                 case ProposalKind.Configuration: ProposeConfiguration(p); break;
-                case ProposalKind.Read: reads |= S.Role == Role.Leader ? QueueRead(new PendingRead(p.Id, default, 0, 0, 0, 0)) : ForwardRead(p.Id); break;
+                case ProposalKind.Read when S.Role == Role.Leader: reads |= QueueRead(PendingRead.Local(p.Id)); break;
+                case ProposalKind.Read: ForwardRead(p.Id); break;
                 case ProposalKind.Transfer: ProposeTransfer(p); break;
                 default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
             }
         }
         bool proposed = S.Role == Role.Leader && S.Tip >= first;
         if (proposed) PersistBatch(first, S.Promised.Term);
-        if (reads) AskForReads();
+        if (reads) StartReadRound();
         if (proposed) Broadcast();
     }
 
@@ -116,9 +117,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         Enter(now, outbox);
         if (upTo <= S.Durable) return;
         S.Durable = upTo;
-        int done = 0;
-        while (done < S.Spans.Count && S.Spans[done].Ticket <= upTo) done++;
-        if (done > 0) S.Spans.RemoveRange(0, done);
+        S.Spans.RemoveDurable(upTo);
         if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
         if (S.Role == Role.Candidate) LeadIfPromised();
         if (S.Role == Role.Leader) AdvanceChosen();

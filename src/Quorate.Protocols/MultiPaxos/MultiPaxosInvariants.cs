@@ -107,11 +107,12 @@ internal static class MultiPaxosInvariants
         Invariant.That(!same || shadow.Open < core.Options.MaxOpenSlots || s.Tip - s.Chosen <= shadow.Open + 1, "AlphaBound", $"{shadow.Open} slots were open, now {s.Tip - s.Chosen}"); // PMS §3: α; a stop may follow
         if (s.Chosen < s.Tip)
             Invariant.That(s.Log.Matches(s.Chosen + 1, s.Promised.Term) && s.Log.LastOfTermAt(s.Chosen + 1) >= s.Tip, "ProposedInOwnBallot", $"open from {s.Chosen + 1} to {s.Tip}"); // paxos.md §4.3.5
-        foreach (var r in s.Reads)
+        foreach (var r in s.Reads.Pending)
             Invariant.That(r.Index < 0 || s.TermIsOpen, "ReadFresh", $"read at {r.Index}, the ballot opened at {s.TermStart}, chosen {s.Chosen}"); // paxos.md §4.3.7
         foreach (var p in s.Peers)
         {
-            Invariant.That(p.State != ProgressState.Fed || (p.UpTo < p.Next && p.Next <= s.Tip + 1), "UpToBelowNext", $"{p.Id}: up to {p.UpTo}, next {p.Next}, proposed {s.Tip}");
+            Invariant.That(p.State != PeerState.Fed || (p.Match < p.Next && p.Next <= s.Tip + 1), "UpToBelowNext",
+                $"{p.Id}: up to {p.Match}, next {p.Next}, proposed {s.Tip}");
             Invariant.That(p.AckedRound <= s.Round, "ReadFresh", $"{p.Id} acknowledged round {p.AckedRound}, {s.Round} began last");
             long bytes = 0;
             foreach (var f in p.Flights) bytes += f.Bytes;

@@ -1,18 +1,10 @@
+using Quorate.Protocols.Leading;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>A write of the log that is not durable yet: it covers slots First..Last.</summary>
-internal readonly record struct WriteSpan(long First, long Last, Ticket Ticket);
-
 /// <summary>Who answered a pre-prepare, as (member, directory): answers count as the counter's own configuration names them (storage.md §6.3). Chosen: what it can hand over of that.</summary>
 internal readonly record struct Answer(ReplicaId Id, ulong Directory, bool Granted, long Chosen = 0);
-
-/// <summary>A read that waits at the leader. Index is -1 until everything inherited is chosen (paxos.md §4.3.7).</summary>
-internal readonly record struct PendingRead(long Proposal, ReplicaId From, ulong Life, long Token, long Index, long Round);
-
-/// <summary>Reads of one batch that a follower asked its leader about.</summary>
-internal readonly record struct ForwardedRead(long Proposal, long Token);
 
 /// <summary>Values that a candidate waits for.</summary>
 internal readonly record struct Fetching(long Token, ReplicaId From, long First, long Deadline);
@@ -104,9 +96,6 @@ internal sealed class MultiPaxosState
     /// <summary>Own ballots that came to nothing since a leader was heard: the random wait doubles with each (paxos.md §4.8).</summary>
     public int LostBallots;
 
-    public List<ForwardedRead> ForwardedReads = [];
-    public long LastToken;
-
     /// <summary>Own real time: the permission counts suspension in full.</summary>
     public long MayServeUntil;
     public long ProvenChosen;
@@ -152,11 +141,8 @@ internal sealed class MultiPaxosState
     public long HeartbeatDeadline = Instant.Never;
     public long QuorumDeadline = Instant.Never;
 
-    /// <summary>Rounds: newest started (grows over the whole life), newest confirmed by a quorum.</summary>
-    public long Round;
-    public long ConfirmedRound;
-    public long[] RoundStarts = [];
-    public List<PendingRead> Reads = [];
+    public ReadRounds Reads = new MultiPaxosReads();
+    public long Round => Reads.Round;
 
     /// <summary>Until then nobody else can have been promised anything, by the own clock and its bound.</summary>
     public long LeaseEnd;
@@ -170,9 +156,6 @@ internal sealed class MultiPaxosState
     public long TransferProposal;
     public long TransferDeadline = Instant.Never;
     public bool TransferSent;
-
-    /// <summary>Rounds whose start is remembered.</summary>
-    public const int RoundRing = 64;
 
     /// <summary>The configuration that rules: the newest chosen one.</summary>
     public ConfigurationAt RulingAt => ConfigurationAsOf(Ruling);
@@ -242,14 +225,6 @@ internal sealed class MultiPaxosState
     public bool TermIsOpen => Role == Role.Leader && TermStart > 0 && Chosen >= TermStart;
     public bool Transferring => !TransferTarget.IsNone;
 
-    /// <summary>The newest ticket that covers anything up to an index, or none when that is durable.</summary>
-    public Ticket Covering(long index)
-    {
-        for (int i = Spans.Count - 1; i >= 0; i--)
-            if (Spans[i].First <= index) return Spans[i].Ticket;
-        return Ticket.None;
-    }
-
     public PeerProgress? Peer(ReplicaId id)
     {
         foreach (var p in Peers)
@@ -272,13 +247,11 @@ internal sealed class MultiPaxosState
         copy.Configurations = [.. Configurations];
         copy.Spans = [.. Spans];
         copy.Mark = [.. Mark];
-        copy.ForwardedReads = [.. ForwardedReads];
         copy.Answers = [.. Answers];
         copy.Reports = [.. Reports];
         copy.Choices = [.. Choices];
-        copy.Peers = Peers.Length == 0 ? Peers : [.. Peers.Select(p => p.Copy())];
-        copy.RoundStarts = [.. RoundStarts];
-        copy.Reads = [.. Reads];
+        copy.Peers = PeerWindow.CopyAll(Peers);
+        copy.Reads = Reads.Copy();
         return copy;
     }
 

@@ -1,9 +1,10 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>How a leader feeds a peer.</summary>
-internal enum ProgressState : byte
+internal enum PeerState : byte
 {
     /// <summary>What its log holds is not known: it is asked for its promise, and gets beats only.</summary>
     Asked,
@@ -15,22 +16,13 @@ internal enum ProgressState : byte
     Snapshot,
 }
 
-/// <summary>An Accept in flight: its last slot and its payload bytes.</summary>
-internal readonly record struct Flight(long Last, long Bytes);
-
-/// <summary>What a leader knows of one peer. Invariant: 0 &lt;= UpTo &lt; Next &lt;= Tip + 1 while it is fed.</summary>
-internal sealed class PeerProgress(ReplicaId id, ulong directory)
+/// <summary>What a leader knows of one peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Tip + 1 while it is fed.</summary>
+internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(id)
 {
-    public ReplicaId Id { get; } = id;
-
     /// <summary>The directory that the configuration names: acknowledgements of another one are nobody's.</summary>
     public ulong Directory { get; } = directory;
 
-    public ProgressState State;
-
-    /// <summary>Accepted in the leader's ballot without a hole, or known as chosen, and durable there.</summary>
-    public long UpTo;
-    public long Next = 1;
+    public PeerState State;
 
     /// <summary>The round after which it was asked for its promise; -1: it is to be asked with the next beat.</summary>
     public long AskedRound = -1;
@@ -45,21 +37,9 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory)
     public KnownChosen Known;
     public AcceptedRun[] Restamped = [];
 
-    /// <summary>What was sent last waits for a disk at the host: nothing is sent behind it but beats (DESIGN §4).</summary>
-    public bool Delayed;
-    public List<Flight> Flights = [];
-    public long FlightBytes;
-    public long SnapshotIndex;
-
     /// <summary>What its log begins on is lost, and entries do not help (storage.md §4.5). A snapshot that it refused as too old is not sent again.</summary>
     public bool NeedsSnapshot;
     public long RefusedSnapshot;
-
-    /// <summary>Judged time of the last word from it.</summary>
-    public long Contact;
-    public long AckedRound;
-    public long RoundSent;
-    public long ChosenSent;
 
     /// <summary>The newest configuration that it durably knows as chosen.</summary>
     public long Ruling;
@@ -70,35 +50,10 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory)
     /// <summary>The peer's run, the newest time in its clock that came from it, what of that was newest when each round began, and what is proven (sessions.md §6.2).</summary>
     public ulong Run;
     public ulong Life => MultiPaxosState.LifeOf(Directory, Run);
-    public long NewestSent;
-    public long Proven;
-    public long[] SentAtRound = new long[MultiPaxosState.RoundRing];
-
-    public PeerProgress Copy()
-    {
-        var copy = (PeerProgress)MemberwiseClone();
-        copy.Flights = [.. Flights];
-        copy.SentAtRound = [.. SentAtRound];
-        return copy;
-    }
-
-    public void ClearFlights()
-    {
-        Flights.Clear();
-        FlightBytes = 0;
-    }
-
-    /// <summary>Frees what an acknowledged slot covers.</summary>
-    public void Land(long upTo)
-    {
-        int landed = 0;
-        while (landed < Flights.Count && Flights[landed].Last <= upTo) FlightBytes -= Flights[landed++].Bytes;
-        if (landed > 0) Flights.RemoveRange(0, landed);
-    }
 }
 
 /// <summary>What a leader counts of its voters; its own values are given.</summary>
-internal enum Counted : byte { UpTo, Round, Contact, LeaseEnd, Ruling }
+internal enum Counted : byte { Match, Round, Contact, LeaseEnd, Ruling }
 
 /// <summary>One value of each voter, as its leader knows it.</summary>
 internal readonly struct PeerValues(MultiPaxosState state, Counted what, long own) : IVoterValues
@@ -109,7 +64,7 @@ internal readonly struct PeerValues(MultiPaxosState state, Counted what, long ow
         if (state.Peer(voter.Id) is not { } p || p.Directory != voter.Directory) return -1;
         return what switch
         {
-            Counted.UpTo => p.UpTo,
+            Counted.Match => p.Match,
             Counted.Round => p.AckedRound,
             Counted.Contact => p.Contact,
             Counted.LeaseEnd => p.LeaseEnd,

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>A backup's and a learner's side: taking entries, cutting what is not the primary's, acknowledging (§3.2, §6.2).</summary>
@@ -122,7 +124,7 @@ internal sealed partial class PrimaryBackupCore
             while (at < entries.Length && entries[at].Term == term)
             {
                 var entry = entries[at++].Entry;
-                AddToBatch(entry);
+                _batch.Add(entry);
                 S.Log.Append(term, entry.Payload.Length);
             }
             PersistBatch(runFirst, term); // a record holds one term; what stood at or above its first index goes with it
@@ -134,11 +136,7 @@ internal sealed partial class PrimaryBackupCore
         Invariant.That(first > S.Commit, "NoTruncationBelowDelivered", $"cut from {first}, delivered {S.Commit}");
         _out.Note("cut: from, last", first, S.Log.Last, S.View.Primary.Id.Value);
         S.Log.TruncateAfter(first - 1);
-        for (int i = S.Spans.Count - 1; i >= 0 && S.Spans[i].Last >= first; i--)
-        {
-            if (S.Spans[i].First >= first) S.Spans.RemoveAt(i);
-            else S.Spans[i] = S.Spans[i] with { Last = first - 1 };
-        }
+        S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
     }
 
@@ -177,7 +175,7 @@ internal sealed partial class PrimaryBackupCore
     {
         long match = verified;
         Mutants.Swap(Mutant.AcksOwnLast, ref match, S.Log.Last);
-        var gate = S.Covering(match);
+        var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
         Mutants.Swap(Mutant.BackupAckUngated, ref gate, Ticket.None);
         bool newRound = m.Round > S.EchoedRound;

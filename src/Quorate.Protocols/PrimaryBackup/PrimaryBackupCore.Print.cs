@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>The canonical state (DESIGN §3, Copies and prints), and what an operator is shown.</summary>
@@ -20,15 +22,10 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
         print.Add(S.NeedsState);
         print.Add(S.DamagedFrom);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
-        foreach (var w in S.Spans)
-        {
-            print.Add(w.First);
-            print.Add(w.Last);
-            print.Add(w.Ticket.Value - durable.Value);
-        }
+        S.Spans.AddTo(ref print, durable);
         print.Add(S.GrantUntil > S.LastNow);
         print.Add(S.Judged - S.HeardPrimary < _options.SilenceMicros);
-        print.Add(S.ForwardedReads.Count);
+        print.Add(S.Reads.Forwarded.Count);
         ReadOnlySpan<long> deadlines = [S.ReportDeadline, S.AskDeadline, S.BeaconDeadline, S.HandoverDeadline];
         foreach (long mine in deadlines)
         {
@@ -51,15 +48,10 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
     {
         print.Add(S.TermStart);
         print.Add(OwnDiskHangs);
-        print.Add(S.Round - S.ConfirmedRound);
+        print.Add(S.Round - S.Reads.Confirmed);
         print.Add((ulong)S.HandoverTarget.Value);
         if (S.Asked is { } asked) print.Add(asked.Encode().Span);
-        foreach (var r in S.Reads)
-        {
-            print.Add(r.Index);
-            print.Add(r.Round - S.ConfirmedRound);
-            print.Add((ulong)r.From.Value);
-        }
+        S.Reads.AddPendingTo(ref print);
         foreach (var p in S.Peers)
         {
             AddSeat(ref print, p.Seat);
@@ -71,7 +63,7 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
             print.Add(p.Delayed);
             print.Add(p.NeedsSnapshot);
             print.Add(p.Flights.Count);
-            print.Add(p.AckedRound - S.ConfirmedRound);
+            print.Add(p.AckedRound - S.Reads.Confirmed);
             print.Add(S.LastNow < p.LeaseFrom + _options.PrimaryLease);
         }
     }

@@ -1,39 +1,27 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>
-/// Linearizable read positions: by the lease while it holds, else by a round that everybody answers who could take over (§5.2, §5.3).
-/// </summary>
+/// <summary>Supplies the protocol's messages for forwarded reads.</summary>
+internal sealed class PrimaryBackupReads : ReadRounds
+{
+    protected override ProtocolMessage NewRequest(ulong run, long token) => new ReadIndex(run, token);
+
+    protected override ProtocolMessage NewReply(ulong run, long token, long index, bool granted) =>
+        new ReadIndexReply(run, token, index, granted);
+
+    protected override bool IsRequest(ProtocolMessage? message, long token) => message is ReadIndex m && m.Token == token;
+}
+
+/// <summary>Linearizable reads, from the lease while it is valid and otherwise from a round (§5.2, §5.3).</summary>
 internal sealed partial class PrimaryBackupCore
 {
-    /// <summary>Read rounds under way beside each other; further reads join the next.</summary>
-    private const int RoundsAtOnce = 4;
-
-    // ---- Rounds and the lease
-
-    private void StartRound()
-    {
-        S.Round++;
-        int slot = (int)(S.Round % PrimaryBackupState.RoundRing);
-        S.RoundStarts[slot] = S.LastNow;
-        foreach (var p in S.Peers) p.SentAtRound[slot] = p.NewestSent;
-    }
-
-    private void TakeEcho(PeerProgress p, long round)
-    {
-        if (round <= p.AckedRound || round > S.Round) return;
-        p.AckedRound = round;
-        if (S.Round - round >= PrimaryBackupState.RoundRing) return;
-        long from = S.RoundStarts[(int)(round % PrimaryBackupState.RoundRing)]; // from its start, never from the echo (race 12)
-        Mutants.Swap(Mutant.LeaseFromReceipt, ref from, S.LastNow);
-        p.LeaseFrom = from;
-    }
-
-    /// <summary>
-    /// Nobody who could take over does so before its promise to this primary has ended. Given up with the question for a successor.
-    /// </summary>
     public bool HoldsLease => HoldsLeaseAt(S.LastNow);
 
-    /// <summary>At this moment of its own clock.</summary>
+    /// <summary>
+    /// Returns whether every replica that could take over has promised not to do so at this time on the primary's clock. The primary
+    /// gives up its lease when it asks to resign.
+    /// </summary>
     public bool HoldsLeaseAt(long now)
     {
         if (!S.Leads || S.Resigns) return false;
@@ -44,7 +32,19 @@ internal sealed partial class PrimaryBackupCore
         return true;
     }
 
-    /// <summary>The newest round that all answered who could take over: when it began, nobody had (§5.3).</summary>
+    private void StartRound() => S.Reads.StartRound(S.LastNow, S.Peers);
+
+    /// <summary>Records a peer's acknowledgment of a round. The lease runs from the round's start, not from the reply (race 12).</summary>
+    private void TakeEcho(PeerProgress p, long round)
+    {
+        if (round <= p.AckedRound || round > S.Round) return;
+        p.AckedRound = round;
+        if (!S.Reads.TryGetStart(round, out long from)) return;
+        Mutants.Swap(Mutant.LeaseFromReceipt, ref from, S.LastNow);
+        p.LeaseFrom = from;
+    }
+
+    /// <summary>Confirms the latest round that every electable replica acknowledged: none had taken over when it started (§5.3).</summary>
     private void ConfirmRounds()
     {
         if (!S.Leads || S.Resigns) return;
@@ -55,145 +55,48 @@ internal sealed partial class PrimaryBackupCore
         if (Mutants.On(Mutant.OneEchoIsEnough))
             foreach (var p in S.Peers) round = Math.Max(round, p.AckedRound);
 #endif
-        if (round <= S.ConfirmedRound) return;
-        S.ConfirmedRound = round;
-        if (S.Round - round < PrimaryBackupState.RoundRing)
-        {
-            int slot = (int)(round % PrimaryBackupState.RoundRing);
-            S.MayServeUntil = Math.Max(S.MayServeUntil, S.RoundStarts[slot] + _options.ServeWithoutLeaderMicros);
-            foreach (var p in S.Peers) p.Proven = Math.Max(p.Proven, p.SentAtRound[slot]);
-        }
-        AnswerReads();
+        if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
+        if (S.Reads.AnswerConfirmed(_out)) StartReadRound();
     }
 
-    // ---- At the primary
-
-    /// <summary>True when it waits for a round.</summary>
+    /// <summary>Queues, answers or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
     private bool QueueRead(in PendingRead read)
     {
-        if (S.Reads.Count >= _options.MaxPendingReads || S.Resigns)
-        {
-            RefuseRead(read);
-            return false;
-        }
-        bool open = S.TermIsOpen; // before that it does not know what its predecessor answered (race 10)
+        if (S.Reads.RefuseIfFull(read, S.Resigns ? 0 : _options.MaxPendingReads, _out)) return false; // a resigning primary takes none
+        bool open = S.TermIsOpen; // race 10
         Mutants.Swap(Mutant.ReadsBeforeTakeover, ref open, true);
         Rules.Reached(Rule.BackupReadWaited, !open);
         Rules.Reached(Rule.BackupReadByLease, open && HoldsLease);
         Rules.Reached(Rule.BackupReadByRound, open && !HoldsLease);
-        if (open && HoldsLease)
-        {
-            AnswerRead(read, S.Commit);
-            return false;
-        }
-        S.Reads.Add(open ? read with { Index = S.Commit, Round = S.Round + 1 } : read with { Index = -1, Round = long.MaxValue });
-        return open;
+        if (!open || !HoldsLease) return S.Reads.Enqueue(read, open, S.Commit);
+        S.Reads.Answer(read, S.Commit, _out);
+        return false;
     }
 
-    /// <summary>Starts the round that reads wait for, unless enough are under way: then the next confirmation starts it.</summary>
-    private void AskForReads()
+    /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
+    private void StartReadRound()
     {
-        if (!S.Leads || S.Round - S.ConfirmedRound >= RoundsAtOnce) return;
+        if (!S.Leads || S.Reads.IsSaturated) return;
         StartRound();
         Broadcast();
         ConfirmRounds();
     }
 
-    private void OpenReads()
-    {
-        bool any = false;
-        for (int i = 0; i < S.Reads.Count; i++)
-        {
-            if (S.Reads[i].Index >= 0) continue;
-            S.Reads[i] = S.Reads[i] with { Index = S.Commit, Round = S.Round + 1 };
-            any = true;
-        }
-        if (any) AskForReads();
-    }
-
-    private void AnswerReads()
-    {
-        int kept = 0;
-        bool next = false;
-        for (int i = 0; i < S.Reads.Count; i++)
-        {
-            var read = S.Reads[i];
-            if (read.Round > S.ConfirmedRound)
-            {
-                next |= read.Index >= 0 && read.Round > S.Round;
-                S.Reads[kept++] = read;
-            }
-            else AnswerRead(read, read.Index);
-        }
-        S.Reads.RemoveRange(kept, S.Reads.Count - kept);
-        if (next) AskForReads();
-    }
-
-    private void AnswerRead(in PendingRead read, long index)
-    {
-        if (read.From.IsNone) _out.Answer(read.Proposal, AnswerKind.ReadAt, index);
-        else _out.Send(read.From, new ReadIndexReply(read.Run, read.Token, index, true));
-    }
-
-    private void RefuseRead(in PendingRead read)
-    {
-        if (read.From.IsNone) _out.Answer(read.Proposal, AnswerKind.Busy);
-        else _out.Send(read.From, new ReadIndexReply(read.Run, read.Token, 0, false));
-    }
-
-    private void FailReads()
-    {
-        foreach (var read in S.Reads) RefuseRead(read);
-        S.Reads.Clear();
-    }
-
     private void OnReadIndex(Sender from, ReadIndex m)
     {
-        var read = new PendingRead(0, from.Id, m.Run, m.Token, 0, 0);
-        if (!S.Leads) RefuseRead(read);
-        else if (QueueRead(read)) AskForReads();
+        var read = PendingRead.Remote(from.Id, m.Run, m.Token);
+        if (!S.Leads) S.Reads.Refuse(read, _out);
+        else if (QueueRead(read)) StartReadRound();
     }
 
-    // ---- At a backup or learner
-
-    /// <summary>Asks the primary, once for all the reads of this step. False: no round of its own.</summary>
-    private bool ForwardRead(long proposal)
+    private void ForwardRead(long proposal)
     {
-        var primary = S.Place == Place.Unregistered ? ReplicaId.None : S.View.Primary.Id;
-        bool full = S.ForwardedReads.Count >= _options.MaxPendingReads;
-        if (full) FailForwardedReads(); // what was lost on the way is asked again under a new number; it must not fill the list for ever
-        if (primary.IsNone || primary == S.Self.Id || full)
-        {
-            _out.Answer(proposal, AnswerKind.Busy);
-            return false;
-        }
-        foreach (ref readonly var v in _out.Verbs)
-        {
-            if (v.Kind != VerbKind.Send || v.Message is not ReadIndex asked || asked.Token != S.LastToken || v.To != primary) continue;
-            S.ForwardedReads.Add(new ForwardedRead(proposal, S.LastToken));
-            return false;
-        }
-        S.ForwardedReads.Add(new ForwardedRead(proposal, ++S.LastToken));
-        _out.Send(primary, new ReadIndex(S.Self.Run, S.LastToken));
-        return false;
+        bool known = S.Place != Place.Unregistered && S.View.Primary.Id != S.Self.Id;
+        S.Reads.Forward(proposal, known ? S.View.Primary.Id : ReplicaId.None, S.Self.Run, _options.MaxPendingReads, _out);
     }
 
     private void OnReadIndexReply(ReadIndexReply m)
     {
-        if (m.Run != S.Self.Run) return;
-        int kept = 0;
-        for (int i = 0; i < S.ForwardedReads.Count; i++)
-        {
-            var read = S.ForwardedReads[i];
-            if (read.Token != m.Token) S.ForwardedReads[kept++] = read;
-            else _out.Answer(read.Proposal, m.Granted ? AnswerKind.ReadAt : AnswerKind.Busy, m.Index);
-        }
-        S.ForwardedReads.RemoveRange(kept, S.ForwardedReads.Count - kept);
-    }
-
-    private void FailForwardedReads()
-    {
-        foreach (var read in S.ForwardedReads) _out.Answer(read.Proposal, AnswerKind.Busy);
-        S.ForwardedReads.Clear();
+        if (m.Run == S.Self.Run) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
     }
 }

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>The primary's side: appending, sending, counting, committing (§3.2).</summary>
@@ -16,25 +18,16 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Into the map and the batch; <see cref="PersistBatch"/> follows in the same step.</summary>
     private void AppendEntry(in Entry entry)
     {
-        AddToBatch(entry);
+        _batch.Add(entry);
         S.Log.Append(S.Term, entry.Payload.Length);
     }
 
-    private void AddToBatch(in Entry entry)
-    {
-        if (_batchCount == _batch.Length) Array.Resize(ref _batch, Math.Max(64, _batchCount * 2));
-        _batch[_batchCount++] = entry;
-    }
-
-    private void PersistBatch(long first, ulong term)
-    {
-        var ticket = _out.PersistAppend(first, term, _batch.AsSpan(0, _batchCount));
-        S.Spans.Add(new WriteSpan(first, first + _batchCount - 1, ticket));
-        Array.Clear(_batch, 0, _batchCount);
-        _batchCount = 0;
-    }
+    private void PersistBatch(long first, ulong term) => S.Spans.Add(_batch.PersistAppend(first, term, _out));
 
     // ---- Sending. Ungated: the own disk works in parallel
+
+    private WindowLimits Window =>
+        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
 
     private void Beat()
     {
@@ -56,7 +49,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void SendEntries(PeerProgress p)
     {
-        if (p.Delayed || p.State == ProgressState.Snapshot || (p.State == ProgressState.Probe && p.Paused)) return;
+        if (p.IsBlocked) return;
         if (TakesOnlySnapshots(p))
         {
             if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // who is silent gets beacons until it answers
@@ -64,35 +57,20 @@ internal sealed partial class PrimaryBackupCore
         }
         if (p.State == ProgressState.Probe)
         {
-            p.Paused = true;
-            SendAppend(p, p.Next, p.Next <= S.Log.Last ? LastOfAppend(p.Next) : p.Next - 1);
+            SendAppend(p, p.Next, p.StartProbe(S.Log, Window));
             return;
         }
-        while (p.Next <= S.Log.Last && p.Flights.Count < _options.MaxInflightMessages && p.FlightBytes < _options.MaxInflightBytes)
-        {
-            long last = LastOfAppend(p.Next), bytes = S.Log.BytesOf(p.Next, last);
-            p.Flights.Add(new Flight(last, bytes));
-            p.FlightBytes += bytes;
-            SendAppend(p, p.Next, last);
-            p.Next = last + 1;
-        }
+        while (p.TryReserve(S.Log, S.Log.Last, Window, out long first, out long last)) SendAppend(p, first, last);
     }
-
-    private long LastOfAppend(long first) =>
-        Math.Min(S.Log.LastWithin(first, _options.MaxAppendBytes), first + _options.MaxAppendEntries - 1);
 
     /// <summary>
     /// An empty Append: beacon, notice of what is committed, bearer of a round; it finds out what was lost, also over a full window.
     /// </summary>
     private void SendBeacon(PeerProgress p)
     {
-        long prev = BeaconPrev(p);
+        long prev = p.HeartbeatPrev(S.Log);
         SendAppend(p, prev + 1, prev);
     }
-
-    /// <summary>A beacon that passes entries on their way would be refused for want of them: it says what the peer has.</summary>
-    private long BeaconPrev(PeerProgress p) =>
-        Math.Max(p.Delayed && p.State == ProgressState.Replicate ? p.Match : p.Next - 1, S.Log.BeginIndex);
 
     private void SendAppend(PeerProgress p, long first, long last)
     {
@@ -112,27 +90,10 @@ internal sealed partial class PrimaryBackupCore
         });
     }
 
-    /// <summary>Back to one at a time: everything in flight may be gone.</summary>
-    private static void BecomeProbe(PeerProgress p, long next)
-    {
-        p.State = ProgressState.Probe;
-        p.Paused = p.Delayed = false;
-        p.ClearFlights();
-        p.Next = Math.Max(next, p.Match + 1);
-    }
-
-    private static void BecomeReplicate(PeerProgress p)
-    {
-        p.State = ProgressState.Replicate;
-        p.Paused = false;
-        p.ClearFlights();
-        p.Next = Math.Max(p.Next, p.Match + 1);
-    }
-
     /// <summary>Undelivered or a reset link. Nothing is sent now: the next beacon tries.</summary>
     private void StopReplicating(ReplicaId peer)
     {
-        if (S.Leads && S.Peer(peer) is { } p) BecomeProbe(p, p.Match > 0 ? p.Match + 1 : S.Log.Last + 1);
+        if (S.Leads && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
     }
 
     /// <summary>The host reads from its disk what a peer lacks: beacons go on meanwhile (DESIGN §4).</summary>
@@ -174,11 +135,11 @@ internal sealed partial class PrimaryBackupCore
             case AppendVerdict.Differs: TakeRejection(p, m); break;
             case AppendVerdict.NeedsState when p.State != ProgressState.Snapshot && m.RejectedPrev >= p.Match:
                 p.NeedsSnapshot = true;
-                BecomeProbe(p, p.Next);
+                p.BecomeProbe(p.Next);
                 break;
             case AppendVerdict.NotStored or AppendVerdict.TooOld when p.State == ProgressState.Snapshot:
                 if (m.Verdict == AppendVerdict.TooOld) p.RefusedSnapshot = p.SnapshotIndex;
-                BecomeProbe(p, p.Match + 1);
+                p.BecomeProbe(p.Match + 1);
                 return; // the next beacon tries
             default: break;
         }
@@ -194,48 +155,22 @@ internal sealed partial class PrimaryBackupCore
         bool itself = p.Seat.Directory == from.Directory && p.Seat.Run == m.Run;
         Mutants.Swap(Mutant.AckByNamesake, ref itself, true);
         if (!itself) return null;
-        if (from.Old) return p;
-        p.Contact = S.Judged;
-        p.NewestSent = Math.Max(p.NewestSent, m.SentMicros);
+        p.RecordContact(from, S.Judged, m.SentMicros);
         return p;
     }
 
     private void TakeMatch(PeerProgress p, long match)
     {
         Invariant.That(match <= S.Log.Last, "MatchTruth", $"{p.Id} claims {match}, the primary's log ends at {S.Log.Last}");
-        bool probed = match >= p.Next - 1; // the early echo of a round says less than the probe asked: its own answer follows
-        p.Match = Math.Max(p.Match, match); // replies may be reordered
-        p.Next = Math.Max(p.Next, p.Match + 1);
-        p.Land(p.Match);
+        p.Advance(match, S.Log);
         p.NeedsSnapshot = false;
         MeasureLag(p);
-        if (p.State == ProgressState.Probe && probed) BecomeReplicate(p);
-        else if (p.State == ProgressState.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) BecomeProbe(p, p.Match + 1);
         HandOverWhenAllIsCommitted();
     }
 
     private void TakeRejection(PeerProgress p, AppendReply m)
     {
-        bool stale = p.State switch
-        {
-            ProgressState.Snapshot => true,
-            ProgressState.Replicate => m.RejectedPrev <= p.Match,
-            _ => m.RejectedPrev != BeaconPrev(p),
-        };
-        if (stale) return;
-        BecomeProbe(p, BackUp(m));
-    }
-
-    /// <summary>
-    /// Where to go on: the own largest index not above the hint in index and term (§6.2); below the begin of the log only a snapshot
-    /// helps.
-    /// </summary>
-    private long BackUp(AppendReply m)
-    {
-        long index = S.Log.LastAtMost(m.HintIndex, m.HintTerm);
-        if (m.HintIndex < S.Log.BeginIndex || (index == S.Log.BeginIndex && index > 0 && S.Log.BeginTerm > m.HintTerm))
-            return S.Log.BeginIndex;
-        return Math.Max(1, Math.Min(index + 1, m.RejectedPrev));
+        if (!p.IsStaleRejection(m.RejectedPrev, S.Log)) p.BackUp(m.RejectedPrev, m.HintIndex, m.HintTerm, S.Log);
     }
 
     // ---- Committing
@@ -263,7 +198,7 @@ internal sealed partial class PrimaryBackupCore
         Rules.Reached(Rule.BackupCommitted);
         Rules.Reached(Rule.BackupTermOpened, opens);
         DeliverTo(index);
-        if (opens) OpenReads();
+        if (opens && S.Reads.Open(S.Commit)) StartReadRound();
         foreach (var p in S.Peers)
         {
             // Who gets nothing else is told at once: backups' reads wait for it.

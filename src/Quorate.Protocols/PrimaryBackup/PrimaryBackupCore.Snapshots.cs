@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
@@ -87,7 +89,7 @@ internal sealed partial class PrimaryBackupCore
         if (S.NeedsState || snapshot.Index > S.Commit) Install(m);
         // What it claims must be durable, an older pending write included.
         long match = S.MayLose ? snapshot.Index : Math.Max(snapshot.Index, S.Commit);
-        var gate = S.Covering(match);
+        var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
         Mutants.Swap(Mutant.InstalledUngated, ref gate, Ticket.None);
         _out.Send(from.Id, Say(AppendVerdict.Holds, 0, match), gate);

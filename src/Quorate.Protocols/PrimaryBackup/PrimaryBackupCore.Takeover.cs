@@ -8,13 +8,11 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>The whole log is kept, committed or not: every entry in it may have been answered.</summary>
     private void TakeOver()
     {
-        if (S.Leads) FailReads();
+        if (S.Leads) S.Reads.RefusePending(_out);
         S.Place = Place.Primary;
         if (S.View.Released) S.GrantUntil = 0; // its predecessor had waited for all older leases, and gave its own up
         Mutants.Swap(Mutant.GrantForgottenInNewTerm, ref S.GrantUntil, 0);
-        S.Reads.Clear();
-        S.ConfirmedRound = S.Round;
-        S.RoundStarts = new long[PrimaryBackupState.RoundRing];
+        S.Reads.BeginLeadership();
         S.Peers = [];
         (S.DiskMarkIndex, S.DiskMarkAt) = (S.DurableIndex, S.Judged);
         SyncPeers();
@@ -150,7 +148,7 @@ internal sealed partial class PrimaryBackupCore
         // From here on it answers nobody, until a newer row says that it is still the primary.
         S.HandoverDeadline = Instant.Never;
         Rules.Reached(Rule.BackupResigned);
-        FailReads();
+        S.Reads.RefusePending(_out);
         AskOnce(new ViewRequest(ViewRequestKind.Resign, S.Self, p.Seat) { Term = S.View.Term, Version = S.View.Version });
     }
 

@@ -119,7 +119,7 @@ internal sealed partial class PrimaryBackupCore
         S.AckedGate = Ticket.None;
         S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0); // what was reported went to another primary (sessions.md §6.1)
         S.HeardPrimary = S.Judged;
-        FailForwardedReads();
+        S.Reads.RefuseForwarded(_out);
     }
 
     private ClusterConfiguration Shown(View row) =>
@@ -134,7 +134,7 @@ internal sealed partial class PrimaryBackupCore
         S.Place = Place.Learner;
         S.Peers = [];
         S.BeaconDeadline = Instant.Never;
-        FailReads();
+        S.Reads.RefusePending(_out);
         EndHandover(S.View.Primary.Id == S.HandoverTarget && !S.HandoverTarget.IsNone ? AnswerKind.Done : AnswerKind.Unknown);
     }
 }

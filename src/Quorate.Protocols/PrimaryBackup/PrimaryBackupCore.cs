@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
@@ -11,8 +13,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     private readonly PrimaryBackupShadow _shadow = new();
     private ClusterConfiguration _formed = ClusterConfiguration.None; // where the members are; who they are is the row's
     private Outbox _out = null!; // of the step under way
-    private Entry[] _batch = []; // entries of one PersistAppend; emptied before a step ends
-    private int _batchCount;
+    private readonly EntryBatch _batch = new();
 
     public PrimaryBackupCore(PrimaryBackupOptions options) => _options = options;
 
@@ -99,7 +100,8 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
             switch (p.Kind)
             {
                 case ProposalKind.Command: ProposeCommand(p); break;
-                case ProposalKind.Read: reads |= S.Leads ? QueueRead(new PendingRead(p.Id, default, 0, 0, 0, 0)) : ForwardRead(p.Id); break;
+                case ProposalKind.Read when S.Leads: reads |= QueueRead(PendingRead.Local(p.Id)); break;
+                case ProposalKind.Read: ForwardRead(p.Id); break;
                 case ProposalKind.Transfer: ProposeHandover(p); break;
                 case ProposalKind.Configuration:
                     _out.Answer(p.Id, AnswerKind.Refused, reason: "the catalogue seats the replicas of this group");
@@ -109,7 +111,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         }
         bool appended = S.Log.Last >= first;
         if (appended) PersistBatch(first, S.Term);
-        if (reads) AskForReads();
+        if (reads) StartReadRound();
         if (appended) Broadcast();
     }
 
@@ -118,9 +120,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         Enter(now, outbox);
         if (upTo <= S.Durable) return;
         S.Durable = upTo;
-        int done = 0;
-        while (done < S.Spans.Count && S.Spans[done].Ticket <= upTo) done++;
-        if (done > 0) S.Spans.RemoveRange(0, done);
+        S.Spans.RemoveDurable(upTo);
         AdvanceCommit();
     }
 

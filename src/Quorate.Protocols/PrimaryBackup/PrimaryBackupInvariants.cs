@@ -58,7 +58,7 @@ internal static class PrimaryBackupInvariants
         Invariant.That(s.View.Primary == s.Self && s.View.Term == s.Term, "OnePrimaryPerTerm", $"{s.Self} orders by {s.View}"); // PB1
         bool wasTheSame = shadow.Leads && shadow.Term == s.Term;
         if (wasTheSame) Invariant.That(s.Log.Last >= shadow.Last, "PrimaryAppendsOnly", $"last fell from {shadow.Last} to {s.Log.Last}");
-        foreach (ref readonly var r in CollectionsMarshal.AsSpan(s.Reads))
+        foreach (ref readonly var r in CollectionsMarshal.AsSpan(s.Reads.Pending))
             Invariant.That(r.Index < 0 || s.Commit >= s.TermStart, "TakeoverFirst",
                 $"read at {r.Index}, term opened at {s.TermStart}, commit {s.Commit}"); // PB11
         bool commits = wasTheSame && s.Commit > shadow.Commit;

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>What the newest row makes of this replica.</summary>
@@ -15,18 +17,6 @@ internal enum Place : byte
     /// <summary>It orders. Until its term's first entry is committed it takes over and answers nothing (§3.5).</summary>
     Primary,
 }
-
-/// <summary>
-/// A write that is not durable yet: entries First..Last of the log stand in it (as part of what it covers). Tickets grow with the
-/// indexes.
-/// </summary>
-internal readonly record struct WriteSpan(long First, long Last, Ticket Ticket);
-
-/// <summary>A read that waits at the primary. Index is -1 until its term is open.</summary>
-internal readonly record struct PendingRead(long Proposal, ReplicaId From, ulong Run, long Token, long Index, long Round);
-
-/// <summary>Reads of one batch that a backup asked its primary about.</summary>
-internal readonly record struct ForwardedRead(long Proposal, long Token);
 
 /// <summary>Everything that a replica knows. Plain data: it is copied by <see cref="Copy"/> and printed by PrimaryBackupCore.</summary>
 internal sealed class PrimaryBackupState
@@ -106,8 +96,6 @@ internal sealed class PrimaryBackupState
     public long AckedMatch;
     public Ticket AckedGate;
 
-    public List<ForwardedRead> ForwardedReads = [];
-    public long LastToken;
     public bool LogSpaceLow;
     public bool Retiring;
 
@@ -127,18 +115,12 @@ internal sealed class PrimaryBackupState
     public long AskDeadline = Instant.Never;
     public bool AskedBefore;
 
-    /// <summary>Rounds: newest started (grows over the whole life), newest confirmed by everybody who could take over.</summary>
-    public long Round;
-    public long ConfirmedRound;
-    public long[] RoundStarts = [];
-    public List<PendingRead> Reads = [];
+    public ReadRounds Reads = new PrimaryBackupReads();
+    public long Round => Reads.Round;
 
     public ReplicaId HandoverTarget;
     public long HandoverProposal;
     public long HandoverDeadline = Instant.Never;
-
-    /// <summary>Rounds whose start is remembered.</summary>
-    public const int RoundRing = 64;
 
     /// <summary>Highest index such that everything up to it survives a crash here.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
@@ -152,14 +134,6 @@ internal sealed class PrimaryBackupState
     /// <summary>What was answered may be lost, and what was delivered may be cut.</summary>
     public bool MayLose => View.Mode == ReplicationMode.Async || View.Losses > 0;
 
-    /// <summary>The newest ticket that covers an index, or none when it is durable.</summary>
-    public Ticket Covering(long index)
-    {
-        for (int i = Spans.Count - 1; i >= 0; i--)
-            if (Spans[i].First <= index) return Spans[i].Ticket;
-        return Ticket.None;
-    }
-
     public PeerProgress? Peer(ReplicaId id)
     {
         foreach (var p in Peers)
@@ -172,10 +146,8 @@ internal sealed class PrimaryBackupState
         var copy = (PrimaryBackupState)MemberwiseClone();
         copy.Log = Log.Copy();
         copy.Spans = [.. Spans];
-        copy.ForwardedReads = [.. ForwardedReads];
-        copy.Peers = Peers.Length == 0 ? Peers : [.. Peers.Select(p => p.Copy())];
-        copy.RoundStarts = [.. RoundStarts];
-        copy.Reads = [.. Reads];
+        copy.Peers = PeerWindow.CopyAll(Peers);
+        copy.Reads = Reads.Copy();
         return copy;
     }
 }

@@ -33,7 +33,7 @@ internal sealed partial class RaftCore
     {
         bool changed = S.Role != Role.Follower;
         if (S.Role == Role.Leader) GiveLeadershipUp();
-        if (S.Leader != leader) FailForwardedReads();
+        if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
         if (changed) _out.Note("follower: " + why, (long)S.Term);
         S.Role = Role.Follower;
         S.Leader = leader;
@@ -47,7 +47,7 @@ internal sealed partial class RaftCore
     /// <summary>What only a leader has goes; whatever was proposed and not decided is unknown, never refused (raft.md §5.3.5).</summary>
     private void GiveLeadershipUp()
     {
-        FailReads();
+        S.Reads.EndLeadership(_out);
         if (S.ChangeIndex > 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
         if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, S.TransferSent ? AnswerKind.Done : AnswerKind.Unknown);
         S.ChangeIndex = S.ChangeProposal = S.TransferProposal = 0;
@@ -58,7 +58,6 @@ internal sealed partial class RaftCore
         _formerPeers = S.Peers;
 #endif
         S.Peers = [];
-        S.RoundStarts = [];
         S.Leader = ReplicaId.None;
     }
 
@@ -83,7 +82,7 @@ internal sealed partial class RaftCore
     /// <summary>Asks first; no term is raised, nothing persisted (T §9.6). A candidate that ran out of time comes back here, too (bug 47).</summary>
     private void BecomePreCandidate()
     {
-        FailForwardedReads();
+        S.Reads.RefuseForwarded(_out);
         Rules.Reached(Rule.CandidateAsksFirstAgain, S.Role == Role.Candidate);
         Rules.Reached(Rule.PreVoteAsked);
         Rules.Reached(Rule.RemovedVoterStands, !S.SelfVotes);
@@ -115,7 +114,7 @@ internal sealed partial class RaftCore
 
     private void BecomeCandidate(bool transfer)
     {
-        FailForwardedReads();
+        S.Reads.RefuseForwarded(_out);
         S.Role = Role.Candidate;
         S.Leader = ReplicaId.None;
         S.Ballots.Clear();
@@ -306,9 +305,7 @@ internal sealed partial class RaftCore
         S.LeaderSuspected = false;
         S.HintedTries = 0;
         S.Ballots.Clear();
-        S.Reads.Clear();
-        S.ConfirmedRound = S.Round;
-        S.RoundStarts = new long[RaftState.RoundRing];
+        S.Reads.BeginLeadership();
         S.QuorumDeadline = S.Judged + _options.ElectionTimeoutMicros;
         S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros;
         SyncPeers();

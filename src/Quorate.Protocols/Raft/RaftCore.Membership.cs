@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Raft;
 
 /// <summary>
@@ -117,7 +119,7 @@ internal sealed partial class RaftCore
             var p = S.Peer(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
             // A new peer counts as heard once, or adding it topples the leader (raft.md §13.2).
-            p ??= new PeerProgress(m.Id, m.Directory) { Next = S.Log.Last + 1, Contact = S.Judged, AckedRound = S.ConfirmedRound };
+            p ??= new PeerProgress(m.Id, m.Directory) { Next = S.Log.Last + 1, Contact = S.Judged, AckedRound = S.Reads.Confirmed };
             p.Leaving = false;
             peers.Add(p);
         }

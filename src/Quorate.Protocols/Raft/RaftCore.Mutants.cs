@@ -1,4 +1,6 @@
 #if MUTANTS
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Raft;
 
 /// <summary>What some planted bugs need to remember; exists in the mutants' build only.</summary>

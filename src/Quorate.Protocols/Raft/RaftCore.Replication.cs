@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Raft;
@@ -18,25 +19,16 @@ internal sealed partial class RaftCore
     /// <summary>Into the map and the batch; <see cref="PersistBatch"/> follows in the same step.</summary>
     private void AppendEntry(in Entry entry)
     {
-        AddToBatch(entry);
+        _batch.Add(entry);
         S.Log.Append(S.Term, entry.Payload.Length);
     }
 
-    private void AddToBatch(in Entry entry)
-    {
-        if (_batchCount == _batch.Length) Array.Resize(ref _batch, Math.Max(64, _batchCount * 2));
-        _batch[_batchCount++] = entry;
-    }
-
-    private void PersistBatch(long first, ulong term)
-    {
-        var ticket = _out.PersistAppend(first, term, _batch.AsSpan(0, _batchCount));
-        S.Spans.Add(new WriteSpan(first, first + _batchCount - 1, ticket));
-        Array.Clear(_batch, 0, _batchCount);
-        _batchCount = 0;
-    }
+    private void PersistBatch(long first, ulong term) => S.Spans.Add(_batch.PersistAppend(first, term, _out));
 
     // ---- Leader: sending. Ungated: the own disk works in parallel (T §10.2.1)
+
+    private WindowLimits Window =>
+        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
 
     private void Beat()
     {
@@ -60,7 +52,7 @@ internal sealed partial class RaftCore
     /// <summary>What the peer's state allows (raft.md §6).</summary>
     private void SendEntries(PeerProgress p)
     {
-        if (p.Delayed || p.State == ProgressState.Snapshot || (p.State == ProgressState.Probe && p.Paused)) return;
+        if (p.IsBlocked) return;
         if (TakesOnlySnapshots(p))
         {
             if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // who is silent gets beats until it answers
@@ -69,32 +61,22 @@ internal sealed partial class RaftCore
         if (p.State == ProgressState.Probe)
         {
             Rules.Reached(Rule.Probed);
-            p.Paused = true;
-            SendAppend(p, p.Next, p.Next <= S.Log.Last ? LastOfAppend(p.Next) : p.Next - 1);
+            SendAppend(p, p.Next, p.StartProbe(S.Log, Window));
             return;
         }
-        while (p.Next <= S.Log.Last && p.Flights.Count < _options.MaxInflightMessages && p.FlightBytes < _options.MaxInflightBytes)
+        while (p.TryReserve(S.Log, S.Log.Last, Window, out long first, out long last))
         {
-            Rules.Reached(Rule.AppendSplit, LastOfAppend(p.Next) < S.Log.Last);
-            long last = LastOfAppend(p.Next), bytes = S.Log.BytesOf(p.Next, last);
-            p.Flights.Add(new Flight(last, bytes));
-            p.FlightBytes += bytes;
-            SendAppend(p, p.Next, last);
-            p.Next = last + 1;
+            Rules.Reached(Rule.AppendSplit, last < S.Log.Last);
+            SendAppend(p, first, last);
         }
     }
-
-    private long LastOfAppend(long first) => Math.Min(S.Log.LastWithin(first, _options.MaxAppendBytes), first + _options.MaxAppendEntries - 1);
 
     /// <summary>An empty Append: beat, commit notice, bearer of a round; it finds out what was lost, also over a full window (raft.md §6.3).</summary>
     private void SendBeat(PeerProgress p)
     {
-        long prev = BeatPrev(p);
+        long prev = p.HeartbeatPrev(S.Log);
         SendAppend(p, prev + 1, prev);
     }
-
-    /// <summary>A beat that passes entries on their way would be refused for want of them: it says what the peer has.</summary>
-    private long BeatPrev(PeerProgress p) => Math.Max(p.Delayed && p.State == ProgressState.Replicate ? p.Match : p.Next - 1, S.Log.BeginIndex);
 
     private void SendAppend(PeerProgress p, long first, long last)
     {
@@ -114,33 +96,10 @@ internal sealed partial class RaftCore
         });
     }
 
-    /// <summary>Back to one at a time: everything in flight may be gone (raft.md §6.8).</summary>
-    private void BecomeProbe(PeerProgress p, long next)
-    {
-        p.State = ProgressState.Probe;
-        p.Paused = p.Delayed = false;
-        p.ClearFlights();
-        p.Next = Math.Max(next, p.Match + 1);
-    }
-
-    private void BecomeReplicate(PeerProgress p)
-    {
-        p.State = ProgressState.Replicate;
-        p.Paused = false;
-        p.ClearFlights();
-        p.Next = Math.Max(p.Next, p.Match + 1);
-    }
-
-    /// <summary>
-    /// Where to go on when what is in flight may be gone. Of a peer that has acknowledged nothing yet (a new leader's, or one in a new run) nothing is known: the own end, as at an election, and its hint leads back.
-    /// (Taken from 1, a restarted member with its whole log got a snapshot under load, because 1 lies below the leader's.)
-    /// </summary>
-    private long Unlost(PeerProgress p) => p.Match > 0 ? p.Match + 1 : S.Log.Last + 1;
-
     /// <summary>Undelivered or a reset link. Nothing is sent now: the next beat tries.</summary>
     private void StopReplicating(ReplicaId peer)
     {
-        if (S.Role == Role.Leader && S.Peer(peer) is { } p) BecomeProbe(p, Unlost(p));
+        if (S.Role == Role.Leader && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
     }
 
     /// <summary>
@@ -160,11 +119,11 @@ internal sealed partial class RaftCore
         if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p) return;
         if (p.Directory != m.Directory)
         {
-            ForgetProof(p); // who is there now counts its runs from 1 too, and may have another machine's clock: by it an old proof may lie days ahead
+            p.ForgetProof(); // who is there now counts its runs from 1 too, and may have another machine's clock: by it an old proof may lie days ahead
             return;
         }
         NoteRun(p, m.Run);
-        BecomeProbe(p, Unlost(p));
+        p.ProbeAfterLoss(S.Log);
         SendBeat(p);
     }
 
@@ -177,19 +136,13 @@ internal sealed partial class RaftCore
         {
             Rules.Reached(Rule.NewRunForgotten);
             p.Match = 0;
-            BecomeProbe(p, S.Log.Last + 1);
+            p.BecomeProbe(S.Log.Last + 1);
         }
         p.Run = run;
         p.NeedsSnapshot = false;
         p.RefusedSnapshot = 0;
-        ForgetProof(p);
+        p.ForgetProof();
         return true;
-    }
-
-    private static void ForgetProof(PeerProgress p)
-    {
-        p.NewestSent = p.Proven = 0;
-        Array.Clear(p.SentAtRound);
     }
 
     // ---- Follower
@@ -286,28 +239,18 @@ internal sealed partial class RaftCore
         ulong term = entries[0].Term;
         int count = 0;
         while (count < entries.Length && entries[count].Term == term && S.IsMarked(first + count) && S.Log.Matches(first + count, term))
-            AddToBatch(entries[count++].Entry);
+            _batch.Add(entries[count++].Entry);
         Rules.Reached(Rule.DamagedEntryPutBack);
-        HoldFrom(first, _out.PersistPut(first, term, _batch.AsSpan(0, _batchCount)));
-        Array.Clear(_batch, 0, _batchCount);
-        _batchCount = 0;
+        HoldFrom(first, _out.PersistPut(first, term, _batch.Entries));
+        _batch.Clear();
         return count;
     }
 
     /// <summary>The log is durable below <paramref name="first"/> only, until this write is: what lies above it counts no earlier (first in, first out, so the newest ticket covers the older writes there).</summary>
     private void HoldFrom(long first, Ticket ticket)
     {
-        ReleaseSpansFrom(first);
+        S.Spans.TruncateFrom(first);
         S.Spans.Add(new WriteSpan(first, S.Log.Last, ticket));
-    }
-
-    private void ReleaseSpansFrom(long first)
-    {
-        for (int i = S.Spans.Count - 1; i >= 0 && S.Spans[i].Last >= first; i--)
-        {
-            if (S.Spans[i].First >= first) S.Spans.RemoveAt(i);
-            else S.Spans[i] = S.Spans[i] with { Last = first - 1 };
-        }
     }
 
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
@@ -323,7 +266,7 @@ internal sealed partial class RaftCore
             while (at < entries.Length && entries[at].Term == term)
             {
                 var entry = entries[at++].Entry;
-                AddToBatch(entry);
+                _batch.Add(entry);
                 S.Log.Append(term, entry.Payload.Length);
                 if (entry.Kind == EntryKind.Configuration) AdoptConfiguration(S.Log.Last, entry.Payload);
             }
@@ -339,7 +282,7 @@ internal sealed partial class RaftCore
         KeepGhosts(first);
 #endif
         S.Log.TruncateAfter(first - 1);
-        ReleaseSpansFrom(first);
+        S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
         RollConfigurationsBack(first);
     }
@@ -383,7 +326,7 @@ internal sealed partial class RaftCore
     {
         long match = verified;
         Mutants.Swap(Mutant.AckLastIndex, ref match, S.Log.Last);
-        var gate = S.Covering(match);
+        var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
         Mutants.Swap(Mutant.AckUngated, ref gate, Ticket.None);
         Rules.Reached(Rule.AcknowledgedWhenDurable, !gate.IsNone);
@@ -429,9 +372,7 @@ internal sealed partial class RaftCore
     private PeerProgress? HeardFrom(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
-        if (from.Old) return p;
-        p.Contact = S.Judged;
-        p.NewestSent = Math.Max(p.NewestSent, sentMicros);
+        p.RecordContact(from, S.Judged, sentMicros);
         return p;
     }
 
@@ -439,13 +380,8 @@ internal sealed partial class RaftCore
     {
         Invariant.That(match <= S.Log.Last, "MatchTruth", $"{p.Id} claims {match}, the leader's log ends at {S.Log.Last}");
         Rules.Reached(Rule.AcknowledgedOutOfOrder, match < p.Match && match > 0);
-        bool probed = match >= p.Next - 1; // the early echo of a round says less than the probe asked: its own answer follows
-        p.Match = Math.Max(p.Match, match); // replies may be reordered
+        p.Advance(match, S.Log);
         if (match > 0) p.NeedsSnapshot = false;
-        p.Next = Math.Max(p.Next, p.Match + 1);
-        p.Land(p.Match);
-        if (p.State == ProgressState.Probe && probed) BecomeReplicate(p);
-        else if (p.State == ProgressState.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) BecomeProbe(p, p.Match + 1);
         TransferIfCaughtUp(p);
     }
 
@@ -455,34 +391,21 @@ internal sealed partial class RaftCore
         if (Mutants.On(Mutant.MatchFromRejection)) TakeMatch(p, Math.Min(m.HintIndex, S.Log.Last));
 #endif
         if (m.Match > p.Match) TakeMatch(p, m.Match); // what is committed and durable there every leader has; it ends a snapshot whose own answer was lost
-        bool stale = p.State switch
-        {
-            ProgressState.Snapshot => true,
-            ProgressState.Replicate => m.RejectedPrev <= p.Match,
-            _ => m.RejectedPrev != BeatPrev(p), // also of a beat to who lies below the log's begin: it may be the only word that comes back
-        };
+        bool stale = p.IsStaleRejection(m.RejectedPrev, S.Log);
 #if MUTANTS
         if (Mutants.On(Mutant.StaleRejectionUsed))
         {
-            BecomeProbe(p, 1);
+            p.BecomeProbe(1);
             p.Next = Math.Max(1, Math.Min(m.RejectedPrev, m.HintIndex + 1));
             return;
         }
 #endif
         Rules.Reached(Rule.StaleRejectionDropped, stale);
-        if (stale) return; // raft.md §5.4.4, bug 5
+        if (stale) return;
         Rules.Reached(Rule.LostBaseHeardOf, m.RejectedPrev == 0);
         if (m.RejectedPrev == 0) p.NeedsSnapshot = true; // every log matches at 0: it lost what its own begins on
-        BecomeProbe(p, BackUp(m));
-    }
-
-    /// <summary>Where to go on: the own largest index not above the hint in index and term (raft.md §5.4.3); below the begin of the log only a snapshot helps.</summary>
-    private long BackUp(AppendReply m)
-    {
-        long index = S.Log.LastAtMost(m.HintIndex, m.HintTerm);
-        if (m.HintIndex < S.Log.BeginIndex || (index == S.Log.BeginIndex && index > 0 && S.Log.BeginTerm > m.HintTerm)) return S.Log.BeginIndex;
-        Rules.Reached(Rule.BackedUpByTerms);
-        return Math.Max(1, Math.Min(index + 1, m.RejectedPrev));
+        bool byTerms = p.BackUp(m.RejectedPrev, m.HintIndex, m.HintTerm, S.Log);
+        Rules.Reached(Rule.BackedUpByTerms, byTerms);
     }
 
     // ---- Commit
@@ -504,7 +427,7 @@ internal sealed partial class RaftCore
         CompleteChange();
         if (S.Role != Role.Leader) return;
         Rules.Reached(Rule.TermOpened, opens);
-        if (opens) OpenReads();
+        if (opens && S.Reads.Open(S.Commit)) StartReadRound();
         foreach (var p in S.Peers)
             if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendBeat(p); // followers' reads wait for it
     }

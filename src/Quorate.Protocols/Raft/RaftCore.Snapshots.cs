@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Raft;
 
 /// <summary>Compaction and installation (P §7, T §5; raft.md §11; storage.md §4). The host makes, stores and streams the bytes; the core decides what the log may forget and who needs a snapshot.</summary>
@@ -70,7 +72,7 @@ internal sealed partial class RaftCore
         {
             Rules.Reached(Rule.SnapshotCameToNothing);
             // It came to nothing there. As after Undelivered nothing is sent now: the next beat tries.
-            BecomeProbe(p, p.Match + 1);
+            p.BecomeProbe(p.Match + 1);
             return;
         }
         SendEntries(p);
@@ -117,7 +119,7 @@ internal sealed partial class RaftCore
     private void AnswerInstall(ReplicaId leader, long match, bool tooOld)
     {
         if (S.BaseLost) match = 0;
-        var gate = S.Covering(match);
+        var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
         Mutants.Swap(Mutant.InstallAckUngated, ref gate, Ticket.None);
         _out.Send(leader, new InstallReply(S.Term, match, S.Run, S.ClaimedMicros, tooOld), gate);

@@ -12,7 +12,7 @@ internal sealed partial class RaftCore : ITellingCore
         words.Is("log.durable", "the last index that survives a crash here", S.DurableIndex);
         if (S.Role != Role.Leader) return;
         words.Is("round", "the newest round that was begun: what reads and permissions are proven by", S.Round);
-        words.Is("round.confirmed", "the newest that a quorum answered", S.ConfirmedRound);
+        words.Is("round.confirmed", "the newest that a quorum answered", S.Reads.Confirmed);
         foreach (var p in S.Peers) words.Is($"match.{p.Id.Value}", "the index up to which that member holds the log for certain", p.Match);
     }
 }

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Raft;
 
 /// <summary>
@@ -10,8 +12,7 @@ internal sealed partial class RaftCore : IProtocolCore
     private RaftState S = new();
     private readonly RaftShadow _shadow = new();
     private Outbox _out = null!; // of the step under way
-    private Entry[] _batch = []; // entries of one PersistAppend; emptied before a step ends
-    private int _batchCount;
+    private readonly EntryBatch _batch = new();
 
     public RaftCore(RaftOptions options) => _options = options;
 
@@ -97,14 +98,15 @@ internal sealed partial class RaftCore : IProtocolCore
             {
                 case ProposalKind.Command: ProposeCommand(p); break;
                 case ProposalKind.Configuration: ProposeConfiguration(p); break;
-                case ProposalKind.Read: reads |= S.Role == Role.Leader ? QueueRead(new PendingRead(p.Id, default, 0, 0, 0, 0)) : ForwardRead(p.Id); break;
+                case ProposalKind.Read when S.Role == Role.Leader: reads |= QueueRead(PendingRead.Local(p.Id)); break;
+                case ProposalKind.Read: ForwardRead(p.Id); break;
                 case ProposalKind.Transfer: ProposeTransfer(p); break;
                 default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
             }
         }
         bool appended = S.Log.Last >= first;
         if (appended) PersistBatch(first, S.Term);
-        if (reads) AskForReads();
+        if (reads) StartReadRound();
         if (appended) Broadcast();
     }
 
@@ -116,9 +118,7 @@ internal sealed partial class RaftCore : IProtocolCore
 #if MUTANTS
         CompleteGhosts(upTo);
 #endif
-        int done = 0;
-        while (done < S.Spans.Count && S.Spans[done].Ticket <= upTo) done++;
-        if (done > 0) S.Spans.RemoveRange(0, done);
+        S.Spans.RemoveDurable(upTo);
         if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
         if (S.Role == Role.Candidate) BecomeLeaderIfElected();
         if (S.Role == Role.Leader) AdvanceCommitIndex();
@@ -290,12 +290,7 @@ internal sealed partial class RaftCore : IProtocolCore
         print.Add((ulong)S.Leader.Value);
         print.Add(S.Commit);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
-        foreach (var w in S.Spans)
-        {
-            print.Add(w.First);
-            print.Add(w.Last);
-            print.Add(w.Ticket.Value - durable.Value);
-        }
+        S.Spans.AddTo(ref print, durable);
         foreach (var d in S.Mark) print.Add(d.Index);
         print.Add(S.BaseLost);
         foreach (var a in S.LossAnswers)
@@ -309,7 +304,7 @@ internal sealed partial class RaftCore : IProtocolCore
             print.Add(b.Granted);
         }
         print.Add(S.LeaderSuspected);
-        print.Add(S.ForwardedReads.Count);
+        print.Add(S.Reads.Forwarded.Count);
         AddDeadlines(ref print);
         if (S.Role == Role.Leader) AddLeader(ref print);
     }
@@ -330,16 +325,11 @@ internal sealed partial class RaftCore : IProtocolCore
     private void AddLeader(ref Fingerprint print)
     {
         print.Add(S.TermStart);
-        print.Add(S.Round - S.ConfirmedRound);
+        print.Add(S.Round - S.Reads.Confirmed);
         print.Add((ulong)S.TransferTarget.Value);
         print.Add(S.TransferSent);
         print.Add(S.ChangeIndex);
-        foreach (var r in S.Reads)
-        {
-            print.Add(r.Index);
-            print.Add(r.Round - S.ConfirmedRound);
-            print.Add((ulong)r.From.Value);
-        }
+        S.Reads.AddPendingTo(ref print);
         foreach (var p in S.Peers)
         {
             print.Add((ulong)p.Id.Value);
@@ -349,7 +339,7 @@ internal sealed partial class RaftCore : IProtocolCore
             print.Add(p.Paused);
             print.Add(p.Delayed);
             print.Add(p.Flights.Count);
-            print.Add(p.AckedRound - S.ConfirmedRound);
+            print.Add(p.AckedRound - S.Reads.Confirmed);
             print.Add(p.Leaving);
         }
     }

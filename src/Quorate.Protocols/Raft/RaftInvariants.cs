@@ -117,7 +117,7 @@ internal static class RaftInvariants
     {
         Invariant.That(s.Leader == s.Self && s.VotedFor == s.Self, "ElectionSafety", "leads without its own vote");
         if (s.ChangeIndex > 0) Invariant.That(s.Commit >= s.TermStart, "ChangeAfterOwnTerm", $"change at {s.ChangeIndex}, term opened at {s.TermStart}, commit {s.Commit}"); // Ongaro 2015
-        foreach (ref readonly var r in CollectionsMarshal.AsSpan(s.Reads))
+        foreach (ref readonly var r in CollectionsMarshal.AsSpan(s.Reads.Pending))
             Invariant.That(r.Index < 0 || s.Commit >= s.TermStart, "ReadAfterOwnTerm", $"read at {r.Index}, term opened at {s.TermStart}"); // T §6.4
         if (shadow.Role == Role.Leader && shadow.Term == s.Term && s.Commit > shadow.Commit && s.Log.TryTermOf(s.Commit, out ulong term))
             Invariant.That(term == s.Term, "CommitCurrentTerm", $"commit {s.Commit} is of term {term}, the leader's is {s.Term}"); // P §5.4.2

@@ -1,21 +1,13 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Raft;
-
-/// <summary>A write that is not durable yet: entries First..Last of the log stand in it (as part of what it covers). Tickets grow with the indexes.</summary>
-internal readonly record struct WriteSpan(long First, long Last, Ticket Ticket);
 
 /// <summary>A voter as it votes: votes count for (member, directory) of the counter's own configuration (storage.md §6.3).</summary>
 internal readonly record struct Ballot(ReplicaId Id, ulong Directory, bool Granted);
 
 /// <summary>A voter's words on entries that this replica lost; the answer is never written again.</summary>
 internal readonly record struct LossAnswerOf(ReplicaId Id, ulong Directory, LossAnswer Answer);
-
-/// <summary>A read that waits at the leader. Index is -1 until the leader's own term is open (raft.md §8.1).</summary>
-internal readonly record struct PendingRead(long Proposal, ReplicaId From, ulong Run, long Token, long Index, long Round);
-
-/// <summary>Reads of one batch that a follower asked its leader about.</summary>
-internal readonly record struct ForwardedRead(long Proposal, long Token);
 
 /// <summary>
 /// Everything that a replica knows, in the paper's three blocks (P Figure 2). Plain data: it is copied by <see cref="Copy"/> and printed by RaftCore.
@@ -99,9 +91,6 @@ internal sealed class RaftState
     public List<Ballot> Ballots = [];
     public bool CampaignsByTransfer;
 
-    public List<ForwardedRead> ForwardedReads = [];
-    public long LastToken;
-
     /// <summary>Own real time: the permission counts suspension in full.</summary>
     public long MayServeUntil;
     public long ProvenCommit;
@@ -123,11 +112,8 @@ internal sealed class RaftState
     public long HeartbeatDeadline = Instant.Never;
     public long QuorumDeadline = Instant.Never;
 
-    /// <summary>Rounds: newest started (grows over the whole life), newest confirmed by a quorum.</summary>
-    public long Round;
-    public long ConfirmedRound;
-    public long[] RoundStarts = [];
-    public List<PendingRead> Reads = [];
+    public ReadRounds Reads = new RaftReads();
+    public long Round => Reads.Round;
 
     public long ChangeProposal;
     public long ChangeIndex;
@@ -136,9 +122,6 @@ internal sealed class RaftState
     public long TransferProposal;
     public long TransferDeadline = Instant.Never;
     public bool TransferSent;
-
-    /// <summary>Rounds whose start is remembered.</summary>
-    public const int RoundRing = 64;
 
     public ConfigurationAt Latest => Configurations[^1];
     public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : Configurations[^1].Configuration;
@@ -190,14 +173,6 @@ internal sealed class RaftState
     public bool TermIsOpen => Role == Role.Leader && Commit >= TermStart;
     public bool Transferring => !TransferTarget.IsNone;
 
-    /// <summary>The newest ticket that covers an index, or none when it is durable (raft.md §5.2.6).</summary>
-    public Ticket Covering(long index)
-    {
-        for (int i = Spans.Count - 1; i >= 0; i--)
-            if (Spans[i].First <= index) return Spans[i].Ticket;
-        return Ticket.None;
-    }
-
     public PeerProgress? Peer(ReplicaId id)
     {
         foreach (var p in Peers)
@@ -222,10 +197,8 @@ internal sealed class RaftState
         copy.Mark = [.. Mark];
         copy.LossAnswers = [.. LossAnswers];
         copy.Ballots = [.. Ballots];
-        copy.ForwardedReads = [.. ForwardedReads];
-        copy.Peers = Peers.Length == 0 ? Peers : [.. Peers.Select(p => p.Copy())];
-        copy.RoundStarts = [.. RoundStarts];
-        copy.Reads = [.. Reads];
+        copy.Peers = PeerWindow.CopyAll(Peers);
+        copy.Reads = Reads.Copy();
         return copy;
     }
 
@@ -237,84 +210,16 @@ internal sealed class RaftState
     }
 }
 
-/// <summary>How a peer is fed (raft.md §6).</summary>
-internal enum ProgressState : byte
+/// <summary>A leader's record of one peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
+internal sealed class PeerProgress(ReplicaId id, ulong directory) : ProbingWindow(id)
 {
-    /// <summary>One Append at a time, the next on a reply.</summary>
-    Probe,
-
-    /// <summary>Optimistic: Next moves when sent, within the window.</summary>
-    Replicate,
-
-    /// <summary>A snapshot is on its way: beats only.</summary>
-    Snapshot,
-}
-
-/// <summary>An Append in flight: its last index and its payload bytes.</summary>
-internal readonly record struct Flight(long Last, long Bytes);
-
-/// <summary>What a leader knows of one peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
-internal sealed class PeerProgress(ReplicaId id, ulong directory)
-{
-    public ReplicaId Id { get; } = id;
-
-    /// <summary>The directory that the configuration names: acknowledgements of another one are nobody's.</summary>
+    /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>
     public ulong Directory { get; } = directory;
 
-    public ProgressState State;
-    public long Match;
-    public long Next;
-
-    /// <summary>Probe: one is under way.</summary>
-    public bool Paused;
-
-    /// <summary>What was sent last waits for a disk at the host: nothing is sent behind it but beats (DESIGN §4).</summary>
-    public bool Delayed;
-    public List<Flight> Flights = [];
-    public long FlightBytes;
-    public long SnapshotIndex;
-
-    /// <summary>It refused even the begin of the log: what its own log begins on is lost, and entries do not help (storage.md §4.5). A snapshot that it refused as too old is not sent again.</summary>
-    public bool NeedsSnapshot;
-    public long RefusedSnapshot;
-
-    /// <summary>Judged time of the last word from it.</summary>
-    public long Contact;
-    public long AckedRound;
-    public long RoundSent;
-    public long CommitSent;
-
-    /// <summary>The peer's run, the newest time in its clock that came from it, what of that was newest when each round began, and what is proven (sessions.md §6.2).</summary>
     public ulong Run;
-    public long NewestSent;
-    public long Proven;
-    public long[] SentAtRound = new long[RaftState.RoundRing];
 
-    /// <summary>Not in the latest configuration any more: told until its removal is committed, never counted.</summary>
+    /// <summary>Whether the latest configuration removed the peer. It gets entries until that is committed, but is not counted.</summary>
     public bool Leaving;
-
-    public PeerProgress Copy()
-    {
-        var copy = (PeerProgress)MemberwiseClone();
-        copy.Flights = [.. Flights];
-        copy.SentAtRound = [.. SentAtRound];
-        return copy;
-    }
-
-    /// <summary>Both counters together (raft.md §6.2).</summary>
-    public void ClearFlights()
-    {
-        Flights.Clear();
-        FlightBytes = 0;
-    }
-
-    /// <summary>Frees what an acknowledged index covers.</summary>
-    public void Land(long match)
-    {
-        int landed = 0;
-        while (landed < Flights.Count && Flights[landed].Last <= match) FlightBytes -= Flights[landed++].Bytes;
-        if (landed > 0) Flights.RemoveRange(0, landed);
-    }
 }
 
 /// <summary>What each voter holds durable, as its leader knows.</summary>

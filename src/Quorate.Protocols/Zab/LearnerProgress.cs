@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
@@ -18,14 +19,9 @@ internal enum LearnerState : byte
     Snapshot,
 }
 
-/// <summary>A Propose in flight: its last index and its payload bytes.</summary>
-internal readonly record struct Flight(long Last, long Bytes);
-
 /// <summary>What a leader knows of one other member. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
-internal sealed class LearnerProgress(ReplicaId id, ulong directory)
+internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindow(id)
 {
-    public ReplicaId Id { get; } = id;
-
     /// <summary>The directory that the configuration names: the word of another one is nobody's.</summary>
     public ulong Directory { get; } = directory;
 
@@ -56,54 +52,11 @@ internal sealed class LearnerProgress(ReplicaId id, ulong directory)
     /// <summary>The last stream lost something: one message at a time until this one holds.</summary>
     public bool Careful;
 
-    public long Match;
-    public long Next;
-
-    /// <summary>What was sent last waits for a disk at the host: nothing is sent behind it but beats (DESIGN §4).</summary>
-    public bool Delayed;
-    public List<Flight> Flights = [];
-    public long FlightBytes;
-    public long SnapshotIndex;
-
     /// <summary>Its own log begins on nothing below this index: only a snapshot at or above it helps (storage.md §4.5).</summary>
     public long LostBase;
 
     /// <summary>The newest configuration that it knows, durably, to be committed.</summary>
     public long Activated;
-
-    /// <summary>Judged time of the last word from it.</summary>
-    public long Contact;
-    public long AckedRound;
-    public long RoundSent;
-    public long CommitSent;
-
-    /// <summary>The newest time in its clock that came from it, what of that was newest when each round began, and what is proven (sessions.md §6.2).</summary>
-    public long NewestSent;
-    public long Proven;
-    public long[] SentAtRound = new long[ZabState.RoundRing];
-
-    public LearnerProgress Copy()
-    {
-        var copy = (LearnerProgress)MemberwiseClone();
-        copy.Flights = [.. Flights];
-        copy.SentAtRound = [.. SentAtRound];
-        return copy;
-    }
-
-    /// <summary>Both counters together.</summary>
-    public void ClearFlights()
-    {
-        Flights.Clear();
-        FlightBytes = 0;
-    }
-
-    /// <summary>Frees what an acknowledged index covers.</summary>
-    public void Land(long match)
-    {
-        int landed = 0;
-        while (landed < Flights.Count && Flights[landed].Last <= match) FlightBytes -= Flights[landed++].Bytes;
-        if (landed > 0) Flights.RemoveRange(0, landed);
-    }
 }
 
 /// <summary>What is counted of each voter.</summary>

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
@@ -30,25 +31,16 @@ internal sealed partial class ZabCore
     /// <summary>Into the map and the batch; <see cref="PersistBatch"/> follows in the same step.</summary>
     private void AppendEntry(in Entry entry)
     {
-        AddToBatch(entry);
+        _batch.Add(entry);
         S.Log.Append(S.Accepted, entry.Payload.Length);
     }
 
-    private void AddToBatch(in Entry entry)
-    {
-        if (_batchCount == _batch.Length) Array.Resize(ref _batch, Math.Max(64, _batchCount * 2));
-        _batch[_batchCount++] = entry;
-    }
-
-    private void PersistBatch(long first, ulong epoch)
-    {
-        var ticket = _out.PersistAppend(first, epoch, _batch.AsSpan(0, _batchCount));
-        S.Spans.Add(new WriteSpan(first, first + _batchCount - 1, ticket));
-        Array.Clear(_batch, 0, _batchCount);
-        _batchCount = 0;
-    }
+    private void PersistBatch(long first, ulong epoch) => S.Spans.Add(_batch.PersistAppend(first, epoch, _out));
 
     // ---- Sending. Ungated: the own disk works beside the others' (zab.md §1.7)
+
+    private WindowLimits Window =>
+        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxProposeBytes, _options.MaxProposeEntries);
 
     /// <summary>Everything that waits, and to who got nothing by that the newest round.</summary>
     private void Broadcast()
@@ -83,22 +75,14 @@ internal sealed partial class ZabCore
             return;
         }
         long end = p.Votes ? S.Log.Last : Math.Max(S.Commit, p.Begin);
-        if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1); // nothing is missing: an empty one says where the stream stands
-        int window = p.Careful ? 1 : _options.MaxInflightMessages;
-        while (p.Next <= end && p.Flights.Count < window && p.FlightBytes < _options.MaxInflightBytes)
-        {
-            long last = Math.Min(end, Math.Min(S.Log.LastWithin(p.Next, _options.MaxProposeBytes), p.Next + _options.MaxProposeEntries - 1));
-            long bytes = S.Log.BytesOf(p.Next, last);
-            p.Flights.Add(new Flight(last, bytes));
-            p.FlightBytes += bytes;
-            SendPropose(p, last);
-            p.Next = last + 1;
-        }
+        if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1, p.Next - 1); // nothing is missing: an empty one says where the stream stands
+        var limits = p.Careful ? Window with { MaxMessages = 1 } : Window;
+        while (p.TryReserve(S.Log, end, limits, out long first, out long last)) SendPropose(p, first - 1, last);
     }
 
-    private void SendPropose(LearnerProgress p, long last)
+    private void SendPropose(LearnerProgress p, long prev, long last)
     {
-        S.Log.TryTermOf(p.Next - 1, out ulong before);
+        S.Log.TryTermOf(prev, out ulong before);
         p.Opened = true;
         p.RoundSent = S.Round;
         p.CommitSent = S.Commit;
@@ -107,7 +91,7 @@ internal sealed partial class ZabCore
             Epoch = S.Accepted,
             Run = p.Run,
             Attempt = p.Attempt,
-            PrevIndex = p.Next - 1,
+            PrevIndex = prev,
             PrevEpoch = before,
             Last = last,
             Commit = S.Commit,
@@ -177,9 +161,7 @@ internal sealed partial class ZabCore
     private void TakeMatch(LearnerProgress p, long match)
     {
         Invariant.That(match <= S.Log.Last, "Z-SYNC-EQUAL", $"{p.Id} acknowledges {match}, the leader's log ends at {S.Log.Last}");
-        p.Match = Math.Max(p.Match, match); // answers may be reordered, and those of an earlier attempt are as true
-        p.Next = Math.Max(p.Next, p.Match + 1);
-        p.Land(p.Match);
+        p.Acknowledge(match); // an acknowledgment from an earlier attempt is still valid
         if (p.Flights.Count == 0 && match > p.Begin) p.Careful = false;
         HandOverIfCaughtUp(p);
     }
@@ -225,7 +207,7 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabEstablished);
         S.Phase = ZabPhase.Broadcast;
         _out.Note("epoch established", (long)S.Accepted, S.Commit);
-        OpenReads();
+        if (S.Reads.Open(S.Commit)) StartReadRound();
         if (S.Retiring) OnRetire();
     }
 

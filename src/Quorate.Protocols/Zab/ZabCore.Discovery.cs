@@ -79,7 +79,7 @@ internal sealed partial class ZabCore
     private void Leave()
     {
         if (S.Role == Role.Leader || S.Frozen || S.Learners.Length > 0) GiveLeadershipUp();
-        FailForwardedReads();
+        S.Reads.RefuseForwarded(_out);
         S.Opened = false;
         S.Position = 0;
         S.SilenceDeadline = S.InitDeadline = Instant.Never;
@@ -87,7 +87,7 @@ internal sealed partial class ZabCore
 
     private void GiveLeadershipUp()
     {
-        FailReads();
+        S.Reads.EndLeadership(_out);
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
         if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Unknown, reason: "leadership was lost");
         S.ChangeIndex = S.ChangeProposal = S.TransferProposal = 0;
@@ -95,7 +95,6 @@ internal sealed partial class ZabCore
         S.BeatDeadline = S.QuorumDeadline = S.TransferDeadline = Instant.Never;
         S.Frozen = false;
         S.Learners = [];
-        S.RoundStarts = [];
         S.EpochStart = S.Counter = 0;
     }
 

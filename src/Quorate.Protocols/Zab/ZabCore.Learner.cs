@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Zab;
 
 /// <summary>The learner's end of a stream, a follower's and an observer's alike (zab.md §1.5 F4 to F10, §1.9, §1.11). What links do for ZooKeeper, attempts do here: a gap or a doubt begins a new one, and the words of older ones are nobody's.</summary>
@@ -171,25 +173,15 @@ internal sealed partial class ZabCore
         ulong epoch = entries[0].Term;
         int count = 0;
         while (count < entries.Length && entries[count].Term == epoch && S.IsMarked(first + count) && S.Log.Matches(first + count, epoch))
-            AddToBatch(entries[count++].Entry);
+            _batch.Add(entries[count++].Entry);
         Rules.Reached(Rule.ZabDamagedEntryPutBack);
-        var ticket = _out.PersistPut(first, epoch, _batch.AsSpan(0, _batchCount));
-        Array.Clear(_batch, 0, _batchCount);
-        _batchCount = 0;
+        var ticket = _out.PersistPut(first, epoch, _batch.Entries);
+        _batch.Clear();
 
         // The log is durable below it only, until this write is: what lies above counts no earlier.
-        ReleaseSpansFrom(first);
+        S.Spans.TruncateFrom(first);
         S.Spans.Add(new WriteSpan(first, S.Log.Last, ticket));
         return count;
-    }
-
-    private void ReleaseSpansFrom(long first)
-    {
-        for (int i = S.Spans.Count - 1; i >= 0 && S.Spans[i].Last >= first; i--)
-        {
-            if (S.Spans[i].First >= first) S.Spans.RemoveAt(i);
-            else S.Spans[i] = S.Spans[i] with { Last = first - 1 };
-        }
     }
 
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
@@ -202,7 +194,7 @@ internal sealed partial class ZabCore
             while (at < entries.Length && entries[at].Term == epoch)
             {
                 var entry = entries[at++].Entry;
-                AddToBatch(entry);
+                _batch.Add(entry);
                 S.Log.Append(epoch, entry.Payload.Length);
                 if (entry.Kind == EntryKind.Configuration) AdoptConfiguration(S.Log.Last, entry.Payload);
             }
@@ -216,7 +208,7 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabTruncated);
         _out.Note("cut: from, last", first, S.Log.Last, S.Leader.Value);
         S.Log.TruncateAfter(first - 1);
-        ReleaseSpansFrom(first);
+        S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
         RollConfigurationsBack(first);
     }
@@ -244,7 +236,7 @@ internal sealed partial class ZabCore
     private void Acknowledge(Sender from, long round, bool brought)
     {
         long match = S.Opened ? S.Position : 0;
-        var gate = S.Covering(match);
+        var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
 #if MUTANTS
         if (Mutants.On(Mutant.ZabAckUngated)) gate = Ticket.None;

@@ -87,7 +87,7 @@ internal sealed partial class ZabCore
             var p = S.Learner(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
             // A new one counts as heard once, or adding it topples the leader.
-            p ??= new LearnerProgress(m.Id, m.Directory) { Next = 1, Contact = S.Judged, AckedRound = S.ConfirmedRound };
+            p ??= new LearnerProgress(m.Id, m.Directory) { Contact = S.Judged, AckedRound = S.Reads.Confirmed };
             p.Leaving = leaving;
             p.Votes = Electors().Counts(m.Id, m.Directory);
             learners.Add(p);

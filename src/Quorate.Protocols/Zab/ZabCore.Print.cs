@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Zab;
 
 /// <summary>The canonical state: deadlines as armed or not with their order, tickets relative to the durable mark, rounds relative to the confirmed one, no generator state (DESIGN §3).</summary>
@@ -24,18 +26,13 @@ internal sealed partial class ZabCore
         print.Add(S.HighestAccepted);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
         print.Add(S.ActivatedTicket > durable ? S.ActivatedTicket.Value - durable.Value : 0);
-        foreach (var w in S.Spans)
-        {
-            print.Add(w.First);
-            print.Add(w.Last);
-            print.Add(w.Ticket.Value - durable.Value);
-        }
+        S.Spans.AddTo(ref print, durable);
         AddMark(ref print);
         print.Add(S.Attempt);
         print.Add(S.Opened);
         print.Add(S.Position);
         print.Add(S.AckedMatch);
-        print.Add(S.ForwardedReads.Count);
+        print.Add(S.Reads.Forwarded.Count);
         print.Add((ulong)S.Doubted.Value);
         foreach (var e in S.Early) print.Add((ulong)e.Id.Value);
         _election?.AddTo(ref print);
@@ -71,15 +68,10 @@ internal sealed partial class ZabCore
         print.Add(S.Frozen);
         print.Add(S.EpochStart);
         print.Add(S.Counter);
-        print.Add(S.Round - S.ConfirmedRound);
+        print.Add(S.Round - S.Reads.Confirmed);
         print.Add((ulong)S.Heir.Value);
         print.Add(S.ChangeIndex);
-        foreach (var r in S.Reads)
-        {
-            print.Add(r.Index);
-            print.Add(r.Round - S.ConfirmedRound);
-            print.Add((ulong)r.From.Value);
-        }
+        S.Reads.AddPendingTo(ref print);
         foreach (var p in S.Learners)
         {
             print.Add((ulong)p.Id.Value);
@@ -94,7 +86,7 @@ internal sealed partial class ZabCore
             print.Add(p.Delayed);
             print.Add(p.Flights.Count);
             print.Add(p.Activated);
-            print.Add(p.AckedRound - S.ConfirmedRound);
+            print.Add(p.AckedRound - S.Reads.Confirmed);
             print.Add(p.Leaving);
         }
     }

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Zab;
 
 /// <summary>Compaction, and SNAP with a body (zab.md §1.6; storage.md §4). The host makes, stores and streams the bytes; the core decides what the log may forget and who needs a snapshot.</summary>

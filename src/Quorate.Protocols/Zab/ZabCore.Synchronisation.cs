@@ -14,8 +14,7 @@ internal sealed partial class ZabCore
         S.Role = Role.Leader;
         S.Leader = S.Self;
         S.InitDeadline = Instant.Never;
-        S.ConfirmedRound = S.Round;
-        S.RoundStarts = new long[ZabState.RoundRing];
+        S.Reads.BeginLeadership();
         S.ChangeIndex = S.Outgoing is null ? 0 : S.Latest.Index; // inherited: establishing commits it, and then it is completed as an own one
         _out.Note("leads epoch", (long)S.Accepted);
         OpenEpoch();
@@ -92,9 +91,7 @@ internal sealed partial class ZabCore
     private LearnerProgress? HeardFrom(in Sender from, ulong run, long sentMicros)
     {
         if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
-        if (from.Old) return p;
-        p.Contact = S.Judged;
-        p.NewestSent = Math.Max(p.NewestSent, sentMicros);
+        p.RecordContact(from, S.Judged, sentMicros);
         return p;
     }
 
@@ -110,8 +107,7 @@ internal sealed partial class ZabCore
         p.Attempt = p.Match = p.Begin = p.LostBase = p.Activated = p.AckedRound = 0;
         p.Next = 1;
         p.ClearFlights();
-        p.NewestSent = p.Proven = 0;
-        Array.Clear(p.SentAtRound);
+        p.ForgetProof();
         return true;
     }
 

@@ -15,7 +15,7 @@ internal sealed partial class ZabCore : ITellingCore
         words.Is("configuration", "the index of the configuration in force, 0 for the formed list", S.Latest.Index);
         if (S.Role != Role.Leader) return;
         words.Is("round", "the newest round that was begun: what reads and permissions are proven by", S.Round);
-        words.Is("round.confirmed", "the newest that a quorum answered", S.ConfirmedRound);
+        words.Is("round.confirmed", "the newest that a quorum answered", S.Reads.Confirmed);
         foreach (var p in S.Learners) words.Is($"acknowledged.{p.Id.Value}", "the index up to which that learner has durably acknowledged the history", p.Match);
     }
 

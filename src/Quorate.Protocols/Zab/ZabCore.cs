@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Zab;
 
 /// <summary>
@@ -11,8 +13,7 @@ internal sealed partial class ZabCore : IProtocolCore
     private IElection? _election;
     private readonly ZabShadow _shadow = new();
     private Outbox _out = null!; // of the step under way
-    private Entry[] _batch = []; // entries of one record; emptied before a step ends
-    private int _batchCount;
+    private readonly EntryBatch _batch = new();
 
     /// <summary>Any oracle may stand in the place of the three elections: ZAB is safe with it (DSN'11 §IV), and live when a quorum hears the same live leader from it.</summary>
     public ZabCore(ZabOptions options, IElection? election = null)
@@ -106,14 +107,15 @@ internal sealed partial class ZabCore : IProtocolCore
             {
                 case ProposalKind.Command: ProposeCommand(p); break;
                 case ProposalKind.Configuration: ProposeConfiguration(p); break;
-                case ProposalKind.Read: reads |= S.Role == Role.Leader ? QueueRead(new PendingRead(p.Id, default, 0, 0, 0, 0)) : ForwardRead(p.Id); break;
+                case ProposalKind.Read when S.Role == Role.Leader: reads |= QueueRead(PendingRead.Local(p.Id)); break;
+                case ProposalKind.Read: ForwardRead(p.Id); break;
                 case ProposalKind.Transfer: ProposeTransfer(p); break;
                 default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
             }
         }
         bool appended = S.Log.Last >= first;
         if (appended) PersistBatch(first, S.Accepted);
-        if (reads) AskForReads();
+        if (reads) StartReadRound();
         if (appended) Broadcast();
     }
 
@@ -122,9 +124,7 @@ internal sealed partial class ZabCore : IProtocolCore
         Enter(now, outbox);
         if (upTo <= S.Durable) return;
         S.Durable = upTo;
-        int done = 0;
-        while (done < S.Spans.Count && S.Spans[done].Ticket <= upTo) done++;
-        if (done > 0) S.Spans.RemoveRange(0, done);
+        S.Spans.RemoveDurable(upTo);
         if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
         if (S.Frozen && S.Role == Role.Candidate) LeadIfPromised();
         if (S.Role == Role.Leader)

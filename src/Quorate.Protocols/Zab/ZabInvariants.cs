@@ -107,6 +107,7 @@ internal static class ZabInvariants
         Invariant.That(s.Counter <= s.Log.Last - s.EpochStart && s.Counter <= uint.MaxValue, "Z-CTR-LIMIT", $"{s.Counter} zxids behind the opening at {s.EpochStart}, last {s.Log.Last}"); // ZOOKEEPER-1277
         Invariant.That(s.Counter < core.Options.CounterLimit || !s.IsEstablished || !s.Heir.IsNone, "Z-CTR-LIMIT", $"counter {s.Counter}, limit {core.Options.CounterLimit}, and the epoch goes on");
         if (shadow.Role == Role.Leader && shadow.Accepted == s.Accepted) Invariant.That(s.Log.Last >= shadow.Last && s.Counter >= shadow.Counter, "Z-LOCAL-PO", $"last fell from {shadow.Last} to {s.Log.Last}");
-        foreach (var r in s.Reads) Invariant.That(r.Index < 0 || s.IsEstablished, "Z-ROUND", $"read at {r.Index} before the epoch is established");
+        foreach (var r in s.Reads.Pending)
+            Invariant.That(r.Index < 0 || s.IsEstablished, "Z-ROUND", $"read at {r.Index} before the epoch is established");
     }
 }

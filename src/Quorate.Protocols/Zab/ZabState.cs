@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
@@ -18,20 +19,11 @@ internal enum ZabPhase : byte
     Broadcast,
 }
 
-/// <summary>A write that is not durable yet: entries First..Last of the log stand in it (as part of what it covers). Tickets grow with the indexes.</summary>
-internal readonly record struct WriteSpan(long First, long Last, Ticket Ticket);
-
 /// <summary>A voter that turned to this member before it knew that it would lead.</summary>
 internal readonly record struct EarlyCEpoch(ReplicaId Id, ulong Directory, CEpoch Message, long At);
 
 /// <summary>A voter's words on entries that this member lost; the answer is never written again.</summary>
 internal readonly record struct LossAnswerOf(ReplicaId Id, ulong Directory, LossAnswer Answer);
-
-/// <summary>A read that waits at the leader. Index is -1 until the epoch is established.</summary>
-internal readonly record struct PendingRead(long Proposal, ReplicaId From, ulong Run, long Token, long Index, long Round);
-
-/// <summary>Reads of one batch that a learner asked its leader about.</summary>
-internal readonly record struct ForwardedRead(long Proposal, long Token);
 
 /// <summary>
 /// Everything that a member knows, in three blocks. Plain data: it is copied by <see cref="Copy"/> and printed by ZabCore.
@@ -132,9 +124,6 @@ internal sealed class ZabState
     public long AckedMatch;
     public Ticket AckedGate;
 
-    public List<ForwardedRead> ForwardedReads = [];
-    public long LastToken;
-
     /// <summary>Own real time: the permission counts suspension in full.</summary>
     public long MayServeUntil;
     public long ProvenCommit;
@@ -161,11 +150,8 @@ internal sealed class ZabState
     public long BeatDeadline = Instant.Never;
     public long QuorumDeadline = Instant.Never;
 
-    /// <summary>Rounds: newest started (grows over the whole life), newest confirmed by a quorum.</summary>
-    public long Round;
-    public long ConfirmedRound;
-    public long[] RoundStarts = [];
-    public List<PendingRead> Reads = [];
+    public ReadRounds Reads = new ZabReads();
+    public long Round => Reads.Round;
 
     /// <summary>The change of configuration that is not done yet, inherited or own, and who waits for it.</summary>
     public long ChangeIndex;
@@ -174,9 +160,6 @@ internal sealed class ZabState
     public ReplicaId Heir;
     public long TransferProposal;
     public long TransferDeadline = Instant.Never;
-
-    /// <summary>Rounds whose start is remembered.</summary>
-    public const int RoundRing = 64;
 
     // What follows from it.
 
@@ -245,14 +228,6 @@ internal sealed class ZabState
     /// <summary>It turned to a leader whose epoch a quorum promised: a word of its stream came.</summary>
     public bool FollowsElected => Role == Role.Follower && Opened;
 
-    /// <summary>The newest ticket that covers an index, or none when it is durable.</summary>
-    public Ticket Covering(long index)
-    {
-        for (int i = Spans.Count - 1; i >= 0; i--)
-            if (Spans[i].First <= index) return Spans[i].Ticket;
-        return Ticket.None;
-    }
-
     public LearnerProgress? Learner(ReplicaId id)
     {
         foreach (var p in Learners)
@@ -294,10 +269,8 @@ internal sealed class ZabState
         copy.Mark = [.. Mark];
         copy.LossAnswers = [.. LossAnswers];
         copy.Early = [.. Early];
-        copy.ForwardedReads = [.. ForwardedReads];
-        copy.Learners = Learners.Length == 0 ? Learners : [.. Learners.Select(p => p.Copy())];
-        copy.RoundStarts = [.. RoundStarts];
-        copy.Reads = [.. Reads];
+        copy.Learners = PeerWindow.CopyAll(Learners);
+        copy.Reads = Reads.Copy();
         return copy;
     }
 }

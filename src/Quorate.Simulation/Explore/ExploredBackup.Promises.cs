@@ -82,10 +82,10 @@ internal sealed partial class ExploredBackup
         print.Add(s.EchoedRound);
         print.Add(s.AckedMatch);
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));
-        print.Add(s.LastToken);
+        print.Add(s.Reads.LastToken);
         print.Add(s.Round);
         print.Add(s.Leads ? Math.Max(0, s.BeaconDeadline - s.Judged) : 0);
-        foreach (var r in s.ForwardedReads)
+        foreach (var r in s.Reads.Forwarded)
         {
             print.Add(r.Proposal);
             print.Add(r.Token);

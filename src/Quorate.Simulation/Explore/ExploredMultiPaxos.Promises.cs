@@ -73,14 +73,14 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));
         print.Add((ulong)(s.LeaderSuspected ? 1 + s.HintedTries : 0));
         print.Add(s.Round);
-        print.Add(s.LastToken);
+        print.Add(s.Reads.LastToken);
         print.Add(s.Fetching.Token);
-        foreach (var r in s.ForwardedReads)
+        foreach (var r in s.Reads.Forwarded)
         {
             print.Add(r.Proposal);
             print.Add(r.Token);
         }
-        foreach (var r in s.Reads)
+        foreach (var r in s.Reads.Pending)
         {
             print.Add(r.Proposal);
             print.Add(r.Token);
@@ -100,7 +100,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
         print.Add(p.RefusedSnapshot);
         print.Add(Math.Min(s.Judged - p.Contact, _options.ElectionTimeoutMicros));
         print.Add(p.RoundSent);
-        print.Add(p.ChosenSent);
+        print.Add(p.CommitSent);
         print.Add(p.Run);
     }
 }

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Raft;
 
 namespace Quorate.Simulation.Explore;
@@ -33,8 +34,8 @@ internal sealed partial class ExploredRaft
         print.Add(s.CampaignsByTransfer);
         print.Add((ulong)(s.LeaderSuspected ? 1 + s.HintedTries : 0));
         print.Add(s.Round);
-        print.Add(s.LastToken);
-        foreach (var r in s.ForwardedReads)
+        print.Add(s.Reads.LastToken);
+        foreach (var r in s.Reads.Forwarded)
         {
             print.Add(r.Proposal);
             print.Add(r.Token);
@@ -58,11 +59,11 @@ internal sealed partial class ExploredRaft
     private void AddLeader(ref Fingerprint print, ReadOnlySpan<byte> names, RaftState s)
     {
         print.Add(s.TermStart);
-        print.Add(s.ConfirmedRound);
+        print.Add(s.Reads.Confirmed);
         print.Add(s.ChangeIndex);
         AddName(ref print, names, s.TransferTarget);
         print.Add(s.TransferSent);
-        foreach (var r in s.Reads)
+        foreach (var r in s.Reads.Pending)
         {
             print.Add(r.Proposal);
             AddName(ref print, names, r.From);

@@ -32,8 +32,8 @@ internal sealed partial class ExploredZab
         print.Add(s.Position);
         print.Add(s.EchoedRound);
         print.Add(s.AckedMatch);
-        print.Add(s.LastToken);
-        foreach (var r in s.ForwardedReads)
+        print.Add(s.Reads.LastToken);
+        foreach (var r in s.Reads.Forwarded)
         {
             print.Add(r.Proposal);
             print.Add(r.Token);
@@ -72,10 +72,10 @@ internal sealed partial class ExploredZab
     private void AddLeader(ref Fingerprint print, ZabState s)
     {
         print.Add(s.EpochStart);
-        print.Add(s.ConfirmedRound);
+        print.Add(s.Reads.Confirmed);
         print.Add(s.ChangeIndex);
         print.Add((ulong)s.Heir.Value);
-        foreach (var r in s.Reads)
+        foreach (var r in s.Reads.Pending)
         {
             print.Add(r.Proposal);
             print.Add((ulong)r.From.Value);
