@@ -19,7 +19,7 @@ internal abstract class PeerWindow(ReplicaId id)
 {
     public ReplicaId Id { get; } = id;
 
-    /// <summary>The index up to which the peer durably holds the leader's log. In Multi-Paxos: accepted in this ballot, or chosen.</summary>
+    /// <summary>The last index that the peer durably holds. In Multi-Paxos, all up to it is accepted in this ballot or chosen.</summary>
     public long Match;
 
     /// <summary>The next index to send.</summary>
@@ -31,7 +31,7 @@ internal abstract class PeerWindow(ReplicaId id)
     /// <summary>The index of the snapshot that was sent last.</summary>
     public long SnapshotIndex;
 
-    /// <summary>When the last message from the peer arrived, on the leader's failure detection clock.</summary>
+    /// <summary>When the last message from the peer arrived, in the leader's counted time (DESIGN §3).</summary>
     public long Contact;
     public long AckedRound;
     public long RoundSent;

@@ -30,7 +30,7 @@ internal abstract class ProbingWindow(ReplicaId id) : PeerWindow(id)
     /// <summary>Whether only heartbeats may be sent for now.</summary>
     public bool IsBlocked => Delayed || State == ProgressState.Snapshot || (State == ProgressState.Probe && Paused);
 
-    /// <summary>Returns the previous index for a heartbeat. One that overtakes delayed entries must not name them, or it is rejected.</summary>
+    /// <summary>Returns a heartbeat's previous index. It must not name delayed entries, or the peer would reject it.</summary>
     public long HeartbeatPrev(LogMap log) => Math.Max(Delayed && State == ProgressState.Replicate ? Match : Next - 1, log.BeginIndex);
 
     /// <summary>Pauses the peer and returns the last index of the probe, which starts at the next index and may be empty.</summary>

@@ -3,8 +3,10 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
-/// Bytes of Multi-Paxos's messages, format 1: a byte of format, a byte of kind, then the fields, little-endian; a ballot is its number. Every count is checked against what can follow; nothing is allocated by an unchecked number.
-/// Entries stand in the codec's buffer until the next are decoded: one codec a host, and a message is received in the step that decoded it. An entry is a byte (its kind; the top bit says that its stamp follows, else it is the one before's), checksum, length, payload.
+/// Encodes and decodes Multi-Paxos messages in format 1: a format byte, a kind byte, then the fields in little-endian order, with each
+/// ballot as one number. Every count is checked against the remaining bytes before anything is allocated. An entry consists of a kind byte
+/// (whose top bit means that a new stamp follows), checksum, length and payload. Decoded entries live in the codec's buffer until the next
+/// call, so each host has its own codec and handles a message in the step that decoded it.
 /// </summary>
 internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IProtocolCodec
 {

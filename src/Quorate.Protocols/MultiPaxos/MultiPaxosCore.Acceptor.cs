@@ -3,7 +3,10 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>The acceptor and learner in every replica (PMS §2.2, §2.3; paxos.md §4.4): what it promises, what it accepts, what it may hold for chosen. Every answer waits for the ticket that makes it true.</summary>
+/// <summary>
+/// The acceptor and learner roles of every replica (PMS §2.2, §2.3; paxos.md §4.4). Each reply is sent only when the state that it reports
+/// is durable.
+/// </summary>
 internal sealed partial class MultiPaxosCore
 {
     // ---- Phase 1b
@@ -252,7 +255,7 @@ internal sealed partial class MultiPaxosCore
             return;
         }
         if (newRound) _out.Send(from.Id, AcceptedOf(m, S.PromisePending ? 0 : Math.Min(upTo, S.DurableIndex)));
-        if (m.Count == 0 && upTo <= S.AckedUpTo && gate <= S.AckedGate) return; // already waits for the same ticket
+        if (m.Count == 0 && upTo <= S.AckedUpTo && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
         S.AckedUpTo = upTo;
         S.AckedGate = gate;
         _out.Send(from.Id, AcceptedOf(m, upTo, ruling: S.Ruling), gate);

@@ -4,8 +4,8 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
-/// Who stands, and when (paxos.md §4.3.1, §4.8, §7.10): a replica that has lost its leader and reaches quorums of both phases. Its log does not matter, because phase 1 learns what it lacks; so the only one that
-/// everybody still reaches can always lead.
+/// Decides when a replica becomes a candidate: when it has lost its leader and can reach quorums of both phases
+/// (paxos.md §4.3.1, §4.8, §7.10). Its log does not matter, because phase 1 fetches what it lacks, so any well-connected replica can lead.
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {
@@ -267,7 +267,8 @@ internal sealed partial class MultiPaxosCore
         if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
         else if (S.Transferring || S.StopAt > 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "a transfer or a change is under way");
         else if (p.Target == S.Self) _out.Answer(p.Id, AnswerKind.Done);
-        else if (ChooseTarget(p.Target) is not { } target) _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is no voter");
+        else if (ChooseTarget(p.Target) is not { } target)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is not a voter");
         else
         {
             S.TransferProposal = p.Id;

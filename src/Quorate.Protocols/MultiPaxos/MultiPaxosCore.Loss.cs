@@ -4,7 +4,8 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
-/// Start, and damage (storage.md §2.4, §4.5). A lost value was a vote: the promise reports it as one, phase 1 judges what it can have meant (OpenRange), and the leader's own values heal it. No other dialogue is needed (docs/decisions/0021).
+/// Recovery at startup, and damaged entries (storage.md §2.4, §4.5). A promise reports a damaged entry as a vote with an unknown value,
+/// <see cref="OpenRange"/> allows for it, and the leader's values repair it. No extra messages are needed (docs/decisions/0021).
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {
@@ -114,16 +115,19 @@ internal sealed partial class MultiPaxosCore
     private string? WhyNotLost(IReadOnlyList<long> indexes)
     {
         if (S.Mark.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index is named; damaged are " + MarkAsText();
-        if (!S.Leader.IsNone && !S.LeaderSuspected && S.Judged - S.HeardLeader < _options.ElectionTimeoutMicros) return $"member {S.Leader.Value} leads and brings this one past its damage: nothing needs to be accepted";
+        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
+        if (!S.Leader.IsNone && !S.LeaderSuspected && S.Judged - S.HeardLeader < _options.ElectionTimeoutMicros)
+            return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = indexes.Min();
         foreach (long index in indexes)
         {
-            if (!S.IsMarked(index)) return $"index {index} is not damaged; damaged are {MarkAsText()}";
-            if (S.BaseLost && index == S.Log.BeginIndex) return $"index {index} is what the log begins on: only a leader's snapshot brings it back";
+            if (!S.IsMarked(index)) return $"index {index} is not damaged; the damaged indexes are {MarkAsText()}";
+            if (S.BaseLost && index == S.Log.BeginIndex)
+                return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
         }
         foreach (var d in S.Mark)
-            if (d.Index > lowest && !indexes.Contains(d.Index)) return $"index {d.Index} above {lowest} is damaged, too, and would be lost with it: name it as well";
+            if (d.Index > lowest && !indexes.Contains(d.Index))
+                return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
         return null;
     }
 

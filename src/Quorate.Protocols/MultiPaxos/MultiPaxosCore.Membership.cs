@@ -4,8 +4,9 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
-/// Stop and switch (Lamport, Malkhi &amp; Zhou 2010; paxos.md §4.7.2): a configuration is the last value of its ballot. Once it is chosen it rules, and a fresh ballot under its quorums goes on behind it.
-/// So slot i is always judged by the configuration that was chosen last below it, and a vote for another one rules nobody.
+/// Changes membership by stop and switch (Lamport, Malkhi &amp; Zhou 2010; paxos.md §4.7.2). A configuration is the last value of its
+/// ballot, and a new ballot continues under it once it is chosen. Each slot is therefore decided by the last configuration chosen before
+/// it.
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {
@@ -16,7 +17,7 @@ internal sealed partial class MultiPaxosCore
             _out.Answer(p.Id, AnswerKind.Redirect);
             return;
         }
-        if (!S.TermIsOpen) _out.Answer(p.Id, AnswerKind.Busy, reason: "what the leader inherited is not chosen yet");
+        if (!S.TermIsOpen) _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader is still completing earlier proposals");
         else if (S.StopAt > 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (S.Transferring) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
@@ -33,7 +34,7 @@ internal sealed partial class MultiPaxosCore
 
     private string? WhyNot(ClusterConfiguration next)
     {
-        if (next.Outgoing.Length > 0) return "joint configurations are not proposed";
+        if (next.Outgoing.Length > 0) return "joint configurations cannot be proposed";
         if (next.VoterCount == 0) return "a configuration needs a voter";
         if (next.VoterCount > Limits.MaxVoters) return "more voters than MaxVoters";
         if (QuorumSystem.Refusal(next) is { } refusal) return refusal;
@@ -53,7 +54,7 @@ internal sealed partial class MultiPaxosCore
         foreach (var m in next.Members)
         {
             if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory)) continue;
-            bool caughtUp = S.Peer(m.Id) is { State: PeerState.Fed } p && p.Directory == m.Directory && RecentlyHeard(p)
+            bool caughtUp = S.Peer(m.Id) is { State: PeerMode.Fed } p && p.Directory == m.Directory && RecentlyHeard(p)
                 && p.Match >= S.Log.BeginIndex && S.Log.BytesOf(p.Match + 1, S.Log.Last) <= _options.CaughtUpBytes;
             if (!caughtUp) return m.Id;
         }

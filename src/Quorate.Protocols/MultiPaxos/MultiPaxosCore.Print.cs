@@ -2,7 +2,10 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>The canonical state (DESIGN §3, Copies and prints): deadlines as armed or not with their order, tickets relative to the durable mark, rounds relative to the confirmed one, no generator state.</summary>
+/// <summary>
+/// Computes the fingerprint of the canonical state (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
+/// one, and rounds relative to the confirmed one. Random state is omitted.
+/// </summary>
 internal sealed partial class MultiPaxosCore
 {
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)

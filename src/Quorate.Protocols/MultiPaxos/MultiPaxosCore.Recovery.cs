@@ -4,7 +4,8 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
-/// Phase 1 and what follows from it (PMS §2.2, §3; paxos.md §4.3): a candidate learns what others know as chosen, then what a quorum of promises binds it to in the open range, brings its own log there under its own ballot, and leads.
+/// Phase 1 (PMS §2.2, §3; paxos.md §4.3). A candidate learns the chosen values, determines from a quorum of promises what it must propose
+/// in the open slots, writes those values under its own ballot, and becomes the leader.
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {

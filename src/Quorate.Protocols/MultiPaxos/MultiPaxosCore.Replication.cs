@@ -4,7 +4,9 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>Phase 2 at the leader (PMS §3; paxos.md §4.4): proposing, feeding each peer from where its log differs, and what is chosen by counting.</summary>
+/// <summary>
+/// Phase 2 at the leader: proposing, replicating to each peer from where its log differs, and counting votes (PMS §3; paxos.md §4.4).
+/// </summary>
 internal sealed partial class MultiPaxosCore
 {
     // ---- Proposals
@@ -44,7 +46,7 @@ internal sealed partial class MultiPaxosCore
             if (IsComplete(r) && S.Peer(r.From) is { } p && p.Directory == r.Directory && NoteRun(p, r.Run)) Feed(p, r);
         foreach (var p in S.Peers)
         {
-            if (p.State != PeerState.Asked) continue;
+            if (p.State != PeerMode.Asked) continue;
             if (S.Configuration.IsVoter(p.Id, p.Directory)) p.AskedRound = S.Round + 1; // its promise may be on the way
             else Ask(p);
         }
@@ -53,7 +55,10 @@ internal sealed partial class MultiPaxosCore
         AdvanceChosen();
     }
 
-    /// <summary>The first own value, behind everything inherited. It carries the ballot, because later leaders stamp the entry anew; and whether it raises the epoch: not where its own configuration has one voter (sessions.md §3.3).</summary>
+    /// <summary>
+    /// Proposes the ballot's first entry, after all inherited ones. It contains the ballot, because later leaders restamp the entry, and
+    /// whether it raises the epoch, which it does not with a single voter (sessions.md §3.3).
+    /// </summary>
     private void OpenTerm()
     {
         S.TermStart = ++S.Tip;
@@ -64,7 +69,7 @@ internal sealed partial class MultiPaxosCore
         PersistBatch(S.TermStart, S.Promised.Term);
     }
 
-    // ---- Sending. Ungated: the own disk works in parallel
+    // ---- Sending, in parallel with the local disk write
 
     private WindowLimits Window =>
         new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
@@ -72,17 +77,17 @@ internal sealed partial class MultiPaxosCore
     private void Beat()
     {
         S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros;
-        // By the election time-out, not by heartbeats: a host may leave some of those out (partitions.md §2).
+        // Use the election timeout instead of counting heartbeats, because the host may skip some (partitions.md §2).
         S.Connected = QuorumHeardAt >= S.Judged - 2 * _options.ElectionTimeoutMicros / 3;
         StartRound();
         foreach (var p in S.Peers)
         {
-            if (p.State == PeerState.Asked && p.AskedRound < 0) Ask(p);
+            if (p.State == PeerMode.Asked && p.AskedRound < 0) Ask(p);
             SendBeat(p);
         }
     }
 
-    /// <summary>Everything that waits, and to who got nothing by that the newest round.</summary>
+    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
     private void Broadcast()
     {
         foreach (var p in S.Peers)
@@ -96,20 +101,20 @@ internal sealed partial class MultiPaxosCore
 
     private void SendEntries(PeerProgress p)
     {
-        if (p.Delayed || p.State != PeerState.Fed) return;
+        if (p.Delayed || p.State != PeerMode.Fed) return;
         if (TakesOnlySnapshots(p))
         {
-            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // who is silent gets beats until it answers
+            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         while (p.TryReserve(S.Log, S.Tip, Window, out long first, out long last)) SendAccept(p, first - 1, last);
     }
 
-    /// <summary>An empty Accept: beat, notice of what is chosen, bearer of a round; it finds out what was lost, also over a full window.</summary>
+    /// <summary>Sends an empty Accept with the chosen slot and the round. It also detects lost messages when the window is full.</summary>
     private void SendBeat(PeerProgress p)
     {
-        // One that names entries on their way would be answered as missed: it says what the peer has.
-        long behind = p.State == PeerState.Fed && !p.Delayed && !TakesOnlySnapshots(p) ? p.Next - 1 : 0;
+        // Do not name entries that have not left yet, or the peer would report them as missed.
+        long behind = p.State == PeerMode.Fed && !p.Delayed && !TakesOnlySnapshots(p) ? p.Next - 1 : 0;
         SendAccept(p, behind, behind);
     }
 
@@ -134,9 +139,11 @@ internal sealed partial class MultiPaxosCore
         p.Restamped = [];
     }
 
-    // ---- What a peer's log holds
+    // ---- Learning a peer's log
 
-    /// <summary>Everything in flight may be gone, or nothing is known yet: it is asked for its promise again, which tells what its log holds (paxos.md §3.3.2).</summary>
+    /// <summary>
+    /// Requests the peer's promise again to learn what its log holds, at first contact or after message loss (paxos.md §3.3.2).
+    /// </summary>
     private void Ask(PeerProgress p)
     {
         Rules.Reached(Rule.PeerAskedForItsLog);
@@ -147,7 +154,7 @@ internal sealed partial class MultiPaxosCore
 
     private static void StopFeeding(PeerProgress p)
     {
-        p.State = PeerState.Asked;
+        p.State = PeerMode.Asked;
         p.AskedRound = -1;
         p.Told = null;
         p.Delayed = false;
@@ -156,7 +163,7 @@ internal sealed partial class MultiPaxosCore
         p.ClearFlights();
     }
 
-    /// <summary>Undelivered or a reset link: nothing is sent now, the next beat asks.</summary>
+    /// <summary>Handles an undelivered message or a link reset. The next heartbeat requests the peer's promise.</summary>
     private void AskLater(ReplicaId peer)
     {
         if (S.Role == Role.Leader && S.Peer(peer) is { } p) StopFeeding(p);
@@ -170,7 +177,7 @@ internal sealed partial class MultiPaxosCore
 
     private void TakePeersLog(Sender from, Promised m)
     {
-        if (HeardFrom(from, m.Run, m.SentMicros) is not { State: PeerState.Asked } p || Assemble(p.Told, from, m) is not { } told)
+        if (HeardFrom(from, m.Run, m.SentMicros) is not { State: PeerMode.Asked } p || Assemble(p.Told, from, m) is not { } told)
             return;
         p.Told = told;
         if (!IsComplete(p.Told))
@@ -185,12 +192,13 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>
-    /// Where its log begins to differ, entries are sent from. Before that: what is chosen is equal up to the highest slot with an equal stamp; behind it, what phase 1 found in a ballot is equal where the peer accepted it in the same one.
+    /// Starts replicating at the first slot where the peer's log differs. Chosen slots match up to the highest one with an equal stamp.
+    /// After that, a slot matches if the peer accepted it in the ballot in which phase 1 found its value.
     /// </summary>
     private void Feed(PeerProgress p, Report r)
     {
         StopFeeding(p);
-        p.State = PeerState.Fed;
+        p.State = PeerMode.Fed;
         p.NeedsSnapshot = !r.Feeds;
         long known = HighestEqual(r);
         if (known > r.Chosen.Index && S.Log.TryTermOf(known, out ulong stamp)) p.Known = new KnownChosen(known, stamp);
@@ -206,10 +214,10 @@ internal sealed partial class MultiPaxosCore
         }
         p.Restamped = [.. restamped];
         p.Match = Math.Max(p.Match, Math.Min(r.Chosen.Index, S.Tip));
-        p.Next = Math.Max(next, p.Match + 1); // the report may be older than what it acknowledged
+        p.Next = Math.Max(next, p.Match + 1); // the report may predate an acknowledgment
     }
 
-    /// <summary>The highest slot known as chosen that the peer holds under the same stamp, whole up to it; 0 for none.</summary>
+    /// <summary>Returns the highest chosen slot that the peer holds under the same stamp with no damage before it, or 0.</summary>
     private long HighestEqual(Report r)
     {
         long at = Math.Min(S.Chosen, r.Last);
@@ -224,7 +232,7 @@ internal sealed partial class MultiPaxosCore
         return 0;
     }
 
-    /// <summary>The ballot that a slot's value was found with, before it was voted for in the own one; and how far that goes.</summary>
+    /// <summary>Gets the ballot in which phase 1 found a slot's value, and returns the last slot of the range with that ballot.</summary>
     private long LastOfSource(long slot, out ulong source)
     {
         foreach (var c in S.Choices)
@@ -238,7 +246,10 @@ internal sealed partial class MultiPaxosCore
         return S.Log.LastOfTermAt(slot);
     }
 
-    /// <summary>The host reads from its disk what a peer lacks. Round and notice, which went with that, go at once in a beat of their own; then on from where it was.</summary>
+    /// <summary>
+    /// Pauses or resumes a peer whose entries the host must read from disk. The round and the commit position are sent at once in a
+    /// separate message, so that client reads and other peers do not wait for the disk.
+    /// </summary>
     private void OnDelayed(Delayed m)
     {
         if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
@@ -253,7 +264,10 @@ internal sealed partial class MultiPaxosCore
         Ask(p);
     }
 
-    /// <summary>At a peer's new run all that it acknowledged is forgotten: its disk may have lost what its mark names (storage.md §2.4). False: a word of an older run.</summary>
+    /// <summary>
+    /// Discards a peer's acknowledgments when it has restarted, because its disk may have lost entries (storage.md §2.4). Returns false if
+    /// the message is from an earlier run.
+    /// </summary>
     private bool NoteRun(PeerProgress p, ulong run)
     {
         if (run < p.Run) return false;
@@ -271,7 +285,7 @@ internal sealed partial class MultiPaxosCore
         return true;
     }
 
-    // ---- Answers
+    // ---- Replies
 
     private void OnAccepted(Sender from, Accepted m)
     {
@@ -280,20 +294,23 @@ internal sealed partial class MultiPaxosCore
         if (S.Role != Role.Leader || !current || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
         if (!from.Old) TakeRound(p, m);
         p.Ruling = Math.Max(p.Ruling, m.Ruling);
-        if (m.Missed > p.Match && p.State == PeerState.Fed)
+        if (m.Missed > p.Match && p.State == PeerMode.Fed)
         {
             Rules.Reached(Rule.MissedHeardOf);
             if (p.LastAsked < S.Round) Ask(p);
-            else StopFeeding(p); // once a beat at most, whatever keeps it from following
+            else StopFeeding(p); // request its promise at most once per round
         }
-        else if (p.State == PeerState.Asked && m.Round > p.AskedRound) Ask(p); // it speaks, and its promise was lost
+        else if (p.State == PeerMode.Asked && m.Round > p.AskedRound) Ask(p); // the peer is alive, so its promise was lost
         TakeUpTo(p, m.UpTo);
         ConfirmRounds();
         AdvanceChosen();
         if (S.Role == Role.Leader) SendEntries(p);
     }
 
-    /// <summary>Whose word it is: (member, directory) as the own configuration names it, of its newest run. Null: nobody's.</summary>
+    /// <summary>
+    /// Records contact with the sender and returns its progress. Returns null unless the message is from the latest run of a configured
+    /// member and directory.
+    /// </summary>
     private PeerProgress? HeardFrom(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
@@ -305,13 +322,16 @@ internal sealed partial class MultiPaxosCore
     {
         Invariant.That(upTo <= S.Tip || S.StopAt > 0, "AcceptedTruth", $"{p.Id} accepted up to {upTo}, {S.Tip} was proposed last");
         p.Acknowledge(Math.Min(upTo, S.Tip)); // after a stop, a peer may know of later slots
-        if (p.State == PeerState.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) Ask(p); // its own answer was lost
+        if (p.State == PeerMode.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) Ask(p); // the reply was lost
         HandOverIfCaughtUp(p);
     }
 
     // ---- Chosen
 
-    /// <summary>Chosen is what a write quorum accepted in this very ballot; in contiguous mode that is one number (PMS §2.2; paxos.md §4.4.3). The leader counts itself for what is durable.</summary>
+    /// <summary>
+    /// Advances to the highest slot that a write quorum accepted in this ballot. Logs have no holes, so one number suffices (PMS §2.2;
+    /// paxos.md §4.4.3). The leader counts only its durable slots.
+    /// </summary>
     private void AdvanceChosen()
     {
         long own = S.DurableIndex;
@@ -325,7 +345,7 @@ internal sealed partial class MultiPaxosCore
             Rules.Reached(Rule.BallotOpened, opens);
             if (opens && S.Reads.Open(S.Chosen)) StartReadRound();
             foreach (var p in S.Peers)
-                if (p.State == PeerState.Fed && p.Next > S.Tip && p.CommitSent < S.Chosen) SendBeat(p); // followers' reads wait for it
+                if (p.State == PeerMode.Fed && p.Next > S.Tip && p.CommitSent < S.Chosen) SendBeat(p); // for follower reads
         }
         if (S.StopAt > 0 && S.Chosen >= S.StopAt) SwitchWhenKnown();
     }

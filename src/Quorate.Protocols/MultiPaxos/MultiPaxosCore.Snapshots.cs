@@ -2,7 +2,10 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>Compaction and installation (paxos.md §4.5; storage.md §4). What is below a stored snapshot is chosen and may be forgotten; a snapshot takes no vote above it away.</summary>
+/// <summary>
+/// Log compaction and snapshot installation (paxos.md §4.5; storage.md §4). Slots covered by a stored snapshot are chosen and may be
+/// discarded. A snapshot never removes votes in later slots.
+/// </summary>
 internal sealed partial class MultiPaxosCore
 {
     // ---- Compaction
@@ -23,7 +26,7 @@ internal sealed partial class MultiPaxosCore
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
         long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var p in S.Peers)
-            if (p.State == PeerState.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+            if (p.State == PeerMode.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         S.Log.BeginAt(begin);
         ForgetConfigurations();
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
@@ -55,7 +58,7 @@ internal sealed partial class MultiPaxosCore
     {
         Rules.Reached(Rule.StateSent);
         StopFeeding(p);
-        p.State = PeerState.Snapshot;
+        p.State = PeerMode.Snapshot;
         p.SnapshotIndex = S.Snapshot.Index;
         _out.Send(p.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
         _out.Note("snapshot to, at", p.Id.Value, S.Snapshot.Index);
@@ -65,8 +68,8 @@ internal sealed partial class MultiPaxosCore
     {
         S.SeenRound = Math.Max(S.SeenRound, m.Ballot.Round);
         if (S.Role != Role.Leader || m.Ballot > S.Promised || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
-        if (m.TooOld && p.State == PeerState.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
-        if (p.State != PeerState.Snapshot) return;
+        if (m.TooOld && p.State == PeerMode.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
+        if (p.State != PeerMode.Snapshot) return;
         // Where it stands now its promise tells. When the snapshot came to nothing there, nothing is sent at once: the next beat asks.
         if (m.UpTo < p.SnapshotIndex) StopFeeding(p);
         else Ask(p);
@@ -78,7 +81,8 @@ internal sealed partial class MultiPaxosCore
     private bool WantsSnapshot()
     {
         foreach (var p in S.Peers)
-            if (p.State != PeerState.Asked && TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && RecentlyHeard(p)) return true;
+            if (p.State != PeerMode.Asked && TakesOnlySnapshots(p)
+                && p.RefusedSnapshot >= S.Snapshot.Index && RecentlyHeard(p)) return true;
         return false;
     }
 

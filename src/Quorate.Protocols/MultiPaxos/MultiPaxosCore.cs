@@ -4,15 +4,15 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
-/// Multi-Paxos on the contract: the five inputs, and what every message goes through. The rules stand in the partials by phase: Election, Recovery, Acceptor, Replication, Reads, Membership, Snapshots, Loss.
-/// README.md tells the whole on one page.
+/// The Multi-Paxos state machine. This file handles the inputs; the other parts cover elections, phase 1, the acceptor, replication, reads,
+/// membership, snapshots and damaged entries. See README.md for an overview.
 /// </summary>
 internal sealed partial class MultiPaxosCore : IProtocolCore
 {
     private readonly MultiPaxosOptions _options;
     private MultiPaxosState S = new();
     private readonly MultiPaxosShadow _shadow = new();
-    private Outbox _out = null!; // of the step under way
+    private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
 
     public MultiPaxosCore(MultiPaxosOptions options) => _options = options;
@@ -26,7 +26,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
 
     public MultiPaxosOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
     public MultiPaxosState State => S;
 
     public ClusterConfiguration Configuration => S.Configuration;
@@ -35,7 +35,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
 
     public void CheckInvariants() => MultiPaxosInvariants.CheckLocal(this, _shadow);
 
-    // ---- The five inputs
+    // ---- Inputs
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
@@ -50,14 +50,14 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         S.Mark.AddRange(recovered.Mark);
         S.Configurations.AddRange(recovered.Configurations);
         RecoverBase();
-        // A joiner's first configuration is a vote, and may not be the one that was chosen: below it, it knows nobody.
+        // A joining member's first configuration is only a vote and may be replaced, which leaves it with an empty configuration.
         if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
         RecoverPromise(recovered.Promise);
         S.Chosen = S.Applied = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         DeliverKnown();
         S.Role = Role.Follower;
 
-        // The memory of a leader that was heard is lost: one whole time-out of silence first.
+        // The replica may have heard from a leader just before the restart, so it waits a full timeout.
         S.HeardLeader = S.Judged;
         if (S.SoleVoter) S.ElectionDeadline = S.Judged;
         else ArmElection();
@@ -144,7 +144,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
             long earliest = Math.Min(Math.Min(S.ElectionDeadline, S.HeartbeatDeadline), Math.Min(S.QuorumDeadline, S.TransferDeadline));
             if (earliest == Instant.Never) return Instant.Never;
 
-            // A silent gap counts 200 ms at most, so a farther deadline needs a look in between.
+            // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
             return S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
         }
     }
@@ -157,7 +157,10 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         return new Standing(role, S.Promised.Term, S.Leader, MayPropose(), serve, S.Chosen, Math.Max(S.ProvenChosen, leads ? S.Chosen : 0), leads ? Math.Max(S.Ruling, S.StopAt) : S.Ruling, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
     }
 
-    /// <summary>The only place where limits are tested (sessions.md §2.4): an idle leader always offers one entry of the largest size. Nothing follows a stop.</summary>
+    /// <summary>
+    /// Returns how many bytes may be proposed: none after a stop. Limits are checked only here (sessions.md §2.4), and an idle leader
+    /// always accepts one entry of the maximum size.
+    /// </summary>
     private int MayPropose()
     {
         if (S.Role != Role.Leader || S.Transferring || S.StopAt > 0 || S.Tip - S.Chosen >= _options.MaxOpenSlots) return 0;
@@ -167,7 +170,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         return (int)Math.Clamp(room, 0, int.MaxValue);
     }
 
-    // ---- What every input goes through
+    // ---- Common input handling
 
     private void Enter(Instant now, Outbox outbox)
     {
@@ -197,24 +200,27 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         }
     }
 
-    /// <summary>Nothing below this ballot is accepted any more, by whichever message it came (paxos.md, bug 3).</summary>
+    /// <summary>Promises to accept nothing below this ballot, whichever message carried it (paxos.md, bug 3).</summary>
     private void PromiseTo(Ballot ballot)
     {
         S.Promised = ballot;
         S.SeenRound = Math.Max(S.SeenRound, ballot.Round);
-        S.EchoedRound = S.AckedUpTo = 0; // what was acknowledged was of another ballot
+        S.EchoedRound = S.AckedUpTo = 0; // these belong to the previous ballot
         S.AckedGate = Ticket.None;
         PersistPromise();
     }
 
-    /// <summary>Ballot, ruling configuration and lease in one record.</summary>
+    /// <summary>Persists the ballot, the active configuration and the lease in one record.</summary>
     private void PersistPromise()
     {
         S.LeaseRecorded = _options.LeaseMicros;
         S.PromiseTicket = _out.PersistPromise(new Promise(S.Promised.Term, S.Promised.Owner.Value, (ulong)S.LeaseRecorded, (ulong)S.Ruling));
     }
 
-    /// <summary>In order, once; only what is chosen. A configuration among it rules from here on, which is durable knowledge: after a restart its quorums are asked and no older ones.</summary>
+    /// <summary>
+    /// Delivers chosen slots in order, once. A configuration among them becomes active, and this is persisted so that older quorums are not
+    /// used after a restart.
+    /// </summary>
     private void DeliverTo(long index)
     {
         if (index <= S.Chosen) return;

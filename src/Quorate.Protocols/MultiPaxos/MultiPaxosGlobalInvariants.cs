@@ -3,7 +3,7 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>What only the world can see of its replicas; the world implements it for <see cref="MultiPaxosGlobalInvariants"/>.</summary>
+/// <summary>Gives <see cref="MultiPaxosGlobalInvariants"/> access to the disks of all replicas. The simulator implements it.</summary>
 internal interface IMultiPaxosWitness
 {
     /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
@@ -14,7 +14,8 @@ internal interface IMultiPaxosWitness
 }
 
 /// <summary>
-/// The promises about all replicas together, by the names of paxos.md §10, with a ghost record of every value that was proposed and of every durable vote: what is chosen is a fact of the world, and here it is known. The world reports what happens; a broken promise throws <see cref="InvariantException"/>.
+/// Checks the invariants of paxos.md §10 that span replicas. It records every proposal and durable vote, so it knows what is chosen even if
+/// no replica does. The simulator reports events, and a violation throws <see cref="InvariantException"/>.
 /// </summary>
 internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 {

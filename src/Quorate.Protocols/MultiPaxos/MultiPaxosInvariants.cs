@@ -2,7 +2,7 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous check, for invariants that compare two consecutive states.</summary>
 internal sealed class MultiPaxosShadow
 {
     internal Ballot Promised;
@@ -19,7 +19,7 @@ internal sealed class MultiPaxosShadow
     internal MultiPaxosShadow Copy() => (MultiPaxosShadow)MemberwiseClone();
 }
 
-/// <summary>The local promises, by the names of paxos.md §10; each is stated here once. The global ones: <see cref="MultiPaxosGlobalInvariants"/>.</summary>
+/// <summary>Checks the single-replica invariants of paxos.md §10. See also <see cref="MultiPaxosGlobalInvariants"/>.</summary>
 internal static class MultiPaxosInvariants
 {
     public static void CheckLocal(MultiPaxosCore core, MultiPaxosShadow shadow)
@@ -111,7 +111,7 @@ internal static class MultiPaxosInvariants
             Invariant.That(r.Index < 0 || s.TermIsOpen, "ReadFresh", $"read at {r.Index}, the ballot opened at {s.TermStart}, chosen {s.Chosen}"); // paxos.md §4.3.7
         foreach (var p in s.Peers)
         {
-            Invariant.That(p.State != PeerState.Fed || (p.Match < p.Next && p.Next <= s.Tip + 1), "UpToBelowNext",
+            Invariant.That(p.State != PeerMode.Fed || (p.Match < p.Next && p.Next <= s.Tip + 1), "UpToBelowNext",
                 $"{p.Id}: up to {p.Match}, next {p.Next}, proposed {s.Tip}");
             Invariant.That(p.AckedRound <= s.Round, "ReadFresh", $"{p.Id} acknowledged round {p.AckedRound}, {s.Round} began last");
             long bytes = 0;

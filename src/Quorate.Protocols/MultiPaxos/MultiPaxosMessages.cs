@@ -2,24 +2,32 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>A message of Multi-Paxos. Who sent it stands in the <see cref="Sender"/>, not in the message.</summary>
+/// <summary>A Multi-Paxos message. The sender is passed separately, as a <see cref="Sender"/>.</summary>
 internal abstract class MultiPaxosMessage : ProtocolMessage;
 
-/// <summary>A stretch of a log whose entries were accepted in one ballot. Lost: its bytes are damaged, and only the header says that there was a vote (storage.md §2.4).</summary>
+/// <summary>
+/// A range of slots accepted in one ballot. Lost means that the values are damaged and only their headers remain (storage.md §2.4).
+/// </summary>
 internal readonly record struct AcceptedRun(long First, long Last, ulong Ballot, bool Lost = false);
 
 /// <summary>
-/// A position up to which a replica knows everything chosen, and the ballot that its entry there is stamped with. Whoever holds the same slot under the same stamp holds the chosen values up to it: a ballot is accepted without holes.
+/// A slot up to which a replica knows everything to be chosen, and its stamp there. Any replica with the same stamp in that slot also holds
+/// the chosen values up to it, because a ballot is accepted without holes.
 /// </summary>
 internal readonly record struct KnownChosen(long Index, ulong Ballot);
 
-/// <summary>"Would you promise me this ballot?" Changes nothing at either side, and finds out who is reached (paxos.md §4.3.1, §7.10).</summary>
+/// <summary>
+/// Asks whether an acceptor would promise a ballot, to find out which are reachable. It changes no state (paxos.md §4.3.1, §7.10).
+/// </summary>
 internal sealed class PrePrepare(Ballot ballot) : MultiPaxosMessage
 {
     public Ballot Ballot { get; } = ballot;
 }
 
-/// <summary>Granted or not, with what the replier has promised and knows: whoever asked marks nothing as chosen by it before it has promised as much.</summary>
+/// <summary>
+/// Answers a pre-prepare with the acceptor's promise and chosen slot. The receiver treats nothing as chosen on this basis until its own
+/// promise is at least as high.
+/// </summary>
 internal sealed class PrePrepareReply(Ballot ballot, bool granted, Ballot promised, KnownChosen chosen, bool feeds) : MultiPaxosMessage
 {
     /// <summary>The ballot that was asked about.</summary>
@@ -32,7 +40,10 @@ internal sealed class PrePrepareReply(Ballot ballot, bool granted, Ballot promis
     public bool Feeds { get; } = feeds;
 }
 
-/// <summary>Phase 1a, for every slot from <see cref="From"/> on (PMS §3). A leader sends it again to whoever it must learn the log of. Leaves when the own promise of the ballot is durable.</summary>
+/// <summary>
+/// Phase 1a for all slots from <see cref="From"/> on (PMS §3), sent once the sender's own promise is durable. A leader sends it again to
+/// learn a peer's log.
+/// </summary>
 internal sealed class Prepare(Ballot ballot, long from, bool more, Ballot handedOverBy) : MultiPaxosMessage
 {
     public Ballot Ballot { get; } = ballot;
@@ -46,7 +57,8 @@ internal sealed class Prepare(Ballot ballot, long from, bool more, Ballot handed
 }
 
 /// <summary>
-/// Phase 1b: nothing below <see cref="Ballot"/> is accepted any more, in any slot; and what was accepted, as runs without values. Leaves when all of it is durable.
+/// Phase 1b: promises to accept nothing below <see cref="Ballot"/> in any slot, and lists the accepted ranges without their values. It is
+/// sent once all of this is durable.
 /// </summary>
 internal sealed class Promised : MultiPaxosMessage
 {
@@ -69,14 +81,14 @@ internal sealed class Promised : MultiPaxosMessage
     public bool Complete => Last <= Chosen.Index || (Runs.Length > 0 ? Runs[^1].Last : Chosen.Index) >= Last;
 }
 
-/// <summary>A higher ballot was promised here (PMS §2.5).</summary>
+/// <summary>Reports that the acceptor has promised a higher ballot (PMS §2.5).</summary>
 internal sealed class Rejected(Ballot ballot, Ballot promised) : MultiPaxosMessage
 {
     public Ballot Ballot { get; } = ballot;
     public Ballot Promised { get; } = promised;
 }
 
-/// <summary>A candidate lacks the values of these slots.</summary>
+/// <summary>Requests the values of slots that a candidate lacks.</summary>
 internal sealed class Fetch(long token, long first, long last) : MultiPaxosMessage
 {
     /// <summary>The asker's own number.</summary>
@@ -85,7 +97,7 @@ internal sealed class Fetch(long token, long first, long last) : MultiPaxosMessa
     public long Last { get; } = last;
 }
 
-/// <summary>Entries as the sender holds them, under the sender's stamps.</summary>
+/// <summary>Returns the requested entries with the sender's stamps.</summary>
 internal sealed class Values : MultiPaxosMessage
 {
     public required long Token { get; init; }
@@ -105,12 +117,13 @@ internal sealed class Values : MultiPaxosMessage
     public override (long First, long Last) Range => (First, Last);
 }
 
-/// <summary>An entry on its way, and the ballot that it was accepted in where it comes from.</summary>
+/// <summary>An entry in a message, with the ballot in which the sender accepted it.</summary>
 internal readonly record struct StampedEntry(ulong Ballot, Entry Entry);
 
 /// <summary>
-/// Phase 2a for a range of slots, beat, and notice of what is chosen (PMS §3). At the sender it names First..Last, whose bytes the codec copies from the journal; at the receiver <see cref="Entries"/> holds them.
-/// An entry that its leader found chosen keeps the stamp that the leader holds it under; every other one is stamped with this ballot.
+/// Phase 2a for a range of slots, which also serves as a heartbeat and announces chosen slots (PMS §3). The codec copies First to Last from
+/// the sender's journal into <see cref="Entries"/>. An entry that the leader found already chosen keeps its stamp; all others are stamped
+/// with this ballot.
 /// </summary>
 internal sealed class Accept : MultiPaxosMessage
 {
@@ -147,7 +160,9 @@ internal sealed class Accept : MultiPaxosMessage
     public override (long First, long Last) Range => (First, Last);
 }
 
-/// <summary>Phase 2b: everything up to <see cref="UpTo"/> is accepted in this ballot without a hole, or known as chosen, and durable here.</summary>
+/// <summary>
+/// Phase 2b: every slot up to <see cref="UpTo"/> is durable, and is either accepted in this ballot or known to be chosen.
+/// </summary>
 internal sealed class Accepted : MultiPaxosMessage
 {
     public required Ballot Ballot { get; init; }
@@ -170,7 +185,10 @@ internal sealed class Accepted : MultiPaxosMessage
     public required long SentMicros { get; init; }
 }
 
-/// <summary>A whole snapshot for a replica below the sender's log. What it holds is chosen, whoever sends it. The body is streamed by the host beneath everything urgent; the message comes when it is whole.</summary>
+/// <summary>
+/// Transfers a snapshot to a replica that needs compacted slots. Its content is chosen, so any replica may send it. The host streams the
+/// body at low priority and delivers the message when the body is complete.
+/// </summary>
 internal sealed class Install(Ballot ballot, ConfigurationAt configuration, BodyHandle body) : BodyMessage(body)
 {
     /// <summary>What the sender has promised.</summary>
@@ -180,7 +198,10 @@ internal sealed class Install(Ballot ballot, ConfigurationAt configuration, Body
     public ConfigurationAt Configuration { get; } = configuration;
 }
 
-/// <summary>The snapshot is installed (or was not needed): everything up to <see cref="UpTo"/> is chosen and durable here. Below the snapshot's position: it came to nothing.</summary>
+/// <summary>
+/// Reports that every slot up to <see cref="UpTo"/> is chosen and durable. A value below the snapshot's index means that installation
+/// failed.
+/// </summary>
 internal sealed class Installed(Ballot ballot, long upTo, ulong run, long sentMicros, bool tooOld = false) : MultiPaxosMessage
 {
     public Ballot Ballot { get; } = ballot;
@@ -192,13 +213,13 @@ internal sealed class Installed(Ballot ballot, long upTo, ulong run, long sentMi
     public bool TooOld { get; } = tooOld;
 }
 
-/// <summary>"Stand now": the leader of this ballot hands over.</summary>
+/// <summary>Tells the target of a leadership transfer to campaign immediately.</summary>
 internal sealed class HandOver(Ballot ballot) : MultiPaxosMessage
 {
     public Ballot Ballot { get; } = ballot;
 }
 
-/// <summary>A linearizable read position is wanted for reads at this member.</summary>
+/// <summary>Requests a read index for linearizable reads at the sender.</summary>
 internal sealed class ReadIndex(ulong life, long token) : MultiPaxosMessage
 {
     /// <summary>The asker's life (<see cref="MultiPaxosState.Life"/>) and its own number: an answer to an earlier life's question is nobody's.</summary>
@@ -206,7 +227,7 @@ internal sealed class ReadIndex(ulong life, long token) : MultiPaxosMessage
     public long Token { get; } = token;
 }
 
-/// <summary>The read position; refused: ask again later.</summary>
+/// <summary>Returns a read index. If the request was refused, the read must be retried later.</summary>
 internal sealed class ReadIndexReply(ulong life, long token, long index, bool granted) : MultiPaxosMessage
 {
     public ulong Life { get; } = life;

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>The numbers that a Multi-Paxos group runs with; the defaults are the house's (<see cref="Limits"/>).</summary>
+/// <summary>The timeouts and limits of a Multi-Paxos group. Shared defaults come from <see cref="Limits"/>.</summary>
 internal sealed record MultiPaxosOptions
 {
     public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;

@@ -3,44 +3,53 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>Who answered a pre-prepare, as (member, directory): answers count as the counter's own configuration names them (storage.md §6.3). Chosen: what it can hand over of that.</summary>
+/// <summary>
+/// A reply to a pre-prepare. It counts only if the local configuration has this member and directory (storage.md §6.3). Chosen is the slot
+/// up to which the sender can supply chosen values.
+/// </summary>
 internal readonly record struct Answer(ReplicaId Id, ulong Directory, bool Granted, long Chosen = 0);
 
-/// <summary>Values that a candidate waits for.</summary>
+/// <summary>A candidate's outstanding request for values.</summary>
 internal readonly record struct Fetching(long Token, ReplicaId From, long First, long Deadline);
 
 /// <summary>
-/// Everything that a replica knows: what is durable, what is volatile, what only a candidate or a leader has (paxos.md §4.1). Plain data: it is copied by <see cref="Copy"/> and printed by MultiPaxosCore.
+/// The durable, volatile, candidate and leader state of a replica (paxos.md §4.1). It is plain data that can be copied and fingerprinted.
 /// </summary>
 internal sealed class MultiPaxosState
 {
-    // Durable: mirrors of what was persisted, ahead of the disk by what is in Spans and PromiseTicket.
+    // Durable state. These fields are ahead of the disk by the writes in Spans and PromiseTicket.
 
-    /// <summary>One ballot for all slots: nothing below it is accepted any more. Only grows; never below any stamp of the log.</summary>
+    /// <summary>
+    /// The ballot below which nothing is accepted, in any slot. It never decreases and is at least every stamp in the log.
+    /// </summary>
     public Ballot Promised;
 
-    /// <summary>The slot of the newest configuration that is known as chosen here: it rules. 0 is the formed list.</summary>
+    /// <summary>The slot of the active configuration, which is the latest one known to be chosen. 0 is the initial configuration.</summary>
     public long Ruling;
 
     /// <summary>The longest lease that this replica may have granted under its promise.</summary>
     public long LeaseRecorded;
 
-    /// <summary>For each slot the ballot that it was last accepted in. Contiguous; stamps need not rise with the slot.</summary>
+    /// <summary>The ballot in which each slot was last accepted. There are no holes, but stamps need not increase with the slot.</summary>
     public LogMap Log = new();
 
-    /// <summary>The configuration entries of log and snapshot, ascending; those above Chosen are mere votes and rule nobody.</summary>
+    /// <summary>
+    /// The configuration entries of the snapshot and log, in order. Those after Chosen are only votes and have no effect.
+    /// </summary>
     public List<ConfigurationAt> Configurations = [];
 
-    /// <summary>The newest stored snapshot; Log.BeginIndex &lt;= Snapshot.Index.</summary>
+    /// <summary>The latest stored snapshot. Log.BeginIndex &lt;= Snapshot.Index.</summary>
     public SnapshotIdentity Snapshot;
 
-    // Volatile.
+    // Volatile state.
 
     public ReplicaId Self;
     public ulong Directory;
     public ulong Run;
 
-    /// <summary>One number for a life of one member: what was meant for an earlier one is nobody's. Runs begin anew with a directory, so the run alone does not say it.</summary>
+    /// <summary>
+    /// Gets a number that identifies this incarnation. The run alone is not enough, because runs restart with a new directory.
+    /// </summary>
     public ulong Life => LifeOf(Directory, Run);
 
     public static ulong LifeOf(ulong directory, ulong run) => directory ^ (run << 32);
@@ -48,63 +57,76 @@ internal sealed class MultiPaxosState
     public Role Role;
     public ReplicaId Leader;
 
-    /// <summary>Every slot up to it is known as chosen here and was delivered. Applied &lt;= Chosen &lt;= Log.Last.</summary>
+    /// <summary>The slot up to which everything is known to be chosen and was delivered. Applied &lt;= Chosen &lt;= Log.Last.</summary>
     public long Chosen;
     public long Applied;
 
-    /// <summary>The highest round heard of: the next own ballot stands above it (paxos.md §2.4).</summary>
+    /// <summary>The highest round seen. This replica's next ballot must be higher (paxos.md §2.4).</summary>
     public long SeenRound;
 
-    /// <summary>Everything persisted up to this ticket survived.</summary>
+    /// <summary>The last ticket that is durable.</summary>
     public Ticket Durable;
 
-    /// <summary>Of the last promise; pending while above Durable.</summary>
+    /// <summary>The ticket of the last promise record, which is pending while this is above Durable.</summary>
     public Ticket PromiseTicket;
 
-    /// <summary>Pending writes of the log, ascending in ticket.</summary>
+    /// <summary>The pending log writes, in ticket order.</summary>
     public List<WriteSpan> Spans = [];
 
-    /// <summary>Damaged entries: votes whose values are lost here (storage.md §2.4).</summary>
+    /// <summary>The damaged entries, which are votes whose values are lost (storage.md §2.4).</summary>
     public List<DamagedEntry> Mark = [];
 
-    /// <summary>No whole snapshot reaches the log's begin: only a snapshot at or above it, switched to, brings the state back (storage.md §4.5).</summary>
+    /// <summary>
+    /// Whether no intact snapshot reaches the start of the log. Only installing a snapshot at or above that index restores the state
+    /// (storage.md §4.5).
+    /// </summary>
     public bool BaseLost;
 
-    /// <summary>An operator's word that is not durable yet: its proposal, and the ticket that it waits for.</summary>
+    /// <summary>An operator's request to accept a loss that is not durable yet, and the ticket that it waits for.</summary>
     public long AcceptedLoss;
     public Ticket AcceptedTicket;
 
-    /// <summary>Real monotone time of the last input, and the time that counts against others: a gap counts 200 ms there at most (DESIGN §3).</summary>
+    /// <summary>
+    /// The monotonic time of the last input, followed by the counted time that timeouts use. In counted time, a gap between inputs is at
+    /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
+    /// </summary>
     public long LastNow;
     public long Judged;
 
-    /// <summary>What replies claim as their time, once the host said it (<see cref="Kernel.Answered"/>). -1: it never did, the time of sending holds.</summary>
+    /// <summary>
+    /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.
+    /// While it is -1, replies use the current time.
+    /// </summary>
     public long AnsweredUpTo = -1;
 
     public long ClaimedMicros => AnsweredUpTo < 0 ? LastNow : AnsweredUpTo;
 
-    /// <summary>In judged time; <see cref="Instant.Never"/> when not armed.</summary>
+    /// <summary>Deadlines are in counted time, and <see cref="Instant.Never"/> when not set.</summary>
     public long ElectionDeadline = Instant.Never;
 
-    /// <summary>When a leader was last heard that itself hears a quorum.</summary>
+    /// <summary>When this replica last heard from a leader that is in contact with a quorum.</summary>
     public long HeardLeader;
 
-    /// <summary>The link to the leader was reset, or it says that it lost its quorum: stickiness is off until it speaks again.</summary>
+    /// <summary>
+    /// Whether the leader's link was reset or the leader reported losing its quorum. Stickiness is off until it is heard again.
+    /// </summary>
     public bool LeaderSuspected;
     public int HintedTries;
 
-    /// <summary>Own ballots that came to nothing since a leader was heard: the random wait doubles with each (paxos.md §4.8).</summary>
+    /// <summary>The number of failed ballots since a leader was last heard. Each doubles the random backoff (paxos.md §4.8).</summary>
     public int LostBallots;
 
-    /// <summary>Own real time: the permission counts suspension in full.</summary>
+    /// <summary>When the permission to serve clients expires, in monotonic time, so that pauses count in full.</summary>
     public long MayServeUntil;
     public long ProvenChosen;
 
-    /// <summary>Nobody but <see cref="LeaseOf"/>'s owner is promised anything before this, in own real time (paxos.md §4.6.2).</summary>
+    /// <summary>The monotonic time until which only the owner of <see cref="LeaseOf"/> may receive a promise (paxos.md §4.6.2).</summary>
     public long LeasedUntil;
     public Ballot LeaseOf;
 
-    /// <summary>What was acknowledged to the present leader: the newest round at once, the newest position and the ticket that it waits for.</summary>
+    /// <summary>
+    /// The last round echoed to the current leader, followed by the last position acknowledged and the ticket that it waits for.
+    /// </summary>
     public long EchoedRound;
     public long AckedUpTo;
     public Ticket AckedGate;
@@ -113,28 +135,37 @@ internal sealed class MultiPaxosState
     public bool Retiring;
     public Prng Chance;
 
-    // Only while standing.
+    // Candidate state.
 
     public List<Answer> Answers = [];
 
-    /// <summary>What acceptors reported with their promises of the own ballot.</summary>
+    /// <summary>What the acceptors reported when they promised this replica's ballot.</summary>
     public List<Report> Reports = [];
 
-    /// <summary>What phase 1 chose for the open range, and how much of it the own log holds under the own ballot. Fixed once it was begun.</summary>
+    /// <summary>
+    /// The values that phase 1 selected for the open slots, followed by how many are written. They are fixed once writing starts.
+    /// </summary>
     public List<Choice> Choices = [];
     public int ChoicesTaken;
     public Fetching Fetching;
 
-    // Only at a leader, rebuilt at each election.
+    // Leader state, rebuilt after each election.
 
-    /// <summary>The last slot that was proposed in the own ballot, and the slot of "term opened"; nothing is known before that one is chosen.</summary>
+    /// <summary>
+    /// The last slot proposed in this ballot, followed by the slot of its first entry, which must be chosen before reads are served.
+    /// </summary>
     public long Tip;
     public long TermStart;
 
-    /// <summary>A configuration that was proposed in the own ballot: nothing follows it there (Lamport, Malkhi &amp; Zhou 2010). 0: none.</summary>
+    /// <summary>
+    /// The slot of a configuration proposed in this ballot, or 0. Nothing may follow it in the ballot (Lamport, Malkhi &amp; Zhou 2010).
+    /// </summary>
     public long StopAt;
 
-    /// <summary>A write quorum answered one of the last four beats. Else its beats say so: it may be cut off from all but a few, and they need not wait until it notices (paxos.md §7.10).</summary>
+    /// <summary>
+    /// Whether a write quorum replied recently. Heartbeats carry this flag, so that followers of an isolated leader can elect another
+    /// without waiting for it to step down (paxos.md §7.10).
+    /// </summary>
     public bool Connected;
 
     public PeerProgress[] Peers = [];
@@ -144,10 +175,10 @@ internal sealed class MultiPaxosState
     public ReadRounds Reads = new MultiPaxosReads();
     public long Round => Reads.Round;
 
-    /// <summary>Until then nobody else can have been promised anything, by the own clock and its bound.</summary>
+    /// <summary>The time until which no other replica can have received a quorum of promises, allowing for clock drift.</summary>
     public long LeaseEnd;
 
-    /// <summary>A successor was told to stand past all leases: none counts in this ballot any more.</summary>
+    /// <summary>Whether a successor was told to campaign despite leases. If so, no lease is valid in this ballot.</summary>
     public bool LeaseGivenUp;
 
     public long ChangeProposal;
@@ -157,12 +188,12 @@ internal sealed class MultiPaxosState
     public long TransferDeadline = Instant.Never;
     public bool TransferSent;
 
-    /// <summary>The configuration that rules: the newest chosen one.</summary>
+    /// <summary>Gets the active configuration, which is the latest chosen one.</summary>
     public ConfigurationAt RulingAt => ConfigurationAsOf(Ruling);
 
     public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : RulingAt.Configuration;
 
-    /// <summary>Everything up to it survives a crash here.</summary>
+    /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex
     {
         get
@@ -173,7 +204,7 @@ internal sealed class MultiPaxosState
         }
     }
 
-    /// <summary>The log can be read up to here: the first damaged entry that is still in it stands above.</summary>
+    /// <summary>Gets the index up to which the log is readable, which is just before the first damaged entry.</summary>
     public long WholeTo
     {
         get
@@ -186,7 +217,8 @@ internal sealed class MultiPaxosState
     }
 
     /// <summary>
-    /// Everything up to it is accepted in the promised ballot without a hole, or known as chosen: what an acknowledgement may claim, and never the own last slot (paxos.md §4.4.6).
+    /// Gets the slot up to which everything is accepted in the promised ballot or known to be chosen. An acknowledgment may claim only
+    /// this, never the end of the log (paxos.md §4.4.6).
     /// </summary>
     public long AcceptedUpTo
     {
@@ -207,7 +239,7 @@ internal sealed class MultiPaxosState
 
     public bool SelfVotes => Configuration.IsVoter(Self, Directory) || OutgoingNames(Self, Directory);
 
-    /// <summary>No other voter than this replica.</summary>
+    /// <summary>Gets whether this replica is the only voter.</summary>
     public bool SoleVoter
     {
         get
@@ -232,7 +264,7 @@ internal sealed class MultiPaxosState
         return null;
     }
 
-    /// <summary>The configuration entry in force at an index: the last one not above it.</summary>
+    /// <summary>Returns the last configuration entry at or before an index.</summary>
     public ConfigurationAt ConfigurationAsOf(long index)
     {
         for (int i = Configurations.Count - 1; i > 0; i--)

@@ -2,7 +2,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>What one acceptor said with its promise of a ballot. Never written again.</summary>
+/// <summary>The immutable description of its log that an acceptor sent with a promise.</summary>
 internal sealed record Report(ReplicaId From, ulong Directory, ulong Run, KnownChosen Chosen, bool Feeds, long Last, AcceptedRun[] Runs)
 {
     /// <summary>The stretch that a slot stands in; false where nothing was accepted. <paramref name="until"/>: up to here the answer stays the same.</summary>
@@ -24,12 +24,16 @@ internal sealed record Report(ReplicaId From, ulong Directory, ulong Run, KnownC
     }
 }
 
-/// <summary>The value that phase 1 binds a new leader to in these slots: that of <see cref="Ballot"/>, whose bytes <see cref="Holder"/> has. Ballot 0: nobody can have decided anything there, and a no-op closes the hole.</summary>
+/// <summary>
+/// The value that a new leader must propose in a range of slots: the one accepted in <see cref="Ballot"/>, which <see cref="Holder"/> has.
+/// Ballot 0 means that nothing can have been chosen, and the leader proposes no-ops.
+/// </summary>
 internal readonly record struct Choice(long First, long Last, ulong Ballot, ReplicaId Holder);
 
 /// <summary>
-/// Phase 1 over the open range (PMS §2.2, P2c, §3): for each slot the value of the highest ballot that a quorum of promises reports. This choice is the whole of Multi-Paxos, so it stands by itself.
-/// A vote whose value is damaged counts for its slot only where somebody reports one as high: else it could be part of a decision that nobody else of this quorum took part in (storage.md §2.4).
+/// Selects, for each open slot, the value of the highest ballot reported by a quorum of promises (PMS §2.2, P2c, §3). A promise with a
+/// damaged vote counts for that slot only if another reports a vote at least as high. Otherwise the vote could belong to a decision that
+/// the rest of the quorum did not see (storage.md §2.4).
 /// </summary>
 internal static class OpenRange
 {
@@ -100,7 +104,9 @@ internal static class OpenRange
 #endif
         ;
 
-    /// <summary>1 for each voter whose promise says all that matters for a slot of which nothing above <paramref name="best"/> is known.</summary>
+    /// <summary>
+    /// Supplies 1 for each voter whose promise counts for a slot in which the highest known ballot is <paramref name="best"/>.
+    /// </summary>
     private readonly struct PromiseValues(IReadOnlyList<Report> reports, long slot, ulong best) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)

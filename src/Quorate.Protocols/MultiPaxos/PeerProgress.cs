@@ -3,59 +3,60 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>How a leader feeds a peer.</summary>
-internal enum PeerState : byte
+/// <summary>How a leader replicates to a peer.</summary>
+internal enum PeerMode : byte
 {
-    /// <summary>What its log holds is not known: it is asked for its promise, and gets beats only.</summary>
+    /// <summary>The peer's log is unknown. The leader requests its promise and sends only heartbeats.</summary>
     Asked,
 
-    /// <summary>Optimistic: Next moves when sent, within the window.</summary>
+    /// <summary>The leader pipelines entries, up to the window's limits.</summary>
     Fed,
 
-    /// <summary>A snapshot is on its way: beats only.</summary>
+    /// <summary>A snapshot is being transferred. The leader sends only heartbeats.</summary>
     Snapshot,
 }
 
-/// <summary>What a leader knows of one peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Tip + 1 while it is fed.</summary>
+/// <summary>A leader's record of one peer. Invariant while entries are streamed: 0 &lt;= Match &lt; Next &lt;= Tip + 1.</summary>
 internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(id)
 {
-    /// <summary>The directory that the configuration names: acknowledgements of another one are nobody's.</summary>
+    /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>
     public ulong Directory { get; } = directory;
 
-    public PeerState State;
+    public PeerMode State;
 
-    /// <summary>The round after which it was asked for its promise; -1: it is to be asked with the next beat.</summary>
+    /// <summary>The round after which the promise was requested, or -1 if the next heartbeat must request it.</summary>
     public long AskedRound = -1;
 
-    /// <summary>The newest round after which it was asked.</summary>
+    /// <summary>The round of the most recent request for a promise.</summary>
     public long LastAsked = -1;
 
-    /// <summary>What it reported of its log so far.</summary>
+    /// <summary>The parts of the peer's log report received so far.</summary>
     public Report? Told;
 
-    /// <summary>What the next Accept says of slots whose values it holds already.</summary>
+    /// <summary>What the next Accept tells the peer about slots whose values it already holds.</summary>
     public KnownChosen Known;
     public AcceptedRun[] Restamped = [];
 
-    /// <summary>What its log begins on is lost, and entries do not help (storage.md §4.5). A snapshot that it refused as too old is not sent again.</summary>
+    /// <summary>
+    /// Whether the peer lost its base and needs a snapshot (storage.md §4.5). One that it refused as too old is not sent again.
+    /// </summary>
     public bool NeedsSnapshot;
     public long RefusedSnapshot;
 
-    /// <summary>The newest configuration that it durably knows as chosen.</summary>
+    /// <summary>The latest configuration that the peer durably knows to be chosen.</summary>
     public long Ruling;
 
-    /// <summary>By the leader's clock, its own bound taken off: nobody else is promised anything there before this.</summary>
+    /// <summary>The time until which the peer promises nothing to others, on the leader's clock and allowing for drift.</summary>
     public long LeaseEnd;
 
-    /// <summary>The peer's run, the newest time in its clock that came from it, what of that was newest when each round began, and what is proven (sessions.md §6.2).</summary>
     public ulong Run;
     public ulong Life => MultiPaxosState.LifeOf(Directory, Run);
 }
 
-/// <summary>What a leader counts of its voters; its own values are given.</summary>
+/// <summary>Selects the value that the leader counts for each voter.</summary>
 internal enum Counted : byte { Match, Round, Contact, LeaseEnd, Ruling }
 
-/// <summary>One value of each voter, as its leader knows it.</summary>
+/// <summary>Supplies the selected value for each voter. The leader's own value is passed in.</summary>
 internal readonly struct PeerValues(MultiPaxosState state, Counted what, long own) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
@@ -73,7 +74,9 @@ internal readonly struct PeerValues(MultiPaxosState state, Counted what, long ow
     }
 }
 
-/// <summary>1 for each voter that granted; or, asked for the hopeless, 0 for each that refused.</summary>
+/// <summary>
+/// Supplies 1 for a granted vote and 0 for a refusal. Missing votes count as 1 when checking whether the election can still be won.
+/// </summary>
 internal readonly struct AnswerValues(MultiPaxosState state, bool granted) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary><see cref="ViewRules"/> as the catalogue of groups calls them.</summary>
+/// <summary>Adapts <see cref="ViewRules"/> to the group catalog.</summary>
 internal sealed class CataloguedViews : IViewRules
 {
     public static CataloguedViews Instance { get; } = new();
@@ -70,7 +70,7 @@ internal sealed class CataloguedViews : IViewRules
         kind is not (ViewRequestKind.Admit or ViewRequestKind.Dismiss or ViewRequestKind.AcceptLoss);
 
     private static View Read(ReadOnlySpan<byte> row) =>
-        View.Decode(row) ?? throw new FormatException("a newer release wrote who is primary: upgrade this member");
+        View.Decode(row) ?? throw new FormatException("a newer release wrote this partition's view: upgrade this member");
 
     private static byte[]? Next(View now, ViewRequest asked)
     {

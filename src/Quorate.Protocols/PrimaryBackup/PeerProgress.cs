@@ -2,22 +2,26 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>What a primary knows of one life of one peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
+/// <summary>A primary's record of one incarnation of a peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
 internal sealed class PeerProgress(Seat seat) : ProbingWindow(seat.Id)
 {
     public Seat Seat { get; } = seat;
 
-    /// <summary>Nothing is committed without it: in sync by the newest row, or asked to be (§3.3).</summary>
+    /// <summary>Whether commits wait for this peer: it is in sync in the latest view, or its addition was requested (§3.3).</summary>
     public bool Gates;
 
-    /// <summary>It could take over: in sync, asked to be, or eligible. All of these confirm a round, and grant the lease (§5.3).</summary>
+    /// <summary>
+    /// Whether the peer could take over: commits wait for it, or it is eligible. Rounds and the lease need all such peers (§5.3).
+    /// </summary>
     public bool Electable;
 
-    /// <summary>Judged time at which the log ended where the peer is durable by now; and the next end that it is measured by.</summary>
+    /// <summary>
+    /// The counted time at which the primary's log ended where the peer's now does, followed by the next position to measure.
+    /// </summary>
     public long CaughtUpAt;
     public long MarkIndex;
     public long MarkAt;
 
-    /// <summary>Own real time when the newest round began that it echoed.</summary>
+    /// <summary>The monotonic time at which the latest round that the peer acknowledged started.</summary>
     public long LeaseFrom;
 }

@@ -2,7 +2,7 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>A backup's and a learner's side: taking entries, cutting what is not the primary's, acknowledging (§3.2, §6.2).</summary>
+/// <summary>Appends, truncates and acknowledges entries at a backup or learner (§3.2, §6.2).</summary>
 internal sealed partial class PrimaryBackupCore
 {
     private void OnAppend(Sender from, Append m)
@@ -127,7 +127,7 @@ internal sealed partial class PrimaryBackupCore
                 _batch.Add(entry);
                 S.Log.Append(term, entry.Payload.Length);
             }
-            PersistBatch(runFirst, term); // a record holds one term; what stood at or above its first index goes with it
+            PersistBatch(runFirst, term); // a record holds one term and replaces everything from its first index on
         }
     }
 
@@ -140,7 +140,7 @@ internal sealed partial class PrimaryBackupCore
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
     }
 
-    // ---- Answers
+    // ---- Replies
 
     private AppendReply Say(AppendVerdict verdict, long round, long match = 0) =>
         new() { Term = S.Term, Run = S.Self.Run, Verdict = verdict, Match = match, Round = round, SentMicros = S.ClaimedMicros };
@@ -188,7 +188,7 @@ internal sealed partial class PrimaryBackupCore
             return;
         }
         if (newRound) _out.Send(from.Id, Say(AppendVerdict.Holds, m.Round, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex)));
-        if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate) return; // already waits for the same ticket
+        if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
         _out.Send(from.Id, Say(AppendVerdict.Holds, m.Round, match), gate);

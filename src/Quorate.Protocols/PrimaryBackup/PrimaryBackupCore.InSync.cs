@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>The in-sync set: who gates, and when the primary asks to change it (§3.3). One question at a time.</summary>
+/// <summary>Maintains the in-sync set. The primary requests one change at a time (§3.3).</summary>
 internal sealed partial class PrimaryBackupCore
 {
     /// <summary>

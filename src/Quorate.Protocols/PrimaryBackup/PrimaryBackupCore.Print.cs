@@ -2,12 +2,12 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>The canonical state (DESIGN §3, Copies and prints), and what an operator is shown.</summary>
+/// <summary>Computes the fingerprint of the canonical state and reports metrics.</summary>
 internal sealed partial class PrimaryBackupCore : ITellingCore
 {
     /// <summary>
-    /// Deadlines are printed as armed or not with their order, tickets relative to the durable mark, rounds relative to the confirmed
-    /// one.
+    /// Adds the canonical state to a fingerprint (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
+    /// one, and rounds relative to the confirmed one. Random state is omitted.
     /// </summary>
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
@@ -70,16 +70,16 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
 
     public void Tell(CoreWords words)
     {
-        words.Is("term", "the present term", (long)S.Term);
-        words.Is("version", "the newest row of the catalogue that this member knows", S.View.Version);
-        words.Says("in.sync", "who holds every committed entry", string.Join(' ', S.View.InSync));
-        words.Says("eligible", "who does too, because too few are in sync", string.Join(' ', S.View.Eligible));
-        words.Is("log.begin", "the index that the log begins behind", S.Log.BeginIndex);
+        words.Is("term", "the current term", (long)S.Term);
+        words.Is("version", "the version of the latest view that this member knows", S.View.Version);
+        words.Says("in.sync", "the replicas in the in-sync set", string.Join(' ', S.View.InSync));
+        words.Says("eligible", "out-of-sync replicas that still hold every committed entry", string.Join(' ', S.View.Eligible));
+        words.Is("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
         words.Is("log.last", "the last index of the log", S.Log.Last);
-        words.Is("log.durable", "the last index that survives a crash here", S.DurableIndex);
-        words.Counted("lost", "delivered entries that the group lost, as this member saw it", S.Lost);
+        words.Is("log.durable", "the last index that is durable on this member", S.DurableIndex);
+        words.Counted("lost", "entries that this member delivered and the group then lost", S.Lost);
         if (!S.Leads) return;
-        words.Is("lease", "whether reads need no round: 1 yes, 0 no", HoldsLease ? 1 : 0);
-        foreach (var p in S.Peers) words.Is($"match.{p.Id.Value}", "the index up to which that member holds the log for certain", p.Match);
+        words.Is("lease", "1 if the primary holds a read lease, otherwise 0", HoldsLease ? 1 : 0);
+        foreach (var p in S.Peers) words.Is($"match.{p.Id.Value}", "the last index that this peer has acknowledged", p.Match);
     }
 }

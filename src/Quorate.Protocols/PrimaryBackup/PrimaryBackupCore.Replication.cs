@@ -2,10 +2,10 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>The primary's side: appending, sending, counting, committing (§3.2).</summary>
+/// <summary>Appends, replicates and commits entries at the primary (§3.2).</summary>
 internal sealed partial class PrimaryBackupCore
 {
-    // ---- The own log
+    // ---- The local log
 
     private void ProposeCommand(in Proposal p)
     {
@@ -15,7 +15,7 @@ internal sealed partial class PrimaryBackupCore
         else AppendEntry(new Entry(EntryKind.Command, p.Payload));
     }
 
-    /// <summary>Into the map and the batch; <see cref="PersistBatch"/> follows in the same step.</summary>
+    /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
     private void AppendEntry(in Entry entry)
     {
         _batch.Add(entry);
@@ -24,7 +24,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void PersistBatch(long first, ulong term) => S.Spans.Add(_batch.PersistAppend(first, term, _out));
 
-    // ---- Sending. Ungated: the own disk works in parallel
+    // ---- Sending, in parallel with the local disk write
 
     private WindowLimits Window =>
         new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
@@ -34,10 +34,10 @@ internal sealed partial class PrimaryBackupCore
         S.BeaconDeadline = S.Judged + _options.BeaconMicros;
         StartRound();
         foreach (var p in S.Peers) SendBeacon(p);
-        ConfirmRounds(); // where nobody else could take over
+        ConfirmRounds(); // needed when no other replica could take over
     }
 
-    /// <summary>Everything that waits, and to who got nothing by that the newest round.</summary>
+    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
     private void Broadcast()
     {
         foreach (var p in S.Peers)
@@ -52,7 +52,7 @@ internal sealed partial class PrimaryBackupCore
         if (p.IsBlocked) return;
         if (TakesOnlySnapshots(p))
         {
-            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // who is silent gets beacons until it answers
+            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         if (p.State == ProgressState.Probe)
@@ -63,9 +63,7 @@ internal sealed partial class PrimaryBackupCore
         while (p.TryReserve(S.Log, S.Log.Last, Window, out long first, out long last)) SendAppend(p, first, last);
     }
 
-    /// <summary>
-    /// An empty Append: beacon, notice of what is committed, bearer of a round; it finds out what was lost, also over a full window.
-    /// </summary>
+    /// <summary>Sends an empty Append with the commit index and the round. It also detects lost messages when the window is full.</summary>
     private void SendBeacon(PeerProgress p)
     {
         long prev = p.HeartbeatPrev(S.Log);
@@ -90,13 +88,13 @@ internal sealed partial class PrimaryBackupCore
         });
     }
 
-    /// <summary>Undelivered or a reset link. Nothing is sent now: the next beacon tries.</summary>
+    /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
     private void StopReplicating(ReplicaId peer)
     {
         if (S.Leads && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
     }
 
-    /// <summary>The host reads from its disk what a peer lacks: beacons go on meanwhile (DESIGN §4).</summary>
+    /// <summary>Pauses or resumes a peer whose entries the host must read from disk. Heartbeats continue meanwhile (DESIGN §4).</summary>
     private void OnDelayed(Delayed m)
     {
         if (!S.Leads || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
@@ -117,11 +115,11 @@ internal sealed partial class PrimaryBackupCore
     {
         StopReplicating(peer);
         if (S.Place != Place.Backup || peer != S.View.Primary.Id) return;
-        S.HeardPrimary = S.Judged - _options.SilenceMicros; // a hint: the management group wants more than this one word
+        S.HeardPrimary = S.Judged - _options.SilenceMicros; // only a hint: the management group needs more than one report
         S.ReportDeadline = S.Judged;
     }
 
-    // ---- Answers
+    // ---- Replies
 
     private void OnAppendReply(Sender from, AppendReply m)
     {
@@ -140,7 +138,7 @@ internal sealed partial class PrimaryBackupCore
             case AppendVerdict.NotStored or AppendVerdict.TooOld when p.State == ProgressState.Snapshot:
                 if (m.Verdict == AppendVerdict.TooOld) p.RefusedSnapshot = p.SnapshotIndex;
                 p.BecomeProbe(p.Match + 1);
-                return; // the next beacon tries
+                return; // the next heartbeat retries
             default: break;
         }
         ConfirmRounds();
@@ -148,7 +146,9 @@ internal sealed partial class PrimaryBackupCore
         if (S.Leads) SendEntries(p);
     }
 
-    /// <summary>Whose word it is: this very life of it, as the row names it (§12, race 24). Null: nobody's.</summary>
+    /// <summary>
+    /// Records contact with the sender and returns its progress. Returns null unless the view lists this incarnation (§12, race 24).
+    /// </summary>
     private PeerProgress? HeardFrom(Sender from, AppendReply m)
     {
         if (S.Peer(from.Id) is not { } p) return null;
@@ -176,8 +176,8 @@ internal sealed partial class PrimaryBackupCore
     // ---- Committing
 
     /// <summary>
-    /// Everything up to what all in sync hold durably, itself included; by an entry of the own term only; by enough of them by a
-    /// confirmed row; and not while a lease of an earlier primary may hold (§3.2, §5.2).
+    /// Commits up to the index that all in-sync replicas hold durably, if that entry is from the current term. Nothing is committed while
+    /// the confirmed view has too few in sync, or while an earlier primary's lease may be valid (§3.2, §5.2).
     /// </summary>
     private void AdvanceCommit()
     {
@@ -201,7 +201,7 @@ internal sealed partial class PrimaryBackupCore
         if (opens && S.Reads.Open(S.Commit)) StartReadRound();
         foreach (var p in S.Peers)
         {
-            // Who gets nothing else is told at once: backups' reads wait for it.
+            // Notify idle peers at once, because reads at a backup wait for the commit index.
             if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendBeacon(p);
         }
         HandOverWhenAllIsCommitted();
@@ -215,7 +215,7 @@ internal sealed partial class PrimaryBackupCore
         foreach (var p in S.Peers)
             if (p.Gates) index = Math.Min(index, p.Match + lag);
         if (lag == 0) return index;
-        // Nobody else's acknowledgement says that this is still the primary: the lease does, in no mode less (race 5).
+        // In asynchronous mode, no acknowledgment proves that this replica is still the primary, so the lease must (race 5).
         bool leased = HoldsLease;
         Mutants.Swap(Mutant.AsyncWithoutLease, ref leased, true);
         return leased ? index : 0;

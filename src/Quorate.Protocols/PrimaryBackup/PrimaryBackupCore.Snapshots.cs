@@ -3,8 +3,8 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
-/// Compaction, and catching up by state (§6.1; storage.md §4). The host makes, stores and streams the bytes; the core decides what the
-/// log may forget and who needs a snapshot.
+/// Log compaction and snapshot installation (§6.1; storage.md §4). The host creates, stores and streams snapshots. The core decides which
+/// entries to discard and which peers need a snapshot.
 /// </summary>
 internal sealed partial class PrimaryBackupCore
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>Taking over (§3.5), and handing over (§8).</summary>
+/// <summary>Takes over as the primary (§3.5) and hands the role over to a backup (§8).</summary>
 internal sealed partial class PrimaryBackupCore
 {
     // ---- Taking over
@@ -102,7 +102,7 @@ internal sealed partial class PrimaryBackupCore
         else if (p.Target == S.Self.Id) _out.Answer(p.Id, AnswerKind.Done);
         else if (ChooseTarget(p.Target) is not { } target)
         {
-            string reason = p.Target.IsNone ? "nobody else is in sync" : $"{p.Target} is not in sync";
+            string reason = p.Target.IsNone ? "no other replica is in sync" : $"{p.Target} is not in sync";
             _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
         }
         else

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>Rows: how a replica gets its place, and what a new row changes here (§3.4, §3.6).</summary>
+/// <summary>Registers the replica with the management group and applies new views (§3.4, §3.6).</summary>
 internal sealed partial class PrimaryBackupCore
 {
     // ---- Words to the management group

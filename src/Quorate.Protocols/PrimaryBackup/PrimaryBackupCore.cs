@@ -3,16 +3,16 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
-/// Primary-backup on the contract: the five inputs, and what every message goes through. The rules stand in the partials by phase: Views,
-/// Takeover, Replication, Backup, InSync, Reads, Snapshots, Handover. § is primary-backup.md; README.md tells the whole on one page.
+/// The primary-backup state machine. This file handles the inputs and recovery; the other parts cover views, takeover, replication, the
+/// in-sync set, reads and snapshots. Section numbers refer to primary-backup.md. See README.md for an overview.
 /// </summary>
 internal sealed partial class PrimaryBackupCore : IProtocolCore
 {
     private readonly PrimaryBackupOptions _options;
     private PrimaryBackupState S = new();
     private readonly PrimaryBackupShadow _shadow = new();
-    private ClusterConfiguration _formed = ClusterConfiguration.None; // where the members are; who they are is the row's
-    private Outbox _out = null!; // of the step under way
+    private ClusterConfiguration _formed = ClusterConfiguration.None; // supplies addresses; the view defines membership
+    private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
 
     public PrimaryBackupCore(PrimaryBackupOptions options) => _options = options;
@@ -28,17 +28,17 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
 
     public PrimaryBackupOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
     public PrimaryBackupState State => S;
 
-    /// <summary>The row's seats: who is in sync votes, in the words that hosts have.</summary>
+    /// <summary>Gets the view as a configuration for the host, in which the in-sync replicas are voters.</summary>
     public ClusterConfiguration Configuration { get; private set; } = ClusterConfiguration.None;
 
     public IProtocolCore Fork() => new PrimaryBackupCore(this);
 
     public void CheckInvariants() => PrimaryBackupInvariants.CheckLocal(this, _shadow);
 
-    // ---- The five inputs
+    // ---- Inputs
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
@@ -56,7 +56,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
 #if MUTANTS
         if (Mutants.On(Mutant.CutToCommitAtStart) && S.Log.Last > S.Commit) CutFrom(S.Commit + 1);
 #endif
-        // What it had promised to a primary is forgotten with its memory: as if it had promised just now (§5.2).
+        // A lease granted before the restart is not remembered, so assume that one was granted just now (§5.2).
         S.GrantUntil = S.LastNow + _options.GrantMicros;
         Mutants.Swap(Mutant.GrantForgottenAtRestart, ref S.GrantUntil, 0);
         _out.Note("recovered: term, last, well", (long)S.Term, S.Log.Last, S.Well ? 1 : 0);
@@ -104,7 +104,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
                 case ProposalKind.Read: ForwardRead(p.Id); break;
                 case ProposalKind.Transfer: ProposeHandover(p); break;
                 case ProposalKind.Configuration:
-                    _out.Answer(p.Id, AnswerKind.Refused, reason: "the catalogue seats the replicas of this group");
+                    _out.Answer(p.Id, AnswerKind.Refused, reason: "the catalog assigns the replicas of this group");
                     break;
                 default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
             }
@@ -130,8 +130,8 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         if (S.Judged >= S.ReportDeadline) Report();
         if (S.Judged >= S.AskDeadline) AskAgain();
         if (!S.Leads) return;
-        if (S.Judged >= S.HandoverDeadline) GiveHandoverUp("the other one did not catch up in time");
-        AdvanceCommit(); // a successor's wait may be over
+        if (S.Judged >= S.HandoverDeadline) GiveHandoverUp("the target did not catch up in time");
+        AdvanceCommit(); // the previous primary's lease may have expired
         if (S.Judged < S.BeaconDeadline) return;
         Beat();
         TendInSync();
@@ -146,7 +146,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
             long earliest = Math.Min(Math.Min(S.ReportDeadline, S.AskDeadline), Math.Min(S.BeaconDeadline, S.HandoverDeadline));
             if (earliest == Instant.Never) return Instant.Never;
 
-            // A silent gap counts 200 ms at most, so a farther deadline needs a look in between.
+            // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
             long wake = S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
             return S.Leads && S.GrantUntil > S.LastNow ? Math.Min(wake, S.GrantUntil) : wake;
         }
@@ -162,7 +162,8 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     }
 
     /// <summary>
-    /// The only place where limits are tested (sessions.md §2.4): an idle primary always offers one entry of the largest size.
+    /// Returns how many bytes may be proposed. Limits are checked only here (sessions.md §2.4), and an idle primary always accepts one
+    /// entry of the maximum size.
     /// </summary>
     private int MayPropose()
     {
@@ -173,7 +174,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         return (int)Math.Clamp(room, 0, int.MaxValue);
     }
 
-    // ---- What every input goes through
+    // ---- Common input handling
 
     private void Enter(Instant now, Outbox outbox)
     {
@@ -199,7 +200,8 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
             case LogSpace m: S.LogSpaceLow = m.Low; break;
             case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
             case AcceptLoss m:
-                _out.Answer(m.Proposal, AnswerKind.Refused, reason: "damage costs a replica its place; the catalogue accepts a loss");
+                _out.Answer(m.Proposal, AnswerKind.Refused,
+                    reason: "a damaged replica leaves the in-sync set by itself; only the catalog can accept a loss");
                 break;
             case Retire: OnRetire(); break;
             default: _out.Note("host message dropped"); break;
@@ -213,13 +215,13 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         var snapshot = S.Snapshot;
         if (snapshot.Index > 0 && !S.Log.Matches(snapshot.Index, snapshot.Term) && snapshot.Index >= S.Log.BeginIndex)
         {
-            // The log ends below the snapshot or differs at it: the snapshot is the base.
+            // The log ends before the snapshot or conflicts with it, so it restarts at the snapshot.
             S.Log.Reset(snapshot.Index, snapshot.Term);
             _out.PersistLogBegin(snapshot.Index, snapshot.Term, snapshot);
         }
         else if (snapshot.Index < S.Log.BeginIndex)
         {
-            // No whole snapshot reaches the log's begin: what is below is lost (storage.md §4.5).
+            // No intact snapshot reaches the start of the log, so the state is lost (storage.md §4.5).
             S.NeedsState = true;
             S.Snapshot = default;
         }

@@ -1,6 +1,8 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>What only the world can see of its replicas; the world implements it for <see cref="PrimaryBackupGlobalInvariants"/>.</summary>
+/// <summary>
+/// Gives <see cref="PrimaryBackupGlobalInvariants"/> access to the disks and logs of all replicas. The simulator implements it.
+/// </summary>
 internal interface IPrimaryBackupWitness
 {
     /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
@@ -11,8 +13,8 @@ internal interface IPrimaryBackupWitness
 }
 
 /// <summary>
-/// The promises about all replicas and the management group's row together, by the names of primary-backup.md §11, with a ghost record of
-/// everything that was appended and decided. The world reports what happens; a broken promise throws <see cref="InvariantException"/>.
+/// Checks the invariants of primary-backup.md §11 that span the replicas and the view, using a history of all appended and committed
+/// entries. The simulator reports events, and a violation throws <see cref="InvariantException"/>.
 /// </summary>
 internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witness, View founded)
 {

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous check, for invariants that compare two consecutive states.</summary>
 internal sealed class PrimaryBackupShadow
 {
     internal ulong Term;
@@ -15,10 +15,7 @@ internal sealed class PrimaryBackupShadow
     internal PrimaryBackupShadow Copy() => (PrimaryBackupShadow)MemberwiseClone();
 }
 
-/// <summary>
-/// The local promises, by the names of primary-backup.md §11; each is stated here once. The global ones:
-/// <see cref="PrimaryBackupGlobalInvariants"/>.
-/// </summary>
+/// <summary>Checks the single-replica invariants of primary-backup.md §11. See also <see cref="PrimaryBackupGlobalInvariants"/>.</summary>
 internal static class PrimaryBackupInvariants
 {
     public static void CheckLocal(PrimaryBackupCore core, PrimaryBackupShadow shadow)

@@ -1,14 +1,15 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
+/// <summary>A primary-backup message. The sender is passed separately, as a <see cref="Sender"/>.</summary>
 internal abstract class PrimaryBackupMessage : ProtocolMessage;
 
-/// <summary>The newest row that the sender knows: whoever hears it need not hear the management group itself.</summary>
+/// <summary>Carries the sender's latest view, so that the receiver needs no link to the management group.</summary>
 internal sealed class ViewNews(Payload row) : PrimaryBackupMessage
 {
     public Payload Row { get; } = row;
 }
 
-/// <summary>Entries, or none: a probe, a notice of what is committed, a beacon. Only the term's primary sends it (§4.1).</summary>
+/// <summary>Carries entries, or serves as a probe, commit notification or heartbeat. Only the term's primary sends it (§4.1).</summary>
 internal sealed class Append : PrimaryBackupMessage
 {
     public required ulong Term { get; init; }
@@ -39,7 +40,7 @@ internal sealed class Append : PrimaryBackupMessage
     public override (long First, long Last) Range => (First, Last);
 }
 
-/// <summary>What an <see cref="AppendReply"/> says.</summary>
+/// <summary>The outcome that an <see cref="AppendReply"/> reports.</summary>
 internal enum AppendVerdict : byte
 {
     /// <summary>Up to Match everything is equal to the primary's log, and durable.</summary>
@@ -61,7 +62,7 @@ internal enum AppendVerdict : byte
     TooOld,
 }
 
-/// <summary>The answer counts for the life that it names, and for no other of the same replica (§12, race 24).</summary>
+/// <summary>Answers an Append or a snapshot. It counts only for the incarnation that it names (§12, race 24).</summary>
 internal sealed class AppendReply : PrimaryBackupMessage
 {
     public required ulong Term { get; init; }
@@ -85,21 +86,21 @@ internal sealed class AppendReply : PrimaryBackupMessage
 }
 
 /// <summary>
-/// A whole snapshot for who lies below the primary's log, or holds another state. The message comes when the body is whole.
+/// Transfers a snapshot to a replica that needs compacted entries or whose state diverged. It is delivered when the body is complete.
 /// </summary>
 internal sealed class InstallSnapshot(ulong term, BodyHandle body) : BodyMessage(body)
 {
     public ulong Term { get; } = term;
 }
 
-/// <summary>A linearizable read position is wanted for reads at this replica.</summary>
+/// <summary>Requests a read index for linearizable reads at the sender.</summary>
 internal sealed class ReadIndex(ulong run, long token) : PrimaryBackupMessage
 {
     public ulong Run { get; } = run;
     public long Token { get; } = token;
 }
 
-/// <summary>The read position; refused: ask again later.</summary>
+/// <summary>Returns a read index. If the request was refused, the read must be retried later.</summary>
 internal sealed class ReadIndexReply(ulong run, long token, long index, bool granted) : PrimaryBackupMessage
 {
     public ulong Run { get; } = run;

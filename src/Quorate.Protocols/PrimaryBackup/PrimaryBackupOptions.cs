@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>The numbers that a group runs with (§4.3); those that other protocols share are the house's (<see cref="Limits"/>).</summary>
+/// <summary>The timeouts and limits of a primary-backup group (§4.3). Shared defaults come from <see cref="Limits"/>.</summary>
 internal sealed record PrimaryBackupOptions
 {
     /// <summary>A restart keeps what was durable. Not at level memory: there every life begins with nothing (§1.1).</summary>

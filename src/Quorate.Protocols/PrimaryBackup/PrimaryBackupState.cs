@@ -2,87 +2,88 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>What the newest row makes of this replica.</summary>
+/// <summary>The replica's role in the latest view.</summary>
 internal enum Place : byte
 {
-    /// <summary>The row does not list this life of it: it does nothing but ask for that (primary-backup.md §13).</summary>
+    /// <summary>The view does not list this incarnation. The replica only requests registration (primary-backup.md §13).</summary>
     Unregistered,
 
-    /// <summary>It catches up; nobody waits for it.</summary>
+    /// <summary>The replica is catching up. Commits do not wait for it.</summary>
     Learner,
 
-    /// <summary>In sync: nothing is committed without it.</summary>
+    /// <summary>The replica is in sync. Every commit waits for it.</summary>
     Backup,
 
-    /// <summary>It orders. Until its term's first entry is committed it takes over and answers nothing (§3.5).</summary>
+    /// <summary>The replica orders entries. It answers nothing until the first entry of its term is committed (§3.5).</summary>
     Primary,
 }
 
-/// <summary>Everything that a replica knows. Plain data: it is copied by <see cref="Copy"/> and printed by PrimaryBackupCore.</summary>
+/// <summary>The state of a primary-backup replica. It is plain data that can be copied and fingerprinted.</summary>
 internal sealed class PrimaryBackupState
 {
-    // Durable: mirrors of what was persisted, ahead of the disk by what is in Spans and PromiseTicket.
+    // Durable state. These fields are ahead of the disk by the writes in Spans and PromiseTicket.
 
-    /// <summary>The highest term of any row that it adopted.</summary>
+    /// <summary>The highest term of any view that the replica adopted.</summary>
     public ulong Term;
     public LogMap Log = new();
 
-    /// <summary>The newest stored snapshot; Log.BeginIndex &lt;= Snapshot.Index.</summary>
+    /// <summary>The latest stored snapshot. Log.BeginIndex &lt;= Snapshot.Index.</summary>
     public SnapshotIdentity Snapshot;
 
-    // Volatile.
+    // Volatile state.
 
     public Seat Self;
     public Place Place;
 
-    /// <summary>The newest row that it heard of.</summary>
+    /// <summary>The latest view received.</summary>
     public View View = new();
 
-    /// <summary>Everything up to it was delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
+    /// <summary>The commit index. All entries up to it were delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
     public long Commit;
     public long Applied;
 
-    /// <summary>Everything that an earlier life acknowledged is here.</summary>
+    /// <summary>Whether the replica still has everything that it acknowledged before it restarted.</summary>
     public bool Well;
 
     /// <summary>
-    /// The first entry that cannot be read any more; 0 for none. The log is cut there once the row knows that this replica is not in
-    /// sync, and not before: the next start would call itself well.
+    /// The first damaged entry, or 0. The log is truncated there only after the view shows the replica as out of sync; otherwise the next
+    /// start would consider the log intact.
     /// </summary>
     public long DamagedFrom;
 
-    /// <summary>Its state is lost, or is not the group's: only a snapshot helps.</summary>
+    /// <summary>Whether the replica's state is lost or has diverged, so that it needs a snapshot.</summary>
     public bool NeedsState;
 
-    /// <summary>Delivered entries of this life that were lost: counted, never silent (§7).</summary>
+    /// <summary>The number of delivered entries that were lost in this run (§7).</summary>
     public long Lost;
 
-    /// <summary>Everything persisted up to this ticket survived.</summary>
+    /// <summary>The last ticket that is durable.</summary>
     public Ticket Durable;
     public Ticket PromiseTicket;
 
-    /// <summary>Pending writes of the log, ascending in index and in ticket.</summary>
+    /// <summary>The pending log writes, in index and ticket order.</summary>
     public List<WriteSpan> Spans = [];
 
     /// <summary>
-    /// Real monotone time of the last input, and the time that counts against others: a gap counts 200 ms there at most (DESIGN §3).
+    /// The monotonic time of the last input, followed by the counted time that timeouts use. In counted time, a gap between inputs is at
+    /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
     /// </summary>
     public long LastNow;
     public long Judged;
 
     /// <summary>
-    /// Until then, in real own time, it commits and answers nothing as a primary: the newest promise to any primary, never taken back by
-    /// a new term (§5.2).
+    /// The monotonic time at which the last lease granted to any primary expires. Until then this replica commits and answers nothing as a
+    /// primary, even in a new term (§5.2).
     /// </summary>
     public long GrantUntil;
 
-    /// <summary>Judged time of the primary's last word.</summary>
+    /// <summary>The counted time of the primary's last message.</summary>
     public long HeardPrimary;
     public long ReportDeadline = Instant.Never;
 
     /// <summary>
-    /// What replies claim as their time, once the host said it (<see cref="Kernel.Answered"/>). -1: it never did, the time of sending
-    /// holds.
+    /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.
+    /// While it is -1, replies use the current time.
     /// </summary>
     public long AnsweredUpTo = -1;
     public long ClaimedMicros => AnsweredUpTo < 0 ? LastNow : AnsweredUpTo;
@@ -90,7 +91,7 @@ internal sealed class PrimaryBackupState
     public long ProvenCommit;
 
     /// <summary>
-    /// What was acknowledged to the present primary: the newest round at once, the newest match and the ticket that it waits for.
+    /// The last round echoed to the current primary, followed by the last index acknowledged and the ticket that it waits for.
     /// </summary>
     public long EchoedRound;
     public long AckedMatch;
@@ -99,18 +100,18 @@ internal sealed class PrimaryBackupState
     public bool LogSpaceLow;
     public bool Retiring;
 
-    // Only at a primary, rebuilt at each takeover.
+    // Primary state, rebuilt at each takeover.
 
-    /// <summary>Index of this term's first entry: nothing is answered before it is committed.</summary>
+    /// <summary>The index of this term's first entry. Nothing is answered until it is committed.</summary>
     public long TermStart;
     public PeerProgress[] Peers = [];
 
-    /// <summary>The own disk is measured as a peer's: an end of the log that it has not reached yet, and the judged time of that.</summary>
+    /// <summary>A log position that the local disk has not reached yet, and since when. The disk's lag is measured like a peer's.</summary>
     public long DiskMarkIndex;
     public long DiskMarkAt;
     public long BeaconDeadline = Instant.Never;
 
-    /// <summary>The question about the in-sync set, or about a successor, that has no answer yet; and when it is asked again.</summary>
+    /// <summary>The unanswered request to change the in-sync set or the primary, followed by the deadline for repeating it.</summary>
     public ViewRequest? Asked;
     public long AskDeadline = Instant.Never;
     public bool AskedBefore;
@@ -122,16 +123,16 @@ internal sealed class PrimaryBackupState
     public long HandoverProposal;
     public long HandoverDeadline = Instant.Never;
 
-    /// <summary>Highest index such that everything up to it survives a crash here.</summary>
+    /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
     public bool PromisePending => PromiseTicket > Durable;
     public bool Leads => Place == Place.Primary;
     public bool TermIsOpen => Leads && Commit >= TermStart;
 
-    /// <summary>It asked to be relieved: from then on it has no lease, whatever comes of it (§8).</summary>
+    /// <summary>Gets whether the primary has asked to resign. From then on it has no lease, whatever the outcome (§8).</summary>
     public bool Resigns => Asked is { Kind: ViewRequestKind.Resign };
 
-    /// <summary>What was answered may be lost, and what was delivered may be cut.</summary>
+    /// <summary>Gets whether acknowledged entries may be lost and delivered entries truncated.</summary>
     public bool MayLose => View.Mode == ReplicationMode.Async || View.Losses > 0;
 
     public PeerProgress? Peer(ReplicaId id)

@@ -1,12 +1,11 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
-/// One life of one replica. What was said or kept in another life, or in another directory, is another seat's: the incarnation of
-/// primary-backup.md §1.1.
+/// One incarnation of a replica (primary-backup.md §1.1). Messages and data from another run or directory do not count for it.
 /// </summary>
 /// <param name="Id">The member.</param>
-/// <param name="Directory">The directory that its log lies in.</param>
-/// <param name="Run">The start of its process, counted in that directory; 0: it never began.</param>
+/// <param name="Directory">The data directory that holds its log.</param>
+/// <param name="Run">How many times the replica has started in that directory, or 0 if it never has.</param>
 internal readonly record struct Seat(ReplicaId Id, ulong Directory, ulong Run)
 {
     public static Seat None => default;
@@ -15,7 +14,7 @@ internal readonly record struct Seat(ReplicaId Id, ulong Directory, ulong Run)
     public override string ToString() => IsNone ? "nobody" : $"{Id}@{Run}";
 }
 
-/// <summary>When a primary may answer.</summary>
+/// <summary>When a primary may acknowledge a write.</summary>
 internal enum ReplicationMode : byte
 {
     /// <summary>All that are in sync hold it: nothing acknowledged is lost while one of them lives.</summary>
@@ -26,8 +25,8 @@ internal enum ReplicationMode : byte
 }
 
 /// <summary>
-/// What the management group has decided of one partition: one row, by which every change is judged (primary-backup.md §13). Immutable;
-/// <see cref="ViewRules"/> makes the next one. A seat stands in one of the three lists, each sorted by id.
+/// The management group's record of a partition's primary and replicas (primary-backup.md §13). It is immutable; <see cref="ViewRules"/>
+/// creates the next one. Each replica is in one of the three lists, which are sorted by id.
 /// </summary>
 internal sealed record View
 {

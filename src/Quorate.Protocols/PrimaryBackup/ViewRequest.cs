@@ -1,5 +1,6 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
+/// <summary>The change that a <see cref="ViewRequest"/> asks for.</summary>
 internal enum ViewRequestKind : byte
 {
     /// <summary>By begins a life, and does nothing until the row lists it.</summary>
@@ -30,10 +31,10 @@ internal enum ViewRequestKind : byte
     Report,
 }
 
-/// <summary>What a replica, an operator or the management group's own leader asks of a partition's row.</summary>
-/// <param name="Kind">What.</param>
-/// <param name="By">Which replica asks.</param>
-/// <param name="Of">Whom it is about.</param>
+/// <summary>A request about a partition's view, from a replica, an operator or the management group's leader.</summary>
+/// <param name="Kind">The requested change.</param>
+/// <param name="By">The replica that sends the request.</param>
+/// <param name="Of">The replica that the request is about.</param>
 internal sealed record ViewRequest(ViewRequestKind Kind, Seat By = default, Seat Of = default)
 {
     private const byte Format = 1;

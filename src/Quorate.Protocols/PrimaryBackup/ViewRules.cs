@@ -1,11 +1,11 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>What came of a request: the row from now on, and why it was refused, or null.</summary>
+/// <summary>The outcome of a request: the resulting view, and the reason if the request was refused.</summary>
 internal readonly record struct ViewVerdict(View View, string? Refusal);
 
 /// <summary>
-/// How the management group judges each change of a partition's row: a pure function, called in the order of that group's log
-/// (primary-backup.md §13). What it rests on is that every seat in sync, and every eligible one, durably holds each committed entry.
+/// Validates and applies changes to a partition's view. It is a pure function, called in the order of the management group's log
+/// (primary-backup.md §13). It relies on every in-sync or eligible replica durably holding all committed entries.
 /// </summary>
 internal static class ViewRules
 {

@@ -1,13 +1,12 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
-/// How the management group's leader finds out that a partition needs another primary: by that partition's own reports, and never by one
-/// word alone (primary-backup.md §13). It is that leader's memory, not the group's: a new leader makes a new one. It only proposes;
-/// <see cref="ViewRules"/> judges.
+/// Detects, at the management group's leader, that a partition needs a new primary. It uses the replicas' reports and never acts on a
+/// single one (primary-backup.md §13). Its state is not replicated, and it only proposes changes, which <see cref="ViewRules"/> validates.
 /// </summary>
-/// <param name="began">When this leader took office, by its monotone clock in micros: no silence counts from before.</param>
-/// <param name="patienceMicros">Who reports nothing for so long is silent.</param>
-/// <param name="rotation">Chooses among equal backups, so that the partitions of a dead primary do not all go to one member.</param>
+/// <param name="began">When this leader took office, in monotonic microseconds. Earlier silence does not count.</param>
+/// <param name="patienceMicros">How long a replica may go without reporting before it is considered silent.</param>
+/// <param name="rotation">Breaks ties between backups, so that a failed primary's partitions go to different members.</param>
 internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 0)
 {
     /// <summary>Patience with which a partition is left without a primary when nobody could take over: haste gains nothing.</summary>

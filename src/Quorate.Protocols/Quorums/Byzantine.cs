@@ -1,7 +1,8 @@
 namespace Quorate.Protocols.Quorums;
 
 /// <summary>
-/// How many voters are enough where some of them may lie (pbft.md §1). The number of voters is the input, and the rest is derived: 2f + 1 is right for 3f + 1 voters only, and with five of them two quorums of three may meet in the one that lies.
+/// Computes quorum sizes from the number of voters when some may be Byzantine (pbft.md §1). A fixed 2f + 1 is correct only for 3f + 1
+/// voters: with five, two quorums of three may intersect only in the faulty one.
 /// </summary>
 internal static class Byzantine
 {

@@ -1,13 +1,14 @@
 namespace Quorate.Protocols.Quorums;
 
-/// <summary>One number for each voter: an index that it holds, a round that it acknowledged, 1 for a vote given.</summary>
+/// <summary>Supplies one number per voter, such as its match index, its latest acknowledged round, or 1 for a granted vote.</summary>
 internal interface IVoterValues
 {
     long ValueOf(ConfiguredMember voter);
 }
 
 /// <summary>
-/// Majorities of a configuration, and of both halves of a joint one (Raft §6). Everything that a protocol decides by counting is counted here, over distinct voters, never over messages (raft.md, bugs 4, 17, 24).
+/// Counts majorities of a configuration, or of both halves of a joint one (Raft §6). It counts distinct voters, never messages (raft.md,
+/// bugs 4, 17, 24).
 /// </summary>
 internal static class Majorities
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Quorums;
 
-/// <summary>Whether two configurations always share a voter, whatever their rules: what a change from one to the other needs.</summary>
+/// <summary>Checks that the quorums of two configurations always intersect, which a direct change between them requires.</summary>
 internal static class Overlap
 {
     /// <summary>Whoever decides under one of them meets whoever could begin anew under the other: there is no decision's quorum in one whose other voters are an election's and a decision's quorum in the other. Tries every set of voters (member, directory): there are few (<see cref="Limits.MaxVoters"/>).</summary>

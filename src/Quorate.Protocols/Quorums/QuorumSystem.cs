@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Quorums;
 
-/// <summary>What is decided by counting: whoever elects must meet whoever wrote before (Flexible Paxos).</summary>
+/// <summary>The purpose of a quorum. Every election quorum must intersect every write quorum (Flexible Paxos).</summary>
 internal enum QuorumPhase : byte
 {
     /// <summary>To lead: votes, promises, ACK-E; reads that must meet every write.</summary>
@@ -11,8 +11,8 @@ internal enum QuorumPhase : byte
 }
 
 /// <summary>
-/// The quorums of a configuration by its own rule (<see cref="QuorumRule"/>), of both halves of a joint one. Where every rule is a majority of equal votes, <see cref="Majorities"/> counts the same.
-/// Values are counted over distinct voters, never over messages.
+/// Counts quorums under a configuration's <see cref="QuorumRule"/>, including both halves of a joint configuration. It counts distinct
+/// voters, never messages. For simple majorities, <see cref="Majorities"/> gives the same result.
 /// </summary>
 internal static class QuorumSystem
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Quorums;
 
-/// <summary>In which order voters stand for a leader that seems to be gone, so that they do not meet. No promise rests on it.</summary>
+/// <summary>Orders the voters that campaign after a suspected leader failure, to avoid split votes. Safety does not depend on it.</summary>
 internal static class Succession
 {
     /// <summary>How many stand before this one: by their ids, beginning at the voter that <paramref name="rotation"/> counts to.</summary>

@@ -1,8 +1,8 @@
 namespace Quorate.Protocols.Raft;
 
 /// <summary>
-/// Bytes of Raft's messages, format 1: a byte of format, a byte of kind, then the fields, little-endian. Every count is checked against what
-/// can follow; nothing is allocated by an unchecked number. An Append's entries are an <see cref="EntryRun"/>.
+/// Encodes and decodes Raft messages in format 1: a format byte, a kind byte, then the fields in little-endian order. Every count is
+/// checked against the remaining bytes before anything is allocated. The entries of an Append are an <see cref="EntryRun"/>.
 /// </summary>
 internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IProtocolCodec
 {

@@ -366,7 +366,8 @@ internal sealed partial class RaftCore
         if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
         else if (S.Transferring) _out.Answer(p.Id, AnswerKind.Busy, reason: "a transfer is under way");
         else if (p.Target == S.Self) _out.Answer(p.Id, AnswerKind.Done);
-        else if (ChooseTarget(p.Target) is not { } target) _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is no voter");
+        else if (ChooseTarget(p.Target) is not { } target)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is not a voter");
         else
         {
             S.TransferProposal = p.Id;

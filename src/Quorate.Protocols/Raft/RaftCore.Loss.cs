@@ -4,7 +4,8 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Raft;
 
 /// <summary>
-/// How a mark ends without a leader (storage.md §2.4): the voters say that they never had what is lost, or an operator accepts it. Why that is safe, and why a bare quorum of them is not always enough: docs/decisions/0009.
+/// Resolves damaged entries when there is no leader (storage.md §2.4): either the voters confirm that they never had them, or an operator
+/// accepts the loss. docs/decisions/0009 explains why this is safe, and why a bare quorum of voters is not always enough.
 /// </summary>
 internal sealed partial class RaftCore
 {
@@ -182,17 +183,20 @@ internal sealed partial class RaftCore
     private string? WhyNotLost(IReadOnlyList<long> indexes)
     {
         if (S.Mark.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index is named; damaged are " + MarkAsText();
-        if (!S.Leader.IsNone && !S.LeaderSuspected && S.Judged - S.HeardLeader < _options.ElectionTimeoutMicros) return $"member {S.Leader.Value} leads and brings this one past its damage: nothing needs to be accepted";
+        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
+        if (!S.Leader.IsNone && !S.LeaderSuspected && S.Judged - S.HeardLeader < _options.ElectionTimeoutMicros)
+            return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = long.MaxValue;
         foreach (long index in indexes)
         {
-            if (!S.IsMarked(index)) return $"index {index} is not damaged; damaged are {MarkAsText()}";
-            if (S.BaseLost && index == S.Log.BeginIndex) return $"index {index} is what the log begins on: only a leader's snapshot brings it back";
+            if (!S.IsMarked(index)) return $"index {index} is not damaged; the damaged indexes are {MarkAsText()}";
+            if (S.BaseLost && index == S.Log.BeginIndex)
+                return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
             lowest = Math.Min(lowest, index);
         }
         foreach (var d in S.Mark)
-            if (d.Index > lowest && !indexes.Contains(d.Index)) return $"index {d.Index} above {lowest} is damaged, too, and would be lost with it: name it as well";
+            if (d.Index > lowest && !indexes.Contains(d.Index))
+                return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
         return null;
     }
 

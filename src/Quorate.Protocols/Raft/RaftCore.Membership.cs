@@ -3,7 +3,8 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.Raft;
 
 /// <summary>
-/// Membership, one voter at a time: a configuration takes effect when it is appended and is undone when it is cut (P §6, T §4.1; raft.md §10). A joint configuration has its place: <see cref="ClusterConfiguration.Outgoing"/> is counted wherever quorums are, but none is proposed yet.
+/// Changes membership one voter at a time. A configuration takes effect when it is appended and is rolled back if it is truncated (P §6,
+/// T §4.1; raft.md §10). Quorum counting supports <see cref="ClusterConfiguration.Outgoing"/>, but joint configurations are never proposed.
 /// </summary>
 internal sealed partial class RaftCore
 {
@@ -38,7 +39,7 @@ internal sealed partial class RaftCore
 
     private string? WhyNot(ClusterConfiguration next)
     {
-        if (next.Outgoing.Length > 0) return "joint configurations are not proposed";
+        if (next.Outgoing.Length > 0) return "joint configurations cannot be proposed";
         if (next.VoterCount == 0) return "a configuration needs a voter";
         if (next.VoterCount > Limits.MaxVoters) return "more voters than MaxVoters";
         int changed = 0;

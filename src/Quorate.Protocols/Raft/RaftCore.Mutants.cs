@@ -3,7 +3,7 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.Raft;
 
-/// <summary>What some planted bugs need to remember; exists in the mutants' build only.</summary>
+/// <summary>State that some planted bugs need. It exists only in the mutation testing build.</summary>
 internal sealed partial class RaftCore
 {
     private readonly List<(WriteSpan Span, ulong Term)> _ghosts = [];

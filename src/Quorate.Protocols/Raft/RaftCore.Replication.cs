@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Raft;
 /// <summary>Replication, flow control and commit (P §5.3, §5.4.2; raft.md §5 to §7).</summary>
 internal sealed partial class RaftCore
 {
-    // ---- The own log
+    // ---- The local log
 
     private void ProposeCommand(in Proposal p)
     {
@@ -16,7 +16,7 @@ internal sealed partial class RaftCore
         else AppendEntry(new Entry(EntryKind.Command, p.Payload));
     }
 
-    /// <summary>Into the map and the batch; <see cref="PersistBatch"/> follows in the same step.</summary>
+    /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
     private void AppendEntry(in Entry entry)
     {
         _batch.Add(entry);
@@ -25,7 +25,7 @@ internal sealed partial class RaftCore
 
     private void PersistBatch(long first, ulong term) => S.Spans.Add(_batch.PersistAppend(first, term, _out));
 
-    // ---- Leader: sending. Ungated: the own disk works in parallel (T §10.2.1)
+    // ---- Leader: sending, in parallel with the local disk write (T §10.2.1)
 
     private WindowLimits Window =>
         new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
@@ -37,7 +37,7 @@ internal sealed partial class RaftCore
         foreach (var p in S.Peers) SendBeat(p);
     }
 
-    /// <summary>Everything that waits, and to who got nothing by that the newest round.</summary>
+    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
     private void Broadcast()
     {
         foreach (var p in S.Peers)
@@ -49,13 +49,13 @@ internal sealed partial class RaftCore
 
     private bool RecentlyHeard(PeerProgress p) => S.Judged - p.Contact < _options.ElectionTimeoutMicros;
 
-    /// <summary>What the peer's state allows (raft.md §6).</summary>
+    /// <summary>Sends the entries or the snapshot that the peer's state allows (raft.md §6).</summary>
     private void SendEntries(PeerProgress p)
     {
         if (p.IsBlocked) return;
         if (TakesOnlySnapshots(p))
         {
-            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // who is silent gets beats until it answers
+            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         if (p.State == ProgressState.Probe)
@@ -71,7 +71,9 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>An empty Append: beat, commit notice, bearer of a round; it finds out what was lost, also over a full window (raft.md §6.3).</summary>
+    /// <summary>
+    /// Sends an empty Append with the commit index and the round. It also detects lost messages when the window is full (raft.md §6.3).
+    /// </summary>
     private void SendBeat(PeerProgress p)
     {
         long prev = p.HeartbeatPrev(S.Log);
@@ -96,14 +98,15 @@ internal sealed partial class RaftCore
         });
     }
 
-    /// <summary>Undelivered or a reset link. Nothing is sent now: the next beat tries.</summary>
+    /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
     private void StopReplicating(ReplicaId peer)
     {
         if (S.Role == Role.Leader && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
     }
 
     /// <summary>
-    /// The host reads from its disk what a peer lacks. Round and commit, which went with that, go at once in a beat of their own, so that no read of a client and no other peer waits for a disk; then on from where it was.
+    /// Pauses or resumes a peer whose entries the host must read from disk. The round and the commit position are sent at once in a
+    /// separate message, so that client reads and other peers do not wait for the disk.
     /// </summary>
     private void OnDelayed(Delayed m)
     {
@@ -119,7 +122,7 @@ internal sealed partial class RaftCore
         if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p) return;
         if (p.Directory != m.Directory)
         {
-            p.ForgetProof(); // who is there now counts its runs from 1 too, and may have another machine's clock: by it an old proof may lie days ahead
+            p.ForgetProof(); // the replacement also counts runs from 1, and its clock may differ by days
             return;
         }
         NoteRun(p, m.Run);
@@ -127,7 +130,10 @@ internal sealed partial class RaftCore
         SendBeat(p);
     }
 
-    /// <summary>At a peer's new run all that it acknowledged is forgotten: its disk may have lost what its mark names (storage.md §2.4). False: a word of an older run.</summary>
+    /// <summary>
+    /// Discards a peer's acknowledgments when it has restarted, because its disk may have lost entries (storage.md §2.4). Returns false if
+    /// the message is from an earlier run.
+    /// </summary>
     private bool NoteRun(PeerProgress p, ulong run)
     {
         if (run < p.Run) return false;
@@ -154,8 +160,9 @@ internal sealed partial class RaftCore
         if (stale)
         {
             Rules.Reached(Rule.StaleLeaderTold);
-            // So that a stale leader learns the term; with check-quorum this also frees a node whose term ran ahead (raft.md §13.3).
-            // It says nothing else: whoever asked may lead this term by now, in a new life whose rounds count from 1 again, and an old round echoed under the new term would confirm one that never began.
+            // Report the term to the stale leader. With check-quorum, this also frees a node whose term ran ahead (raft.md §13.3). Do not
+            // echo the round: the sender may have restarted and now lead this term, and the old number would confirm a round that it has
+            // not started.
             Reply(from.Id, new AppendReply { Term = S.Term, Ok = false, RejectedPrev = AppendReply.OnlyTheTerm, Round = 0, Run = S.Run, SentMicros = S.ClaimedMicros }, Ticket.None);
             return;
         }
@@ -163,7 +170,7 @@ internal sealed partial class RaftCore
         if (Mutants.On(Mutant.RemovedAtAppend) && S.Configuration.Members.Length > 0 && S.Configuration.Find(S.Self) is null) return;
 #endif
         if (!FollowLeader(from, m.Term)) return;
-        if (!from.Old && m.ProvenRun == S.Run && m.ProvenMicros > 0 && m.ProvenMicros <= S.LastNow) // it echoes what was sent here: never what lies ahead
+        if (!from.Old && m.ProvenRun == S.Run && m.ProvenMicros > 0 && m.ProvenMicros <= S.LastNow) // a proof echoes a past local timestamp
         {
             S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
             Rules.Reached(Rule.PermissionProven);
@@ -185,7 +192,7 @@ internal sealed partial class RaftCore
         Acknowledge(from, m, verified);
     }
 
-    /// <summary>Terms, role and timers of a message that only a leader sends. False: dropped.</summary>
+    /// <summary>Updates the term, role and timers for a message from a leader. Returns false if the message is to be dropped.</summary>
     private bool FollowLeader(Sender from, ulong term)
     {
         AdoptIfHigher(term);
@@ -198,9 +205,10 @@ internal sealed partial class RaftCore
 #if MUTANTS
             if (!Mutants.On(Mutant.ClaimKeptAcrossLeaders))
 #endif
-            S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0); // what was reported went to another leader: the first acknowledgement to this one claims nothing of it (sessions.md §6.1)
+            // Session activity was reported to the previous leader, not to this one (sessions.md §6.1).
+            S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
         }
-        if (S.Role != Role.Follower || S.Leader != from.Id) BecomeFollower(from.Id, "a leader speaks"); // the vote of this term stays (bug 3)
+        if (S.Role != Role.Follower || S.Leader != from.Id) BecomeFollower(from.Id, "a leader speaks"); // keeps this term's vote (bug 3)
         Rules.Reached(Rule.OldWordOfALeader, from.Old);
         if (from.Old) return true;
         Rules.Reached(Rule.HeardLeader);
@@ -211,12 +219,15 @@ internal sealed partial class RaftCore
         return true;
     }
 
-    /// <summary>Walks the entries, skips what is equal, cuts only at a conflict, appends the rest (P §5.3; bugs 10, 11). Returns the last index that this message verified.</summary>
+    /// <summary>
+    /// Skips matching entries, truncates only at a conflict, and appends the rest (P §5.3; bugs 10, 11). Returns the last index that the
+    /// message verified.
+    /// </summary>
     private long TakeEntries(Append m)
     {
         var entries = m.Entries.Span;
         Invariant.That(entries.Length == m.Count, "LogShape", "an Append came without its entries");
-        long verified = Math.Max(m.PrevIndex + entries.Length, S.Commit); // what is committed here, every leader has
+        long verified = Math.Max(m.PrevIndex + entries.Length, S.Commit); // every leader has the committed entries
         int at = 0;
         while (at < entries.Length && IsHeld(m.PrevIndex + 1 + at, entries[at].Term)) at += S.IsMarked(m.PrevIndex + 1 + at) ? Repair(m.PrevIndex + 1 + at, entries[at..]) : 1;
 #if MUTANTS
@@ -227,12 +238,15 @@ internal sealed partial class RaftCore
         return verified;
     }
 
-    /// <summary>What is committed here is equal at every leader (State Machine Safety), also where its term is compacted away (raft.md §5.2.2).</summary>
+    /// <summary>
+    /// Returns whether the log has this entry. A committed entry matches at every leader, even if its term was compacted away (State
+    /// Machine Safety; raft.md §5.2.2).
+    /// </summary>
     private bool IsHeld(long index, ulong term) => index <= S.Commit || S.Log.Matches(index, term);
 
     /// <summary>
-    /// Of the mark and of the right term: the bytes are put back in their place, what is above stays. (Cut and appended, a kill in the middle would leave a log shorter than what it acknowledged, and no mark that says so.)
-    /// Returns how many entries it took.
+    /// Overwrites damaged entries in place and returns how many it repaired. Truncating and appending would be unsafe: a crash in between
+    /// would leave a log shorter than what was acknowledged, with no record of the damage.
     /// </summary>
     private int Repair(long first, ReadOnlySpan<TermedEntry> entries)
     {
@@ -246,7 +260,10 @@ internal sealed partial class RaftCore
         return count;
     }
 
-    /// <summary>The log is durable below <paramref name="first"/> only, until this write is: what lies above it counts no earlier (first in, first out, so the newest ticket covers the older writes there).</summary>
+    /// <summary>
+    /// Treats the log from <paramref name="first"/> on as not durable until this write completes. Writes complete in order, so its ticket
+    /// also covers the earlier writes in that range.
+    /// </summary>
     private void HoldFrom(long first, Ticket ticket)
     {
         S.Spans.TruncateFrom(first);
@@ -270,7 +287,7 @@ internal sealed partial class RaftCore
                 S.Log.Append(term, entry.Payload.Length);
                 if (entry.Kind == EntryKind.Configuration) AdoptConfiguration(S.Log.Last, entry.Payload);
             }
-            PersistBatch(runFirst, term); // a record holds one term; what stood at or above its first index goes with it
+            PersistBatch(runFirst, term); // a record holds one term and replaces everything from its first index on
         }
     }
 
@@ -287,7 +304,7 @@ internal sealed partial class RaftCore
         RollConfigurationsBack(first);
     }
 
-    /// <summary>Only as far as this message verified, never to the own last (bug 8).</summary>
+    /// <summary>Limits the commit index to what this message verified, which may be less than the local log (bug 8).</summary>
     private long CommitAllowedBy(Append m, long verified)
     {
 #if MUTANTS
@@ -296,7 +313,7 @@ internal sealed partial class RaftCore
         return Math.Min(m.Commit, verified);
     }
 
-    /// <summary>An entry of the mark leaves when a leader overwrote it or brought this log past it (storage.md §2.4).</summary>
+    /// <summary>Forgets the damaged entries that a leader has overwritten or moved this log past (storage.md §2.4).</summary>
     private void ForgetMark(long verified)
     {
         if (S.Mark.Count == 0 || !S.Log.TryTermOf(verified, out ulong term)) return;
@@ -312,7 +329,8 @@ internal sealed partial class RaftCore
 
     private void Reject(ReplicaId leader, Append m)
     {
-        // The largest index whose term is not above the leader's there: both sides skip whole terms (raft.md §5.4.3). Nothing is cut. What is damaged, and all above it, is asked for again; without what the log begins on nothing helps but a snapshot.
+        // Hint at the last index whose term is not above the leader's, so that both sides skip whole terms (raft.md §5.4.3). Nothing is
+        // truncated. Entries from the first damaged one on are requested again. If the base is lost, only a snapshot helps.
         long hint = S.BaseLost ? 0 : S.Log.LastAtMost(Math.Min(m.PrevIndex, S.WholeTo), m.PrevTerm);
         S.Log.TryTermOf(hint, out ulong hintTerm);
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
@@ -320,7 +338,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// The acknowledgement waits for the newest ticket that covers its match, also when this message brought no entries (bug 2). A new round is echoed at once, with what is durable by now: beats need no disk.
+    /// Acknowledges an Append once its match index is durable, even if the message had no entries (bug 2). A new round is echoed at once
+    /// with the current durable index, so heartbeats never wait for the disk.
     /// </summary>
     private void Acknowledge(Sender from, Append m, long verified)
     {
@@ -334,14 +353,14 @@ internal sealed partial class RaftCore
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
         if (gate.IsNone)
         {
-            if (!newRound && m.Count == 0 && match == S.AckedMatch) return; // a commit notice: nothing to say
+            if (!newRound && m.Count == 0 && match == S.AckedMatch) return; // a commit notification needs no reply
             S.AckedMatch = match;
             Reply(from.Id, OkReply(match, m.Round), Ticket.None);
             return;
         }
         Rules.Reached(Rule.RoundEchoedBeforeTheDisk, newRound);
         if (newRound) Reply(from.Id, OkReply(S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), m.Round), Ticket.None);
-        if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate) return; // already waits for the same ticket
+        if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
         Reply(from.Id, OkReply(match, m.Round), gate);
@@ -351,7 +370,7 @@ internal sealed partial class RaftCore
 
     private void Reply(ReplicaId to, AppendReply reply, Ticket after) => _out.Send(to, reply, after);
 
-    // ---- Leader: answers
+    // ---- Leader: replies
 
     private void OnAppendReply(Sender from, AppendReply m)
     {
@@ -368,7 +387,10 @@ internal sealed partial class RaftCore
         SendEntries(p);
     }
 
-    /// <summary>Whose word it is: (member, directory) as the own configuration names it, of its newest run. Null: nobody's.</summary>
+    /// <summary>
+    /// Records contact with the sender and returns its progress. Returns null unless the message is from the latest run of a configured
+    /// member and directory.
+    /// </summary>
     private PeerProgress? HeardFrom(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
@@ -390,7 +412,7 @@ internal sealed partial class RaftCore
 #if MUTANTS
         if (Mutants.On(Mutant.MatchFromRejection)) TakeMatch(p, Math.Min(m.HintIndex, S.Log.Last));
 #endif
-        if (m.Match > p.Match) TakeMatch(p, m.Match); // what is committed and durable there every leader has; it ends a snapshot whose own answer was lost
+        if (m.Match > p.Match) TakeMatch(p, m.Match); // this is committed at the peer; it also ends a transfer whose reply was lost
         bool stale = p.IsStaleRejection(m.RejectedPrev, S.Log);
 #if MUTANTS
         if (Mutants.On(Mutant.StaleRejectionUsed))
@@ -403,14 +425,17 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.StaleRejectionDropped, stale);
         if (stale) return;
         Rules.Reached(Rule.LostBaseHeardOf, m.RejectedPrev == 0);
-        if (m.RejectedPrev == 0) p.NeedsSnapshot = true; // every log matches at 0: it lost what its own begins on
+        if (m.RejectedPrev == 0) p.NeedsSnapshot = true; // every log matches at 0, so the peer lost its base
         bool byTerms = p.BackUp(m.RejectedPrev, m.HintIndex, m.HintTerm, S.Log);
         Rules.Reached(Rule.BackedUpByTerms, byTerms);
     }
 
     // ---- Commit
 
-    /// <summary>P §5.4.2: by counting only an entry of the own term; everything below commits with it. The leader counts itself for what is durable (T §10.2.1).</summary>
+    /// <summary>
+    /// Commits the highest index that a majority holds, but only if its entry is from the current term (P §5.4.2). The leader counts only
+    /// its durable entries (T §10.2.1).
+    /// </summary>
     private void AdvanceCommitIndex()
     {
         long own = S.DurableIndex;
@@ -429,7 +454,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.TermOpened, opens);
         if (opens && S.Reads.Open(S.Commit)) StartReadRound();
         foreach (var p in S.Peers)
-            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendBeat(p); // followers' reads wait for it
+            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendBeat(p); // for follower reads
     }
 
     private void DeliverTo(long index)

@@ -2,7 +2,10 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.Raft;
 
-/// <summary>Compaction and installation (P §7, T §5; raft.md §11; storage.md §4). The host makes, stores and streams the bytes; the core decides what the log may forget and who needs a snapshot.</summary>
+/// <summary>
+/// Log compaction and snapshot installation (P §7, T §5; raft.md §11; storage.md §4). The host creates, stores and streams snapshots. The
+/// core decides which entries to discard and which peers need a snapshot.
+/// </summary>
 internal sealed partial class RaftCore
 {
     // ---- Compaction
@@ -112,7 +115,8 @@ internal sealed partial class RaftCore
     {
         Rules.Reached(Rule.SnapshotNotStored);
         _out.Note("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-        if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Commit, tooOld: false); // what is committed here, every leader has
+        // Every leader has the committed entries.
+        if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Commit, tooOld: false);
     }
 
     /// <summary>Every way its ticket: what it claims must be durable, an older pending write included (raft.md §11.6). Who stands on a lost base claims nothing (storage.md §4.5).</summary>

@@ -3,15 +3,15 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.Raft;
 
 /// <summary>
-/// Raft on the contract: the five inputs, and what every message goes through. The rules stand in the partials by phase: Election, Replication, Membership, Reads, Snapshots.
-/// P = the paper, T = the thesis; README.md tells the whole on one page.
+/// The Raft state machine. This file handles the inputs and recovery; the other parts cover elections, replication, membership, reads,
+/// snapshots and damaged entries. Comments cite the paper as P and the thesis as T. See README.md for an overview.
 /// </summary>
 internal sealed partial class RaftCore : IProtocolCore
 {
     private readonly RaftOptions _options;
     private RaftState S = new();
     private readonly RaftShadow _shadow = new();
-    private Outbox _out = null!; // of the step under way
+    private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
 
     public RaftCore(RaftOptions options) => _options = options;
@@ -25,7 +25,7 @@ internal sealed partial class RaftCore : IProtocolCore
 
     public RaftOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
     public RaftState State => S;
 
     public ClusterConfiguration Configuration => S.Configuration;
@@ -34,7 +34,7 @@ internal sealed partial class RaftCore : IProtocolCore
 
     public void CheckInvariants() => RaftInvariants.CheckLocal(this, _shadow);
 
-    // ---- The five inputs
+    // ---- Inputs
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
@@ -50,14 +50,14 @@ internal sealed partial class RaftCore : IProtocolCore
         S.Configurations.AddRange(recovered.Configurations);
         RecoverLog();
 
-        // A joiner's first configuration is an entry that may yet be cut: below it, it knows nobody.
+        // A joining member's first configuration entry may still be truncated, which leaves it with an empty configuration.
         if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
         RecoverPromise(recovered);
         S.LossTerm = TermAboveLosses();
         S.Commit = S.Applied = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         S.Role = Role.Follower;
 
-        // The promise "I heard a leader lately" was lost with the memory: one whole time-out of silence first (raft.md §2.5).
+        // The replica may have heard from a leader just before the restart, so it waits a full timeout (raft.md §2.5).
         S.HeardLeader = S.Judged;
         if (S.SoleVoter) S.ElectionDeadline = S.Judged;
         else ArmElection();
@@ -145,7 +145,7 @@ internal sealed partial class RaftCore : IProtocolCore
             long earliest = Math.Min(Math.Min(S.ElectionDeadline, S.HeartbeatDeadline), Math.Min(S.QuorumDeadline, S.TransferDeadline));
             if (earliest == Instant.Never) return Instant.Never;
 
-            // A silent gap counts 200 ms at most, so a farther deadline needs a look in between.
+            // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
             return S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
         }
     }
@@ -158,7 +158,10 @@ internal sealed partial class RaftCore : IProtocolCore
         return new Standing(role, S.Term, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, leads ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
     }
 
-    /// <summary>The only place where limits are tested (sessions.md §2.4): an idle leader always offers one entry of the largest size.</summary>
+    /// <summary>
+    /// Returns how many bytes may be proposed. Limits are checked only here (sessions.md §2.4), and an idle leader always accepts one entry
+    /// of the maximum size.
+    /// </summary>
     private int MayPropose()
     {
         if (S.Role != Role.Leader || S.Transferring) return 0;
@@ -168,7 +171,7 @@ internal sealed partial class RaftCore : IProtocolCore
         return (int)Math.Clamp(room, 0, int.MaxValue);
     }
 
-    // ---- What every input goes through
+    // ---- Common input handling
 
     private void Enter(Instant now, Outbox outbox)
     {
@@ -198,7 +201,7 @@ internal sealed partial class RaftCore : IProtocolCore
         }
     }
 
-    /// <summary>Rule of receipt 1 (P §5.1): a higher term makes a follower without a leader.</summary>
+    /// <summary>Becomes a follower without a leader if the term is higher than the current one (P §5.1).</summary>
     private bool AdoptIfHigher(ulong term)
     {
         if (term <= S.Term) return false;
@@ -227,7 +230,7 @@ internal sealed partial class RaftCore : IProtocolCore
         if (snapshot.Index > 0 && !S.Log.Matches(snapshot.Index, snapshot.Term) && snapshot.Index >= S.Log.BeginIndex)
         {
             Rules.Reached(Rule.RecoveredOntoSnapshot);
-            // The log ends below the snapshot or differs at it: the snapshot is the base (T §5.1, bug 14).
+            // The log ends before the snapshot or conflicts with it, so it restarts at the snapshot (T §5.1, bug 14).
             S.Log.Reset(snapshot.Index, snapshot.Term);
             S.Configurations.RemoveAll(c => c.Index > snapshot.Index);
             _out.PersistLogBegin(snapshot.Index, snapshot.Term, snapshot);
@@ -235,9 +238,9 @@ internal sealed partial class RaftCore : IProtocolCore
         else if (snapshot.Index < S.Log.BeginIndex)
         {
             Rules.Reached(Rule.BaseLost);
-            // No whole snapshot reaches the log's begin: what is below is lost, and only a leader brings it back (storage.md §4.5).
+            // No intact snapshot reaches the start of the log. Only a leader can restore the lost state (storage.md §4.5).
             Invariant.That(S.Mark.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
-            // The map stays: how far this replica acknowledged is what its vote must not fall behind.
+            // Keep the log map: the replica must not vote for a log that is behind what it acknowledged.
             S.BaseLost = true;
             S.Snapshot = default;
 #if MUTANTS
@@ -262,7 +265,7 @@ internal sealed partial class RaftCore : IProtocolCore
         ulong least = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
         if (least > S.Term)
         {
-            // Tickets are first in, first out, so an entry's term is durable before it; a mark's rest of a log is the one way here.
+            // Writes complete in order, so a term is durable before its entries. Only a damaged log can get here.
             S.Term = least;
             PersistPromise(RaftState.NobodyAtAll, 0);
             Rules.Reached(Rule.TermRaisedToTheLogs);
@@ -270,9 +273,12 @@ internal sealed partial class RaftCore : IProtocolCore
         }
     }
 
-    // ---- Print
+    // ---- Fingerprint
 
-    /// <summary>Deadlines are printed as armed or not with their order, tickets relative to the durable mark, rounds relative to the confirmed one, no generator state (DESIGN §3).</summary>
+    /// <summary>
+    /// Adds the canonical state to a fingerprint (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
+    /// one, and rounds relative to the confirmed one. Random state is omitted.
+    /// </summary>
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
         print.Add((ulong)S.Self.Value);

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Raft;
 
-/// <summary>What only the world can see of its replicas; the world implements it for <see cref="RaftGlobalInvariants"/>.</summary>
+/// <summary>Gives <see cref="RaftGlobalInvariants"/> access to the disks and logs of all replicas. The simulator implements it.</summary>
 internal interface IRaftWitness
 {
     /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
@@ -17,7 +17,8 @@ internal interface IRaftWitness
 }
 
 /// <summary>
-/// The promises about all replicas together, by the names of raft.md §19, with a ghost record of everything that was ever led, appended and decided. The world reports what happens; a broken promise throws <see cref="InvariantException"/>.
+/// Checks the invariants of raft.md §19 that span replicas, using a history of all leaders, appended entries and decisions. The simulator
+/// reports events, and a violation throws <see cref="InvariantException"/>.
 /// </summary>
 internal sealed class RaftGlobalInvariants(IRaftWitness witness)
 {

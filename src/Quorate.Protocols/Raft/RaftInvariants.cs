@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Protocols.Raft;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous check, for invariants that compare two consecutive states.</summary>
 internal sealed class RaftShadow
 {
     internal ulong Term;
@@ -20,7 +20,7 @@ internal sealed class RaftShadow
     internal RaftShadow Copy() => (RaftShadow)MemberwiseClone();
 }
 
-/// <summary>The local promises, by the names of raft.md §19; each is stated here once. The global ones: <see cref="RaftGlobalInvariants"/>.</summary>
+/// <summary>Checks the single-replica invariants of raft.md §19. See also <see cref="RaftGlobalInvariants"/>.</summary>
 internal static class RaftInvariants
 {
     public static void CheckLocal(RaftCore core, RaftShadow shadow)

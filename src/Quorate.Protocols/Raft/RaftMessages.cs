@@ -1,9 +1,9 @@
 namespace Quorate.Protocols.Raft;
 
-/// <summary>A message of Raft. Who sent it stands in the <see cref="Sender"/>, not in the message.</summary>
+/// <summary>A Raft message. The sender is passed separately, as a <see cref="Sender"/>.</summary>
 internal abstract class RaftMessage : ProtocolMessage;
 
-/// <summary>"Would you vote for me in this term?" Changes nothing at either side (T §9.6).</summary>
+/// <summary>Asks whether a voter would grant its vote in the next term. It changes no state on either side (T §9.6).</summary>
 internal sealed class PreVote(ulong nextTerm, long lastIndex, ulong lastTerm) : RaftMessage
 {
     public ulong NextTerm { get; } = nextTerm;
@@ -11,14 +11,17 @@ internal sealed class PreVote(ulong nextTerm, long lastIndex, ulong lastTerm) : 
     public ulong LastTerm { get; } = lastTerm;
 }
 
-/// <summary>Granted: <see cref="Term"/> is the term that was asked about. Refused: the refuser's own, which brings a straggler up.</summary>
+/// <summary>
+/// Answers a pre-vote. <see cref="Term"/> is the requested term if granted; otherwise it is the voter's, so that a lagging sender catches
+/// up.
+/// </summary>
 internal sealed class PreVoteReply(ulong term, bool granted) : RaftMessage
 {
     public ulong Term { get; } = term;
     public bool Granted { get; } = granted;
 }
 
-/// <summary>Leaves when the candidate's term, own vote and whole claimed log are durable (raft.md §4.5).</summary>
+/// <summary>Requests a vote. It is sent once the candidate's term, own vote and entire claimed log are durable (raft.md §4.5).</summary>
 internal sealed class RequestVote(ulong term, long lastIndex, ulong lastTerm, bool transfer) : RaftMessage
 {
     public ulong Term { get; } = term;
@@ -29,7 +32,7 @@ internal sealed class RequestVote(ulong term, long lastIndex, ulong lastTerm, bo
     public bool Transfer { get; } = transfer;
 }
 
-/// <summary>A granted vote leaves when it is durable.</summary>
+/// <summary>Answers a vote request. A granted vote is sent once it is durable.</summary>
 internal sealed class VoteReply(ulong term, bool granted) : RaftMessage
 {
     public ulong Term { get; } = term;
@@ -37,7 +40,8 @@ internal sealed class VoteReply(ulong term, bool granted) : RaftMessage
 }
 
 /// <summary>
-/// Entries, probe, commit notice or beat (P §5.3). At the sender it names the range First..Last (empty when Last is First - 1), whose bytes the codec copies from the journal; at the receiver <see cref="Entries"/> holds them.
+/// Carries entries, or serves as a probe, commit notification or heartbeat (P §5.3). The sender specifies the range First to Last (empty if
+/// Last is First - 1), which the codec copies from the journal. The receiver finds the entries in <see cref="Entries"/>.
 /// </summary>
 internal sealed class Append : RaftMessage
 {
@@ -65,8 +69,8 @@ internal sealed class Append : RaftMessage
 }
 
 /// <summary>
-/// Ok: everything up to <see cref="Match"/> is equal to the leader's log and durable here. Not ok: the entry at <see cref="RejectedPrev"/> differs or is missing, and the hint says
-/// where to go on (raft.md §5.4); Match is then what is committed and durable here, which every leader has.
+/// Answers an Append. On success, the log matches the leader's and is durable up to <see cref="Match"/>. On failure, the entry at
+/// <see cref="RejectedPrev"/> differs or is missing, the hint says where to continue (raft.md §5.4), and Match is the durable commit index.
 /// </summary>
 internal sealed class AppendReply : RaftMessage
 {
@@ -90,7 +94,10 @@ internal sealed class AppendReply : RaftMessage
     public required long SentMicros { get; init; }
 }
 
-/// <summary>A whole snapshot for a follower below the leader's log (P §7). The body is streamed by the host beneath everything urgent; the message comes when it is whole.</summary>
+/// <summary>
+/// Transfers a snapshot to a follower that needs compacted entries (P §7). The host streams the body at low priority and delivers the
+/// message when the body is complete.
+/// </summary>
 internal sealed class InstallSnapshot(ulong term, ConfigurationAt configuration, BodyHandle body) : BodyMessage(body)
 {
     public ulong Term { get; } = term;
@@ -99,7 +106,7 @@ internal sealed class InstallSnapshot(ulong term, ConfigurationAt configuration,
     public ConfigurationAt Configuration { get; } = configuration;
 }
 
-/// <summary>The snapshot is installed (or was not needed): everything up to <see cref="Match"/> is durable and equal.</summary>
+/// <summary>Reports that a snapshot was installed or not needed. The log matches and is durable up to <see cref="Match"/>.</summary>
 internal sealed class InstallReply(ulong term, long match, ulong run, long sentMicros, bool tooOld = false) : RaftMessage
 {
     public ulong Term { get; } = term;
@@ -111,13 +118,13 @@ internal sealed class InstallReply(ulong term, long match, ulong run, long sentM
     public bool TooOld { get; } = tooOld;
 }
 
-/// <summary>"Campaign now": leadership transfer (T §3.10).</summary>
+/// <summary>Tells the target of a leadership transfer to campaign immediately (T §3.10).</summary>
 internal sealed class TimeoutNow(ulong term) : RaftMessage
 {
     public ulong Term { get; } = term;
 }
 
-/// <summary>What a voter can say of an entry that somebody lost (storage.md §2.4).</summary>
+/// <summary>What a voter knows about an entry that another replica lost (storage.md §2.4).</summary>
 internal enum LossWord : byte
 {
     /// <summary>It has it, or stands on a snapshot at or above it, or lost it itself: whether it was acknowledged is not for this voter to deny.</summary>
@@ -131,7 +138,8 @@ internal enum LossWord : byte
 }
 
 /// <summary>
-/// A marked replica that no leader brings past its mark asks the voters whether they ever had what it lost (storage.md §2.4). The term is above every one in which it can have acknowledged a lost entry; whoever answers has adopted it.
+/// Asks the voters whether they ever had the sender's damaged entries, when no leader repairs them (storage.md §2.4). The term is above any
+/// in which the sender could have acknowledged those entries, and a voter adopts it before answering.
 /// </summary>
 internal sealed class LossQuestion(ulong term, ulong run, DamagedEntry[] entries) : RaftMessage
 {
@@ -144,7 +152,7 @@ internal sealed class LossQuestion(ulong term, ulong run, DamagedEntry[] entries
     public DamagedEntry[] Entries { get; } = entries;
 }
 
-/// <summary>Leaves when the term that was asked with is durable at the replier. Answers from headers, snapshots and what is still on its way to the disk.</summary>
+/// <summary>Answers a loss query once its term is durable. The answer considers entry headers, snapshots and pending writes.</summary>
 internal sealed class LossAnswer(ulong term, ulong asked, ulong run, DamagedEntry[] entries, LossWord[] words) : RaftMessage
 {
     /// <summary>The replier's own, not below <see cref="Asked"/>.</summary>
@@ -155,7 +163,7 @@ internal sealed class LossAnswer(ulong term, ulong asked, ulong run, DamagedEntr
     public LossWord[] Words { get; } = words;
 }
 
-/// <summary>A linearizable read position is wanted for reads at this member (T §6.4). Carries no term (raft.md §8.5).</summary>
+/// <summary>Requests a read index for linearizable reads at the sender (T §6.4). It carries no term (raft.md §8.5).</summary>
 internal sealed class ReadIndex(ulong run, long token) : RaftMessage
 {
     /// <summary>The asker's run and its own number: an answer to an earlier run's question is nobody's.</summary>
@@ -163,7 +171,7 @@ internal sealed class ReadIndex(ulong run, long token) : RaftMessage
     public long Token { get; } = token;
 }
 
-/// <summary>The read position; refused: ask again later.</summary>
+/// <summary>Returns a read index. If the request was refused, the read must be retried later.</summary>
 internal sealed class ReadIndexReply(ulong run, long token, long index, bool granted) : RaftMessage
 {
     public ulong Run { get; } = run;

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Raft;
 
-/// <summary>The numbers that a Raft group runs with; the defaults are the house's (<see cref="Limits"/>).</summary>
+/// <summary>The timeouts and limits of a Raft group. Shared defaults come from <see cref="Limits"/>.</summary>
 internal sealed record RaftOptions
 {
     public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;

@@ -3,38 +3,40 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Raft;
 
-/// <summary>A voter as it votes: votes count for (member, directory) of the counter's own configuration (storage.md §6.3).</summary>
+/// <summary>A voter's response. It counts only if the candidate's configuration has this member and directory (storage.md §6.3).</summary>
 internal readonly record struct Ballot(ReplicaId Id, ulong Directory, bool Granted);
 
-/// <summary>A voter's words on entries that this replica lost; the answer is never written again.</summary>
+/// <summary>A voter's answer about entries that this replica lost. The answer is immutable.</summary>
 internal readonly record struct LossAnswerOf(ReplicaId Id, ulong Directory, LossAnswer Answer);
 
-/// <summary>
-/// Everything that a replica knows, in the paper's three blocks (P Figure 2). Plain data: it is copied by <see cref="Copy"/> and printed by RaftCore.
-/// </summary>
+/// <summary>The state of a Raft replica, grouped as in P Figure 2. It is plain data that can be copied and fingerprinted.</summary>
 internal sealed class RaftState
 {
-    // Durable: mirrors of what was persisted, ahead of the disk by what is in Spans and PromiseTicket.
+    // Durable state. These fields are ahead of the disk by the writes in Spans and PromiseTicket.
 
-    /// <summary>currentTerm: only grows.</summary>
+    /// <summary>The paper's currentTerm. It never decreases.</summary>
     public ulong Term;
 
-    /// <summary>votedFor in Term, (member, directory); none → x only. <see cref="NobodyAtAll"/>: none may be given in this term.</summary>
+    /// <summary>
+    /// The paper's votedFor, set at most once per term. <see cref="NobodyAtAll"/> means that no vote may be granted in this term.
+    /// </summary>
     public ReplicaId VotedFor;
     public ulong VotedForDirectory;
 
-    /// <summary>A vote that can be no candidate's.</summary>
+    /// <summary>A placeholder vote that matches no candidate.</summary>
     public static ReplicaId NobodyAtAll => new(255);
 
     public LogMap Log = new();
 
-    /// <summary>The configuration entries of log and snapshot, ascending; the last one rules, committed or not (P §6).</summary>
+    /// <summary>
+    /// The configuration entries of the snapshot and log, in order. The last one applies, whether committed or not (P §6).
+    /// </summary>
     public List<ConfigurationAt> Configurations = [];
 
-    /// <summary>The newest stored snapshot; Log.BeginIndex &lt;= Snapshot.Index.</summary>
+    /// <summary>The latest stored snapshot. Log.BeginIndex &lt;= Snapshot.Index.</summary>
     public SnapshotIdentity Snapshot;
 
-    // Volatile.
+    // Volatile state.
 
     public ReplicaId Self;
     public ulong Directory;
@@ -42,60 +44,74 @@ internal sealed class RaftState
     public Role Role;
     public ReplicaId Leader;
 
-    /// <summary>commitIndex; everything up to it was delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
+    /// <summary>The paper's commitIndex. All entries up to it were delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
     public long Commit;
     public long Applied;
 
-    /// <summary>Everything persisted up to this ticket survived.</summary>
+    /// <summary>The last ticket that is durable.</summary>
     public Ticket Durable;
 
-    /// <summary>Of the last promise; pending while above Durable.</summary>
+    /// <summary>The ticket of the last promise record, which is pending while this is above Durable.</summary>
     public Ticket PromiseTicket;
 
-    /// <summary>Pending writes of the log, ascending in index and in ticket.</summary>
+    /// <summary>The pending log writes, in index and ticket order.</summary>
     public List<WriteSpan> Spans = [];
 
-    /// <summary>The mark (storage.md §2.4).</summary>
+    /// <summary>The damaged entries whose headers survived (storage.md §2.4).</summary>
     public List<DamagedEntry> Mark = [];
 
-    /// <summary>No whole snapshot reaches the log's begin: the state below it is lost, and only a leader's snapshot at or above it, switched to, brings it back (storage.md §4.5).</summary>
+    /// <summary>
+    /// Whether no intact snapshot reaches the start of the log. Only installing a snapshot at or above that index restores the state
+    /// (storage.md §4.5).
+    /// </summary>
     public bool BaseLost;
 
-    /// <summary>The term that questions about the mark are asked with: above every one in which a lost entry can have been acknowledged here. Of a whole run, so that no asking raises it twice.</summary>
+    /// <summary>
+    /// The term of loss queries, above any in which a damaged entry could have been acknowledged here. It is fixed for the run, so that
+    /// repeated queries do not keep raising terms.
+    /// </summary>
     public ulong LossTerm;
 
-    /// <summary>What voters said of lost entries in this run; the newest word of each.</summary>
+    /// <summary>Each voter's latest answer about damaged entries in this run.</summary>
     public List<LossAnswerOf> LossAnswers = [];
 
-    /// <summary>An operator's word that is not durable yet: its proposal, and the ticket that it waits for.</summary>
+    /// <summary>An operator's request to accept a loss that is not durable yet, and the ticket that it waits for.</summary>
     public long AcceptedLoss;
     public Ticket AcceptedTicket;
 
-    /// <summary>Real monotone time of the last input, and the time that counts against others: a gap counts 200 ms there at most (DESIGN §3).</summary>
+    /// <summary>
+    /// The monotonic time of the last input, followed by the counted time that timeouts use. In counted time, a gap between inputs is at
+    /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
+    /// </summary>
     public long LastNow;
     public long Judged;
 
-    /// <summary>What replies claim as their time, once the host said it (<see cref="Kernel.Answered"/>): every touch up to then was reported. -1: it never did, the time of sending holds.</summary>
+    /// <summary>
+    /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.
+    /// While it is -1, replies use the current time.
+    /// </summary>
     public long AnsweredUpTo = -1;
 
     public long ClaimedMicros => AnsweredUpTo < 0 ? LastNow : AnsweredUpTo;
 
-    /// <summary>Deadlines in judged time; <see cref="Instant.Never"/> when not armed.</summary>
+    /// <summary>Deadlines are in counted time, and <see cref="Instant.Never"/> when not set.</summary>
     public long ElectionDeadline = Instant.Never;
     public long HeardLeader;
 
-    /// <summary>The link to the leader was reset: stickiness is off until the leader speaks again (raft.md §16.3).</summary>
+    /// <summary>Whether the link to the leader was reset. Stickiness is off until the leader is heard again (raft.md §16.3).</summary>
     public bool LeaderSuspected;
     public int HintedTries;
 
     public List<Ballot> Ballots = [];
     public bool CampaignsByTransfer;
 
-    /// <summary>Own real time: the permission counts suspension in full.</summary>
+    /// <summary>When the permission to serve clients expires, in monotonic time, so that pauses count in full.</summary>
     public long MayServeUntil;
     public long ProvenCommit;
 
-    /// <summary>What was acknowledged to the present leader: the newest round at once, the newest match and the ticket that it waits for.</summary>
+    /// <summary>
+    /// The last round echoed to the current leader, followed by the last position acknowledged and the ticket that it waits for.
+    /// </summary>
     public long EchoedRound;
     public long AckedMatch;
     public Ticket AckedGate;
@@ -104,9 +120,11 @@ internal sealed class RaftState
     public bool Retiring;
     public Prng Chance;
 
-    // Only at a leader, rebuilt at each election.
+    // Leader state, rebuilt after each election.
 
-    /// <summary>Index of this term's "term opened" entry: nothing is known before it is committed (raft.md §8.1).</summary>
+    /// <summary>
+    /// The index of this term's first entry. The leader's commit index may be stale until it is committed (raft.md §8.1).
+    /// </summary>
     public long TermStart;
     public PeerProgress[] Peers = [];
     public long HeartbeatDeadline = Instant.Never;
@@ -126,10 +144,10 @@ internal sealed class RaftState
     public ConfigurationAt Latest => Configurations[^1];
     public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : Configurations[^1].Configuration;
 
-    /// <summary>Highest index such that everything up to it survives a crash here.</summary>
+    /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
 
-    /// <summary>The log can be read up to here: the first damaged entry that is still in it stands above.</summary>
+    /// <summary>Gets the index up to which the log is readable, which is just before the first damaged entry.</summary>
     public long WholeTo
     {
         get
@@ -151,11 +169,12 @@ internal sealed class RaftState
     public bool SelfVotes => Configuration.IsVoter(Self, Directory) || OutgoingNames(Self, Directory);
 
     /// <summary>
-    /// May be elected: a voter; or one that an uncommitted entry of its log makes none. Its log may be the longest, so that only it can win, and it is needed until that entry is committed (T §4.2.2); it does not count itself.
+    /// Gets whether the replica may be elected: it is a voter, or the entry that removes it is not committed yet. In that case its log may
+    /// be the only one that can win (T §4.2.2), but it does not count its own vote.
     /// </summary>
     public bool Electable => SelfVotes || (Configurations.Count > 1 && Latest.Index > Commit && Configurations[^2].Configuration.IsVoter(Self, Directory));
 
-    /// <summary>No other voter than this replica.</summary>
+    /// <summary>Gets whether this replica is the only voter.</summary>
     public bool SoleVoter
     {
         get
@@ -180,7 +199,7 @@ internal sealed class RaftState
         return null;
     }
 
-    /// <summary>The configuration that ruled at an index: the last entry not above it.</summary>
+    /// <summary>Returns the last configuration entry at or before an index.</summary>
     public ConfigurationAt ConfigurationAsOf(long index)
     {
         for (int i = Configurations.Count - 1; i > 0; i--)
@@ -222,7 +241,7 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory) : ProbingWindo
     public bool Leaving;
 }
 
-/// <summary>What each voter holds durable, as its leader knows.</summary>
+/// <summary>Supplies each voter's match index.</summary>
 internal readonly struct MatchValues(RaftState state, long own) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
@@ -232,7 +251,7 @@ internal readonly struct MatchValues(RaftState state, long own) : IVoterValues
     }
 }
 
-/// <summary>The newest round that each voter acknowledged; the leader's own counts at once.</summary>
+/// <summary>Supplies the latest round that each voter acknowledged. The leader acknowledges its own rounds immediately.</summary>
 internal readonly struct RoundValues(RaftState state) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
@@ -242,7 +261,7 @@ internal readonly struct RoundValues(RaftState state) : IVoterValues
     }
 }
 
-/// <summary>When each voter last spoke to its leader.</summary>
+/// <summary>Supplies the time of each voter's last message to the leader.</summary>
 internal readonly struct ContactValues(RaftState state) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
@@ -252,7 +271,9 @@ internal readonly struct ContactValues(RaftState state) : IVoterValues
     }
 }
 
-/// <summary>1 for each voter that granted; or, asked for the hopeless, 0 for each that refused.</summary>
+/// <summary>
+/// Supplies 1 for a granted vote and 0 for a refusal. Missing votes count as 1 when checking whether the election can still be won.
+/// </summary>
 internal readonly struct BallotValues(RaftState state, bool granted) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
@@ -268,7 +289,7 @@ internal readonly struct BallotValues(RaftState state, bool granted) : IVoterVal
     }
 }
 
-/// <summary>1 for each voter that never had the entry; the replica that asks is not counted (storage.md §2.4).</summary>
+/// <summary>Supplies 1 for each voter that never had the entry. The requesting replica is not counted (storage.md §2.4).</summary>
 internal readonly struct NeverHadValues(RaftState state, DamagedEntry entry, LossWord least) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)

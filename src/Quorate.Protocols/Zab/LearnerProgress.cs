@@ -3,85 +3,87 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>Where a learner stands with its leader.</summary>
+/// <summary>The state of the leader's stream to a learner.</summary>
 internal enum LearnerState : byte
 {
-    /// <summary>No attempt of it is known: it is called.</summary>
+    /// <summary>The learner has not requested a stream. The leader keeps inviting it.</summary>
     Away,
 
-    /// <summary>Its ACK-E came; its stream opens when the leader is elected.</summary>
+    /// <summary>The learner's ACK-E arrived. Its stream opens when the leader is elected.</summary>
     Waiting,
 
-    /// <summary>Entries go as they come, within the window.</summary>
+    /// <summary>The leader pipelines entries, up to the window's limits.</summary>
     Streaming,
 
-    /// <summary>A snapshot is on its way: beats only.</summary>
+    /// <summary>A snapshot is being transferred. The leader sends only heartbeats.</summary>
     Snapshot,
 }
 
-/// <summary>What a leader knows of one other member. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
+/// <summary>A leader's record of one learner. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
 internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindow(id)
 {
-    /// <summary>The directory that the configuration names: the word of another one is nobody's.</summary>
+    /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>
     public ulong Directory { get; } = directory;
 
     public LearnerState State;
 
-    /// <summary>Its CEPOCH came: it turned to this leader. NEWEPOCH was sent to it. Its ACK-E came and counts.</summary>
+    /// <summary>The discovery steps, in order: CEPOCH was received, NEWEPOCH was sent, and a valid ACK-E was received.</summary>
     public bool Turned;
     public bool Told;
     public bool Promised;
 
-    /// <summary>It could lead itself.</summary>
+    /// <summary>Whether the learner could lead.</summary>
     public bool Stands;
 
-    /// <summary>A voter of a configuration in force gets proposals; an observer only what is committed.</summary>
+    /// <summary>
+    /// Whether the learner votes in an active configuration. Voters receive proposals; observers receive only committed entries.
+    /// </summary>
     public bool Votes;
 
-    /// <summary>Not in the latest configuration any more: told until that is known to be committed.</summary>
+    /// <summary>Whether the latest configuration removed the learner. It gets entries until that is known to be committed.</summary>
     public bool Leaving;
 
-    /// <summary>The run and the number of the stream that it asked for, and where that began.</summary>
+    /// <summary>The learner's run, followed by the attempt number of its stream and the index at which the stream began.</summary>
     public ulong Run;
     public long Attempt;
     public long Begin;
 
-    /// <summary>The stream's first message left; it may be empty.</summary>
+    /// <summary>Whether the stream's first message, which may be empty, was sent.</summary>
     public bool Opened;
 
-    /// <summary>The last stream lost something: one message at a time until this one holds.</summary>
+    /// <summary>Whether the previous stream lost a message. If so, one message is sent at a time until one is acknowledged.</summary>
     public bool Careful;
 
-    /// <summary>Its own log begins on nothing below this index: only a snapshot at or above it helps (storage.md §4.5).</summary>
+    /// <summary>The index below which the learner lost its state. It needs a snapshot at or above it (storage.md §4.5).</summary>
     public long LostBase;
 
-    /// <summary>The newest configuration that it knows, durably, to be committed.</summary>
+    /// <summary>The latest configuration that the learner durably knows to be committed.</summary>
     public long Activated;
 }
 
-/// <summary>What is counted of each voter.</summary>
+/// <summary>Selects the value that the leader counts for each voter.</summary>
 internal enum Counted : byte
 {
-    /// <summary>1 when its CEPOCH came.</summary>
+    /// <summary>1 if its CEPOCH arrived.</summary>
     Turned,
 
-    /// <summary>1 when its ACK-E came and counts.</summary>
+    /// <summary>1 if its ACK-E arrived and is valid.</summary>
     Promised,
 
-    /// <summary>The index up to which it holds the history.</summary>
+    /// <summary>Its match index.</summary>
     Match,
 
-    /// <summary>The newest round that it echoed.</summary>
+    /// <summary>The latest round that it acknowledged.</summary>
     Round,
 
-    /// <summary>When it last spoke.</summary>
+    /// <summary>The time of its last message.</summary>
     Contact,
 
-    /// <summary>The newest configuration that it knows to be committed.</summary>
+    /// <summary>The latest configuration that it knows to be committed.</summary>
     Activated,
 }
 
-/// <summary>One number for each voter, by (member, directory); the leader's own is given.</summary>
+/// <summary>Supplies the selected value for each voter. The leader's own value is passed in.</summary>
 internal readonly struct LearnerValues(ZabState state, Counted what, long own) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)

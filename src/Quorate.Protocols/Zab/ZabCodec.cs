@@ -1,9 +1,9 @@
 namespace Quorate.Protocols.Zab;
 
 /// <summary>
-/// Bytes of ZAB's messages between members of Quorate, format 1: a byte of format, a byte of kind, then the fields, little-endian. Every
-/// count is checked against what can follow; nothing is allocated by an unchecked number. A Propose's entries are an <see cref="EntryRun"/>.
-/// ZooKeeper's own peer wire (zab.md §5) would be another codec beside this one, not another core.
+/// Encodes and decodes ZAB messages between Quorate members in format 1: a format byte, a kind byte, then the fields in little-endian
+/// order. Every count is checked against the remaining bytes before anything is allocated. The entries of a Propose are an
+/// <see cref="EntryRun"/>. ZooKeeper's peer protocol (zab.md §5) would need another codec, but not another core.
 /// </summary>
 internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IProtocolCodec
 {

@@ -3,10 +3,10 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>Phase 3 at the leader: proposals, the streams to the learners, flow control, commit (zab.md §1.5 L6 to L8).</summary>
+/// <summary>Phase 3 at the leader: proposals, streams to learners, flow control and commit (zab.md §1.5 L6 to L8).</summary>
 internal sealed partial class ZabCore
 {
-    // ---- The own log
+    // ---- The local log
 
     private void ProposeCommand(in Proposal p)
     {
@@ -22,13 +22,13 @@ internal sealed partial class ZabCore
         else if (Room() < p.Payload.Length) _out.Answer(p.Id, AnswerKind.Busy);
         else
         {
-            // L6: the next zxid, without a hole. What takes none stands behind the last one that was taken (zab.md §9 H1).
+            // L6: zxids have no gaps. An entry that takes no zxid keeps the previous one (zab.md §9 H1).
             if (p.Counts) S.Counter++;
             AppendEntry(new Entry(EntryKind.Command, p.Payload));
         }
     }
 
-    /// <summary>Into the map and the batch; <see cref="PersistBatch"/> follows in the same step.</summary>
+    /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
     private void AppendEntry(in Entry entry)
     {
         _batch.Add(entry);
@@ -37,12 +37,12 @@ internal sealed partial class ZabCore
 
     private void PersistBatch(long first, ulong epoch) => S.Spans.Add(_batch.PersistAppend(first, epoch, _out));
 
-    // ---- Sending. Ungated: the own disk works beside the others' (zab.md §1.7)
+    // ---- Sending, in parallel with the local disk write (zab.md §1.7)
 
     private WindowLimits Window =>
         new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxProposeBytes, _options.MaxProposeEntries);
 
-    /// <summary>Everything that waits, and to who got nothing by that the newest round.</summary>
+    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
     private void Broadcast()
     {
         foreach (var p in S.Learners)
@@ -53,7 +53,7 @@ internal sealed partial class ZabCore
         if (S.Counter >= _options.CounterLimit && S.IsEstablished && S.Heir.IsNone) RenewForCounter();
     }
 
-    /// <summary>The next zxid would carry into the epoch (ZOOKEEPER-1277): the same leader begins the next one, long before.</summary>
+    /// <summary>Starts a new epoch under the same leader, well before the zxid counter overflows into the epoch (ZOOKEEPER-1277).</summary>
     private void RenewForCounter()
     {
 #if MUTANTS
@@ -65,17 +65,18 @@ internal sealed partial class ZabCore
 
     private bool RecentlyHeard(LearnerProgress p) => S.Judged - p.Contact < _options.SilenceMicros;
 
-    /// <summary>What the learner's state allows. An observer gets what is decided, once: INFORM.</summary>
+    /// <summary>Sends what the learner's state allows. An observer receives only committed entries (INFORM).</summary>
     private void SendEntries(LearnerProgress p)
     {
         if (p.State != LearnerState.Streaming || p.Delayed || S.Role != Role.Leader) return;
         if (TakesOnlySnapshots(p))
         {
-            if (RecentlyHeard(p) && S.Snapshot.Index > 0 && S.Snapshot.Index >= p.LostBase) SendSnapshot(p); // who is silent gets beats until it answers
+            // A silent peer gets only heartbeats.
+            if (RecentlyHeard(p) && S.Snapshot.Index > 0 && S.Snapshot.Index >= p.LostBase) SendSnapshot(p);
             return;
         }
         long end = p.Votes ? S.Log.Last : Math.Max(S.Commit, p.Begin);
-        if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1, p.Next - 1); // nothing is missing: an empty one says where the stream stands
+        if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1, p.Next - 1); // an empty one opens the stream
         var limits = p.Careful ? Window with { MaxMessages = 1 } : Window;
         while (p.TryReserve(S.Log, end, limits, out long first, out long last)) SendPropose(p, first - 1, last);
     }
@@ -100,7 +101,10 @@ internal sealed partial class ZabCore
         });
     }
 
-    /// <summary>A beat also says how far the stream was sent, so that what was lost at its end is found. A notice does not: it may overtake what it follows.</summary>
+    /// <summary>
+    /// Sends a ping. A heartbeat includes the last index sent, so that the learner detects a lost tail. A commit notification omits it,
+    /// because it may overtake the entries.
+    /// </summary>
     private void SendPing(LearnerProgress p, bool beats)
     {
         p.RoundSent = S.Round;
@@ -122,7 +126,10 @@ internal sealed partial class ZabCore
         if (S.Learner(peer) is { } p) Rewind(p);
     }
 
-    /// <summary>What is in flight may be gone: on from what was acknowledged, in the same stream; the learner skips what it has. Nothing is sent now, the answer to the next beat brings it on.</summary>
+    /// <summary>
+    /// Rewinds the stream to the last acknowledged index, because messages in flight may be lost. The learner skips what it already has.
+    /// Sending resumes with the reply to the next heartbeat.
+    /// </summary>
     private static void Rewind(LearnerProgress p)
     {
         if (p.State == LearnerState.Snapshot) p.State = LearnerState.Streaming;
@@ -132,7 +139,10 @@ internal sealed partial class ZabCore
         p.Next = Math.Max(p.Match, p.Begin) + 1;
     }
 
-    /// <summary>The host reads from its disk what a learner lacks. Round and commit, which went with that, go at once by themselves, so that no read of a client and no other learner waits for a disk.</summary>
+    /// <summary>
+    /// Pauses or resumes a peer whose entries the host must read from disk. The round and the commit position are sent at once in a
+    /// separate message, so that client reads and other peers do not wait for the disk.
+    /// </summary>
     private void OnDelayed(Delayed m)
     {
         if (S.Role != Role.Leader || S.Learner(m.To) is not { } p || p.Delayed == m.Waits) return;
@@ -142,7 +152,7 @@ internal sealed partial class ZabCore
         else SendEntries(p);
     }
 
-    // ---- Answers
+    // ---- Replies
 
     private void OnAck(Sender from, Ack m)
     {
@@ -169,7 +179,8 @@ internal sealed partial class ZabCore
     // ---- Commit
 
     /// <summary>
-    /// L5 and L8. Nothing is decided before a quorum holds "epoch opened", and then everything up to it is. An index needs a quorum of each configuration that is in force at it: below a pending change the old one, from the change on both, and once that is committed the new one alone (§4.2 R2, R5).
+    /// Advances the commit index (L5, L8), but not before a quorum holds the epoch's first entry. Entries before a pending reconfiguration
+    /// need a quorum of the old configuration. Later ones need both, until the change is committed (§4.2 R2, R5).
     /// </summary>
     private void AdvanceCommit()
     {
@@ -201,7 +212,7 @@ internal sealed partial class ZabCore
         return Math.Min(index, byOld) >= Math.Max(S.Latest.Index, S.EpochStart) ? index : Math.Min(byOld, S.Latest.Index - 1);
     }
 
-    /// <summary>The whole initial history is decided, and proposals begin.</summary>
+    /// <summary>Enters the broadcast phase once the initial history is committed.</summary>
     private void Establish()
     {
         Rules.Reached(Rule.ZabEstablished);

@@ -2,7 +2,10 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>Phase 0 and 1: from looking for a leader to an epoch that a quorum has promised to one (zab.md §1.5 L1 to L3, F1 to F3); and handing that over without looking (§4.2 R3, R6).</summary>
+/// <summary>
+/// Phases 0 and 1: finding a leader and obtaining a quorum's promise for its epoch (zab.md §1.5 L1 to L3, F1 to F3). Also transfers
+/// leadership without an election (§4.2 R3, R6).
+/// </summary>
 internal sealed partial class ZabCore
 {
     /// <summary>May lead: a voter of weight that knows whose quorums it needs, nothing of its log is damaged, it is not about to stop.</summary>
@@ -406,7 +409,7 @@ internal sealed partial class ZabCore
     }
 }
 
-/// <summary>1 for each voter that turned to this member lately, while it looks.</summary>
+/// <summary>Supplies 1 for each voter that recently sent CEPOCH to this member while it was still looking.</summary>
 internal readonly struct EarlyValues(ZabState state) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)

@@ -2,7 +2,10 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>The learner's end of a stream, a follower's and an observer's alike (zab.md §1.5 F4 to F10, §1.9, §1.11). What links do for ZooKeeper, attempts do here: a gap or a doubt begins a new one, and the words of older ones are nobody's.</summary>
+/// <summary>
+/// The receiving end of a stream, at followers and observers (zab.md §1.5 F4 to F10, §1.9, §1.11). Numbered attempts replace ZooKeeper's
+/// connections: a gap or a suspected loss starts a new attempt, and messages of older ones are ignored.
+/// </summary>
 internal sealed partial class ZabCore
 {
     /// <summary>Begins an attempt: says where the own log stands, and everything that comes in answer names this number.</summary>
@@ -108,7 +111,7 @@ internal sealed partial class ZabCore
         {
             Rules.Reached(Rule.ZabStreamOpened);
             S.Opened = true;
-            S.Position = Math.Max(m.PrevIndex, S.Commit); // what is committed here, every leader has
+            S.Position = Math.Max(m.PrevIndex, S.Commit); // every leader has the committed entries
         }
         TakeEntries(m);
         ForgetMark(S.Position);
@@ -213,7 +216,7 @@ internal sealed partial class ZabCore
         RollConfigurationsBack(first);
     }
 
-    /// <summary>An entry of the mark leaves when a leader overwrote it or brought this log past it (storage.md §2.4).</summary>
+    /// <summary>Forgets the damaged entries that a leader has overwritten or moved this log past (storage.md §2.4).</summary>
     private void ForgetMark(long verified)
     {
         if (S.Mark.Count == 0 || !S.Log.TryTermOf(verified, out ulong epoch)) return;
@@ -253,7 +256,7 @@ internal sealed partial class ZabCore
         }
         Rules.Reached(Rule.ZabRoundEchoedBeforeTheDisk, newRound);
         if (newRound) SendAck(from.Id, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), round, Ticket.None);
-        if (!brought && match <= S.AckedMatch && gate <= S.AckedGate) return; // already waits for the same ticket
+        if (!brought && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
         SendAck(from.Id, match, round, gate);

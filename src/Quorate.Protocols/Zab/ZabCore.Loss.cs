@@ -4,8 +4,9 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Zab;
 
 /// <summary>
-/// How a mark ends without a leader (storage.md §2.4): the voters say that they never had what is lost, or an operator accepts it.
-/// The voters that count are those of the configuration that ruled at the lost entry: a later one never decides it alone (<see cref="CommittedBy"/>), so, unlike in Raft, no configuration that this log has not seen can matter (docs/decisions/0009).
+/// Resolves damaged entries when there is no leader (storage.md §2.4): either the voters confirm that they never had them, or an operator
+/// accepts the loss. Unlike in Raft, only the configuration that applied at the entry matters, because a later one never commits it alone
+/// (<see cref="CommittedBy"/>; docs/decisions/0009).
 /// </summary>
 internal sealed partial class ZabCore
 {
@@ -134,17 +135,20 @@ internal sealed partial class ZabCore
     private string? WhyNotLost(IReadOnlyList<long> indexes)
     {
         if (S.Mark.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index is named; damaged are " + MarkAsText();
-        if (S.FollowsElected && S.Judged < S.SilenceDeadline) return $"member {S.Leader.Value} leads and brings this one past its damage: nothing needs to be accepted";
+        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
+        if (S.FollowsElected && S.Judged < S.SilenceDeadline)
+            return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = long.MaxValue;
         foreach (long index in indexes)
         {
-            if (!S.IsMarked(index)) return $"index {index} is not damaged; damaged are {MarkAsText()}";
-            if (S.BaseLost && index == S.Log.BeginIndex) return $"index {index} is what the log begins on: only a leader's snapshot brings it back";
+            if (!S.IsMarked(index)) return $"index {index} is not damaged; the damaged indexes are {MarkAsText()}";
+            if (S.BaseLost && index == S.Log.BeginIndex)
+                return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
             lowest = Math.Min(lowest, index);
         }
         foreach (var d in S.Mark)
-            if (d.Index > lowest && !indexes.Contains(d.Index)) return $"index {d.Index} above {lowest} is damaged, too, and would be lost with it: name it as well";
+            if (d.Index > lowest && !indexes.Contains(d.Index))
+                return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
         return null;
     }
 
@@ -167,7 +171,7 @@ internal sealed partial class ZabCore
     }
 }
 
-/// <summary>1 for each voter that never had the entry; the member that asks is not counted (storage.md §2.4).</summary>
+/// <summary>Supplies 1 for each voter that never had the entry. The requesting replica is not counted (storage.md §2.4).</summary>
 internal readonly struct NeverHadValues(ZabState state, DamagedEntry entry) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)

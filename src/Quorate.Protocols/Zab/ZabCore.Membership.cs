@@ -3,8 +3,9 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Zab;
 
 /// <summary>
-/// Reconfiguration in one record (ATC'12, zab.md §4.2): any configuration may follow any other, because the primary itself collects a quorum of both, and whoever leads next before that is known does, too. Then one by one what only it needs: that a quorum knows, and a leader without a vote hands over.
-/// And the hand-over of leadership by wish.
+/// Reconfiguration with a single record, and requested leadership transfers (ATC'12, zab.md §4.2). Any configuration may follow any other,
+/// because leaders require a quorum of both until the change is known to be committed. The leader then waits until a quorum knows this, and
+/// transfers leadership if it is no longer a voter.
 /// </summary>
 internal sealed partial class ZabCore
 {
@@ -29,7 +30,7 @@ internal sealed partial class ZabCore
     }
 
     private static string? WhyNot(ClusterConfiguration next) =>
-        next.Outgoing.Length > 0 ? "the configuration before it is the other half by itself"
+        next.Outgoing.Length > 0 ? "joint configurations cannot be proposed"
         : next.VoterCount == 0 ? "a configuration needs a voter"
         : next.VoterCount > Limits.MaxVoters ? "more voters than MaxVoters"
         : QuorumSystem.Refusal(next);
@@ -158,7 +159,8 @@ internal sealed partial class ZabCore
         if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
         else if (!S.IsEstablished || !S.Heir.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: S.Heir.IsNone ? "the leader's epoch is not established yet" : "a transfer is under way");
         else if (p.Target == S.Self) _out.Answer(p.Id, AnswerKind.Done);
-        else if (ChooseHeir(p.Target) is not { } heir) _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is no voter");
+        else if (ChooseHeir(p.Target) is not { } heir)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is not a voter");
         else
         {
             S.TransferProposal = p.Id;
@@ -214,7 +216,7 @@ internal sealed partial class ZabCore
     }
 }
 
-/// <summary>1 for each voter that could take part at once.</summary>
+/// <summary>Supplies 1 for each voter that is caught up enough to participate immediately.</summary>
 internal readonly struct CaughtUpValues(ZabState state, ZabOptions options) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)

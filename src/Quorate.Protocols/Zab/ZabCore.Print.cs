@@ -2,7 +2,10 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>The canonical state: deadlines as armed or not with their order, tickets relative to the durable mark, rounds relative to the confirmed one, no generator state (DESIGN §3).</summary>
+/// <summary>
+/// Computes the fingerprint of the canonical state (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
+/// one, and rounds relative to the confirmed one. Random state is omitted.
+/// </summary>
 internal sealed partial class ZabCore
 {
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)

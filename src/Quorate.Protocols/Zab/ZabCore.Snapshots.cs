@@ -2,7 +2,10 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>Compaction, and SNAP with a body (zab.md §1.6; storage.md §4). The host makes, stores and streams the bytes; the core decides what the log may forget and who needs a snapshot.</summary>
+/// <summary>
+/// Log compaction and SNAP (zab.md §1.6; storage.md §4). The host creates, stores and streams snapshots. The core decides which entries to
+/// discard and which learners need a snapshot.
+/// </summary>
 internal sealed partial class ZabCore
 {
     // ---- Compaction

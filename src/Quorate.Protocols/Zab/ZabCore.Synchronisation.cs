@@ -2,7 +2,10 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>Phase 2 at the leader: a quorum has promised its epoch, so its history is the one that counts; each learner gets what it lacks and "epoch opened" behind it, and when a quorum holds that, everything before it is decided (zab.md §1.5 L4, L5; §1.6).</summary>
+/// <summary>
+/// Phase 2 at the leader (zab.md §1.5 L4, L5; §1.6). Once a quorum has promised its epoch, the leader sends each learner the missing
+/// history, followed by the epoch's first entry. When a quorum holds that entry, the whole history is committed.
+/// </summary>
 internal sealed partial class ZabCore
 {
     /// <summary>L3 complete. The own ACK-E counts when the acceptance is durable, and with it the whole claimed history.</summary>

@@ -1,22 +1,22 @@
 namespace Quorate.Protocols.Zab;
 
-/// <summary>What an operator is shown, in the words of ZAB.</summary>
+/// <summary>Reports ZAB's metrics.</summary>
 internal sealed partial class ZabCore : ITellingCore
 {
     public void Tell(CoreWords words)
     {
-        words.Says("phase", "of the epoch: looking, discovery, synchronisation or broadcast", PhaseText());
-        words.Says("election", "how a leader is found", _options.Election.ToString().ToLowerInvariant());
-        words.Is("accepted.epoch", "no leader of a smaller one is followed", (long)S.Accepted);
+        words.Says("phase", "the protocol phase: looking, discovery, synchronisation or broadcast", PhaseText());
+        words.Says("election", "the leader election algorithm", _options.Election.ToString().ToLowerInvariant());
+        words.Is("accepted.epoch", "the lowest epoch whose leader this member may follow", (long)S.Accepted);
         words.Is("current.epoch", "the epoch whose history this log holds", (long)S.Log.LastTerm);
-        words.Is("log.begin", "the index that the log begins behind", S.Log.BeginIndex);
+        words.Is("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
         words.Is("log.last", "the last index of the log", S.Log.Last);
-        words.Is("log.durable", "the last index that survives a crash here", S.DurableIndex);
-        words.Is("configuration", "the index of the configuration in force, 0 for the formed list", S.Latest.Index);
+        words.Is("log.durable", "the last index that is durable on this member", S.DurableIndex);
+        words.Is("configuration", "the index of the active configuration, or 0 for the initial one", S.Latest.Index);
         if (S.Role != Role.Leader) return;
-        words.Is("round", "the newest round that was begun: what reads and permissions are proven by", S.Round);
-        words.Is("round.confirmed", "the newest that a quorum answered", S.Reads.Confirmed);
-        foreach (var p in S.Learners) words.Is($"acknowledged.{p.Id.Value}", "the index up to which that learner has durably acknowledged the history", p.Match);
+        words.Is("round", "the latest heartbeat round that the leader started", S.Round);
+        words.Is("round.confirmed", "the latest round that a quorum acknowledged", S.Reads.Confirmed);
+        foreach (var p in S.Learners) words.Is($"acknowledged.{p.Id.Value}", "the last index that this learner has acknowledged", p.Match);
     }
 
     private string PhaseText() => S.Phase switch

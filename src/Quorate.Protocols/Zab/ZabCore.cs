@@ -3,8 +3,8 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.Zab;
 
 /// <summary>
-/// ZAB on the contract: the five inputs, and what every message goes through. The rules stand in the partials by phase: Discovery, Synchronisation, Broadcast; Learner is the other end of a stream; then Reads, Membership, Snapshots, Loss.
-/// README.md tells the whole on one page; its numbers are those of zab.md §1.5 (L: leader, F: follower).
+/// The ZAB state machine. This file handles the inputs and recovery; the other parts cover the phases, the learner, reads, membership,
+/// snapshots and damaged entries. Comments cite the leader (L) and follower (F) steps of zab.md §1.5. See README.md for an overview.
 /// </summary>
 internal sealed partial class ZabCore : IProtocolCore
 {
@@ -12,10 +12,13 @@ internal sealed partial class ZabCore : IProtocolCore
     private ZabState S = new();
     private IElection? _election;
     private readonly ZabShadow _shadow = new();
-    private Outbox _out = null!; // of the step under way
+    private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
 
-    /// <summary>Any oracle may stand in the place of the three elections: ZAB is safe with it (DSN'11 §IV), and live when a quorum hears the same live leader from it.</summary>
+    /// <summary>
+    /// Creates a core, optionally with a custom leader oracle. ZAB is safe with any oracle (DSN'11 §IV), and makes progress when the oracle
+    /// names the same live leader to a quorum.
+    /// </summary>
     public ZabCore(ZabOptions options, IElection? election = null)
     {
         _options = options;
@@ -32,7 +35,7 @@ internal sealed partial class ZabCore : IProtocolCore
 
     public ZabOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
     public ZabState State => S;
 
     public ClusterConfiguration Configuration => S.Configuration;
@@ -41,7 +44,7 @@ internal sealed partial class ZabCore : IProtocolCore
 
     public void CheckInvariants() => ZabInvariants.CheckLocal(this, _shadow);
 
-    // ---- The five inputs
+    // ---- Inputs
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
@@ -63,13 +66,13 @@ internal sealed partial class ZabCore : IProtocolCore
         S.Configurations.AddRange(recovered.Configurations);
         RecoverLog();
 
-        // A joiner's first configuration is an entry that may yet be cut: below it, it knows nobody.
+        // A joining member's first configuration entry may still be truncated, which leaves it with an empty configuration.
         if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
         RecoverPromise(recovered.Promise);
         S.LossEpoch = EpochAboveLosses();
         S.Commit = S.Applied = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         _out.Note("recovered: accepted epoch, current epoch, last", (long)S.Accepted, (long)S.Log.LastTerm, S.Log.Last);
-        Look("it starts"); // an ensemble that stands answers, and is not disturbed
+        Look("it starts"); // a running ensemble answers without being disrupted
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -156,7 +159,7 @@ internal sealed partial class ZabCore : IProtocolCore
             earliest = Math.Min(earliest, Math.Min(Math.Min(S.InitDeadline, S.LossDeadline), _election!.NextWake));
             if (earliest == Instant.Never) return Instant.Never;
 
-            // A silent gap counts 200 ms at most, so a farther deadline needs a look in between.
+            // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
             return S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
         }
     }
@@ -169,7 +172,10 @@ internal sealed partial class ZabCore : IProtocolCore
         return new Standing(leads ? Role.Leader : role, S.Accepted, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0), S.Latest.Index, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
     }
 
-    /// <summary>The only place where limits are tested (sessions.md §2.4): an idle leader always offers one entry of the largest size. Nothing before the epoch is established (L5), nothing while it is handed over.</summary>
+    /// <summary>
+    /// Returns how many bytes may be proposed: none before the epoch is established (L5) or during a transfer. Limits are checked only here
+    /// (sessions.md §2.4), and an idle leader always accepts one entry of the maximum size.
+    /// </summary>
     private int MayPropose()
     {
 #if MUTANTS
@@ -186,7 +192,7 @@ internal sealed partial class ZabCore : IProtocolCore
         return uncommitted <= 1 ? Math.Max(room, _options.MaxEntryBytes) : room;
     }
 
-    // ---- What every input goes through
+    // ---- Common input handling
 
     private void Enter(Instant now, Outbox outbox)
     {
@@ -208,7 +214,7 @@ internal sealed partial class ZabCore : IProtocolCore
             case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
             case SnapshotFailed: _out.Note("snapshot failed: the log stays"); break;
             case ReceiveFailed m: OnReceiveFailed(m); break;
-            case LogSpace: break; // the host refuses new writes; who leads is decided by history alone
+            case LogSpace: break; // the host refuses new writes; only history decides who leads
             case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire: OnRetire(); break;
@@ -218,7 +224,7 @@ internal sealed partial class ZabCore : IProtocolCore
 
     private void PersistPromise() => S.PromiseTicket = _out.PersistPromise(new Promise(S.Accepted, S.GivenTo.Value, S.GivenToDirectory, (ulong)S.Activated));
 
-    /// <summary>acceptedEpoch, and whom it is given to, in one record (zab.md §9 H3).</summary>
+    /// <summary>Persists acceptedEpoch and the leader that it was promised to in one record (zab.md §9 H3).</summary>
     private void Accept(ulong epoch, ReplicaId leader, ulong directory)
     {
         S.Accepted = epoch;
@@ -235,7 +241,7 @@ internal sealed partial class ZabCore : IProtocolCore
         var snapshot = S.Snapshot;
         if (snapshot.Index > 0 && !S.Log.Matches(snapshot.Index, snapshot.Term) && snapshot.Index >= S.Log.BeginIndex)
         {
-            // The log ends below the snapshot or differs at it: the snapshot is the base.
+            // The log ends before the snapshot or conflicts with it, so it restarts at the snapshot.
             Rules.Reached(Rule.ZabRecoveredOntoSnapshot);
             S.Log.Reset(snapshot.Index, snapshot.Term);
             S.Configurations.RemoveAll(c => c.Index > snapshot.Index);
@@ -243,7 +249,8 @@ internal sealed partial class ZabCore : IProtocolCore
         }
         else if (snapshot.Index < S.Log.BeginIndex)
         {
-            // No whole snapshot reaches the log's begin: what is below is lost, and only a leader brings it back (storage.md §4.5). The map stays: how far this member acknowledged is what its promise must not fall behind.
+            // No intact snapshot reaches the start of the log. Only a leader can restore the lost state (storage.md §4.5). Keep the log
+            // map: the member must not promise an epoch to a log that is behind what it acknowledged.
             Invariant.That(S.Mark.Count > 0, "Z-LOG-SHAPE", "the log begins above every snapshot, and nothing is marked as damaged");
             Rules.Reached(Rule.ZabBaseLost);
             S.BaseLost = true;
@@ -262,7 +269,7 @@ internal sealed partial class ZabCore : IProtocolCore
 #endif
         S.HighestAccepted = S.Accepted;
 
-        // Tickets are first in, first out, so an acceptance is durable before any entry of its epoch; what a mark left of a log is the one way here.
+        // Writes complete in order, so an accepted epoch is durable before its entries. Only a damaged log can violate this.
         ulong least = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
         if (least > S.Accepted) Accept(least, ZabState.NobodyAtAll, 0);
     }

@@ -2,7 +2,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>What only the world can see of its members; the world implements it for <see cref="ZabGlobalInvariants"/>.</summary>
+/// <summary>Gives <see cref="ZabGlobalInvariants"/> access to the disks and logs of all members. The simulator implements it.</summary>
 internal interface IZabWitness
 {
     /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
@@ -19,13 +19,14 @@ internal interface IZabWitness
 }
 
 /// <summary>
-/// The promises about all members together, by the names of zab.md §2.4, with a ghost record of everything that was ever led, proposed and decided. The world reports what happens; a broken promise throws <see cref="InvariantException"/>.
+/// Checks the invariants of zab.md §2.4 that span members, using a history of all leaders, proposals and decisions. The simulator reports
+/// events, and a violation throws <see cref="InvariantException"/>.
 /// </summary>
 internal sealed class ZabGlobalInvariants(IZabWitness witness)
 {
     private readonly record struct Written(ulong Epoch, ulong PrevEpoch, EntryKind Kind, uint Checksum);
 
-    /// <summary>A decided entry, the epoch in which it was, and the zxid that apply gives behind it.</summary>
+    /// <summary>A committed entry, the epoch in which it was committed, and the zxid after it is applied.</summary>
     private readonly record struct Decided(ulong Epoch, ulong DecidedIn, EntryKind Kind, uint Checksum, ulong ZxidEpoch, long Counter);
 
     private Dictionary<ulong, ReplicaId> _leaders = [];
@@ -97,7 +98,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         }
     }
 
-    /// <summary>1 for each voter whose disk holds its promise to this leader, or has gone on to a greater epoch since.</summary>
+    /// <summary>Supplies 1 for each voter that durably promised this leader its epoch, or has since accepted a higher one.</summary>
     private readonly struct PromisedValues(IZabWitness witness, ZabState leader) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Zab;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous check, for invariants that compare two consecutive states.</summary>
 internal sealed class ZabShadow
 {
     internal ulong Accepted;
@@ -16,7 +16,7 @@ internal sealed class ZabShadow
     internal ZabShadow Copy() => (ZabShadow)MemberwiseClone();
 }
 
-/// <summary>The local promises, by the names of zab.md §2.4; each is stated here once. The global ones: <see cref="ZabGlobalInvariants"/>.</summary>
+/// <summary>Checks the single-member invariants of zab.md §2.4. See also <see cref="ZabGlobalInvariants"/>.</summary>
 internal static class ZabInvariants
 {
     public static void CheckLocal(ZabCore core, ZabShadow shadow)

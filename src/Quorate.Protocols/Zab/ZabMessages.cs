@@ -1,23 +1,28 @@
 namespace Quorate.Protocols.Zab;
 
-/// <summary>A message of ZAB. Who sent it stands in the <see cref="Sender"/>, not in the message. CEPOCH, NEWEPOCH, ACK-E, PROPOSE, ACK: the paper's names.</summary>
+/// <summary>A ZAB message. The sender is passed separately, as a <see cref="Sender"/>. Message names follow the paper.</summary>
 internal abstract class ZabMessage : ProtocolMessage;
 
 /// <summary>
-/// Where a log ends: its current epoch and its last index. More recent is who has the greater epoch, then the greater index (zab.md §1.1): the current epoch is the epoch of the last entry, because "epoch opened" is an entry (docs/decisions/0031).
+/// The current epoch and last index of a log, compared in that order (zab.md §1.1). The current epoch is that of the last entry, because
+/// every epoch starts with an entry (docs/decisions/0031).
 /// </summary>
 internal readonly record struct LogEnd(ulong Epoch, long Index)
 {
     public bool IsBehind(in LogEnd other) => Epoch != other.Epoch ? Epoch < other.Epoch : Index < other.Index;
 }
 
-/// <summary>"I was elected: turn to me." A prospective leader to the voters that did not turn to it by themselves, again at each beat. It promises nothing and asks for no promise.</summary>
+/// <summary>
+/// Invites a voter to follow a prospective leader. It is repeated at each heartbeat and neither makes nor requests a promise.
+/// </summary>
 internal sealed class Call(LogEnd end) : ZabMessage
 {
     public LogEnd End { get; } = end;
 }
 
-/// <summary>CEPOCH: the sender turns to this leader, and says which epoch it has accepted; or it does not, and the leader learns why (<see cref="Turns"/>).</summary>
+/// <summary>
+/// CEPOCH: reports the sender's accepted epoch to a prospective leader, and whether the sender follows it (<see cref="Turns"/>).
+/// </summary>
 internal sealed class CEpoch(ulong run, ulong accepted, LogEnd end, LogEnd committed, bool turns, bool stands) : ZabMessage
 {
     public ulong Run { get; } = run;
@@ -32,7 +37,7 @@ internal sealed class CEpoch(ulong run, ulong accepted, LogEnd end, LogEnd commi
     public bool Stands { get; } = stands;
 }
 
-/// <summary>NEWEPOCH: leaves when the leader's own acceptance is durable.</summary>
+/// <summary>NEWEPOCH: proposes an epoch. It is sent once the leader's own acceptance is durable.</summary>
 internal sealed class NewEpoch(ulong epoch, LogEnd end, bool elected) : ZabMessage
 {
     public ulong Epoch { get; } = epoch;
@@ -44,10 +49,12 @@ internal sealed class NewEpoch(ulong epoch, LogEnd end, bool elected) : ZabMessa
     public bool Elected { get; } = elected;
 }
 
-/// <summary>A run of the learner's log as ACK-E tells of it: from this index on, up to the next one's.</summary>
+/// <summary>A range of the learner's log with one epoch, as reported in ACK-E. It ends where the next range begins.</summary>
 internal readonly record struct EpochRun(long First, ulong Epoch);
 
-/// <summary>What an ACK-E is worth. Only the first enters a quorum; the others are the wire's −1 (zab.md §9 H3, H5).</summary>
+/// <summary>
+/// Whether an ACK-E is a promise. Only the first value counts toward a quorum; the others are ZooKeeper's −1 (zab.md §9 H3, H5).
+/// </summary>
 internal enum EpochAnswer : byte
 {
     Promised = 1,
@@ -59,7 +66,10 @@ internal enum EpochAnswer : byte
     Marked = 3,
 }
 
-/// <summary>ACK-E: leaves when the acceptance is durable, and the whole claimed log with it. Begins an attempt, the place of a FIFO stream (zab.md §1.11); within an epoch it asks for the stream anew.</summary>
+/// <summary>
+/// ACK-E: accepts an epoch, once the acceptance and the entire claimed log are durable. It starts an attempt, which replaces a FIFO
+/// connection (zab.md §1.11). Within an epoch, it requests a new stream.
+/// </summary>
 internal sealed class AckEpoch : ZabMessage
 {
     public const int MaxRuns = 64;
@@ -85,7 +95,9 @@ internal sealed class AckEpoch : ZabMessage
     public required long SentMicros { get; init; }
 }
 
-/// <summary>What an elected leader says in a learner's stream. (Run, Attempt) are the learner's: a word of an earlier attempt is nobody's.</summary>
+/// <summary>
+/// A message in an elected leader's stream to a learner. The learner ignores it unless Run and Attempt are its current ones.
+/// </summary>
 internal abstract class StreamMessage : ZabMessage
 {
     public required ulong Epoch { get; init; }
@@ -103,8 +115,9 @@ internal abstract class StreamMessage : ZabMessage
 }
 
 /// <summary>
-/// PROPOSE, for an observer INFORM: the entries behind <see cref="PrevIndex"/>. The first of an attempt opens the stream there (DIFF; where the learner's log differs behind it, TRUNC); none may be empty but that one. NEWLEADER is "epoch opened" among the entries.
-/// At the sender it names a range, whose bytes the codec copies from the journal.
+/// PROPOSE, or INFORM to an observer: carries the entries after <see cref="PrevIndex"/>, which the codec copies from the sender's journal.
+/// The first message of an attempt opens the stream (DIFF, or TRUNC if the logs diverge) and is the only one that may be empty. NEWLEADER
+/// is the epoch's first entry.
 /// </summary>
 internal sealed class Propose : StreamMessage
 {
@@ -120,14 +133,16 @@ internal sealed class Propose : StreamMessage
     public override (long First, long Last) Range => (First, Last);
 }
 
-/// <summary>PING: beat, bearer of a round, and COMMIT or UPTODATE when nothing else is on its way.</summary>
+/// <summary>PING: a heartbeat that carries a round. It also serves as COMMIT or UPTODATE when there is nothing else to send.</summary>
 internal sealed class Ping : StreamMessage
 {
     /// <summary>How far the stream was sent: a learner that is not there lost something. 0: no claim.</summary>
     public required long Sent { get; init; }
 }
 
-/// <summary>ACK, and ACK-LD when it covers "epoch opened": everything up to <see cref="Match"/> equals the leader's log and is durable here.</summary>
+/// <summary>
+/// ACK: the log matches the leader's and is durable up to <see cref="Match"/>. It is ACK-LD if it covers the epoch's first entry.
+/// </summary>
 internal sealed class Ack : ZabMessage
 {
     public required ulong Epoch { get; init; }
@@ -140,7 +155,9 @@ internal sealed class Ack : ZabMessage
     public required long SentMicros { get; init; }
 }
 
-/// <summary>SNAP with a body: for a learner below the begin of the leader's log. What it holds is committed, so it is good in every epoch.</summary>
+/// <summary>
+/// SNAP: transfers a snapshot to a learner that needs compacted entries. Its content is committed, so it is valid in any epoch.
+/// </summary>
 internal sealed class Snap(ulong epoch, ConfigurationAt configuration, BodyHandle body) : BodyMessage(body)
 {
     public ulong Epoch { get; } = epoch;
@@ -149,21 +166,24 @@ internal sealed class Snap(ulong epoch, ConfigurationAt configuration, BodyHandl
     public ConfigurationAt Configuration { get; } = configuration;
 }
 
-/// <summary>"Turn to this one": the designated leader of a reconfiguration or a transfer leads without an election (zab.md §4.2 R3, R6). Names the leader itself when only the epoch is to be new.</summary>
+/// <summary>
+/// Names the next leader after a reconfiguration or transfer, without an election (zab.md §4.2 R3, R6). A leader names itself to start a
+/// new epoch.
+/// </summary>
 internal sealed class HandOver(ulong epoch, ReplicaId to) : ZabMessage
 {
     public ulong Epoch { get; } = epoch;
     public ReplicaId To { get; } = to;
 }
 
-/// <summary>SYNC: a linearizable read position is wanted for reads at this member.</summary>
+/// <summary>SYNC: requests a read index for linearizable reads at the sender.</summary>
 internal sealed class SyncRequest(ulong run, long token) : ZabMessage
 {
     public ulong Run { get; } = run;
     public long Token { get; } = token;
 }
 
-/// <summary>The read position; refused: ask again later.</summary>
+/// <summary>Returns a read index. If the request was refused, the read must be retried later.</summary>
 internal sealed class SyncReply(ulong run, long token, long index, bool granted) : ZabMessage
 {
     public ulong Run { get; } = run;
@@ -172,7 +192,10 @@ internal sealed class SyncReply(ulong run, long token, long index, bool granted)
     public bool Granted { get; } = granted;
 }
 
-/// <summary>A marked member that no leader brings past its mark asks the voters whether they ever had what it lost (storage.md §2.4). Whoever answers has accepted this epoch, which is above every one in which the asker can have acknowledged a lost entry.</summary>
+/// <summary>
+/// Asks the voters whether they ever had the sender's damaged entries, when no leader repairs them (storage.md §2.4). The epoch is above
+/// any in which the sender could have acknowledged those entries, and a voter accepts it before answering.
+/// </summary>
 internal sealed class LossQuestion(ulong epoch, ulong run, DamagedEntry[] entries) : ZabMessage
 {
     public ulong Epoch { get; } = epoch;
@@ -182,7 +205,7 @@ internal sealed class LossQuestion(ulong epoch, ulong run, DamagedEntry[] entrie
     public DamagedEntry[] Entries { get; } = entries;
 }
 
-/// <summary>Leaves when the epoch that was asked with is durable. Answers from headers, snapshots and what is still on its way to the disk.</summary>
+/// <summary>Answers a loss query once its epoch is durable. The answer considers entry headers, snapshots and pending writes.</summary>
 internal sealed class LossAnswer(ulong asked, ulong run, DamagedEntry[] entries, bool[] had) : ZabMessage
 {
     public ulong Asked { get; } = asked;

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Zab;
 
-/// <summary>The numbers that a ZAB group runs with; the defaults are the house's (<see cref="Limits"/>).</summary>
+/// <summary>The timeouts and limits of a ZAB group. Shared defaults come from <see cref="Limits"/>.</summary>
 internal sealed record ZabOptions
 {
     /// <summary>Which election finds a leader; the same at every member.</summary>

@@ -6,144 +6,172 @@ namespace Quorate.Protocols.Zab;
 /// <summary>The paper's phases (DSN'11 §IV); phase 0 is the election.</summary>
 internal enum ZabPhase : byte
 {
-    /// <summary>Phase 0: nobody to turn to. An observer waits for a leader's word, a voter elects.</summary>
+    /// <summary>Phase 0: there is no leader. Voters hold an election, and observers wait for a leader's message.</summary>
     Looking,
 
-    /// <summary>Phase 1: turned to a prospective leader, or being one; the epoch is not promised yet.</summary>
+    /// <summary>Phase 1: the member follows or is a prospective leader. The epoch is not promised yet.</summary>
     Discovery,
 
-    /// <summary>Phase 2: the epoch is promised; the leader's history is taken over, and is not decided by this epoch yet.</summary>
+    /// <summary>Phase 2: the epoch is promised, and the leader's history is being copied. This epoch has not committed it yet.</summary>
     Synchronisation,
 
-    /// <summary>Phase 3: the epoch is established: a quorum holds its history, and "epoch opened" behind it.</summary>
+    /// <summary>Phase 3: the epoch is established, because a quorum holds its history and its first entry.</summary>
     Broadcast,
 }
 
-/// <summary>A voter that turned to this member before it knew that it would lead.</summary>
+/// <summary>A CEPOCH that arrived before this member knew that it would lead.</summary>
 internal readonly record struct EarlyCEpoch(ReplicaId Id, ulong Directory, CEpoch Message, long At);
 
-/// <summary>A voter's words on entries that this member lost; the answer is never written again.</summary>
+/// <summary>A voter's answer about entries that this replica lost. The answer is immutable.</summary>
 internal readonly record struct LossAnswerOf(ReplicaId Id, ulong Directory, LossAnswer Answer);
 
-/// <summary>
-/// Everything that a member knows, in three blocks. Plain data: it is copied by <see cref="Copy"/> and printed by ZabCore.
-/// </summary>
+/// <summary>The durable, volatile and leader state of a ZAB member. It is plain data that can be copied and fingerprinted.</summary>
 internal sealed class ZabState
 {
-    // Durable: mirrors of what was persisted, ahead of the disk by what is in Spans and PromiseTicket.
+    // Durable state. These fields are ahead of the disk by the writes in Spans and PromiseTicket.
 
-    /// <summary>acceptedEpoch (f.p): no leader of a smaller one is followed. One record with whom it was given to, (member, directory): only that one's ACK-E counts (zab.md §9 H3).</summary>
+    /// <summary>
+    /// The paper's acceptedEpoch (f.p). Leaders of lower epochs are not followed. It is stored with the member and directory that it was
+    /// promised to, and only an ACK-E to that leader counts (zab.md §9 H3).
+    /// </summary>
     public ulong Accepted;
     public ReplicaId GivenTo;
     public ulong GivenToDirectory;
 
-    /// <summary>A promise that no leader may count.</summary>
+    /// <summary>A placeholder that matches no leader, so that no leader may count the promise.</summary>
     public static ReplicaId NobodyAtAll => new(255);
 
-    /// <summary>The newest configuration that is known to be committed, in the same record: its quorums alone count from there on (docs/decisions/0032).</summary>
+    /// <summary>
+    /// The latest configuration known to be committed, stored in the same record. Earlier configurations no longer count
+    /// (docs/decisions/0032).
+    /// </summary>
     public long Activated;
 
-    /// <summary>The history. currentEpoch (f.a) is the epoch of its end (docs/decisions/0031).</summary>
+    /// <summary>The history. The paper's currentEpoch (f.a) is the epoch of its last entry (docs/decisions/0031).</summary>
     public LogMap Log = new();
 
-    /// <summary>The configuration entries of log and snapshot, ascending. The last one is in force, and the one before it until the last is known to be committed.</summary>
+    /// <summary>
+    /// The configuration entries of the snapshot and log, in order. The last one is active, and so is its predecessor until the last one is
+    /// known to be committed.
+    /// </summary>
     public List<ConfigurationAt> Configurations = [];
 
-    /// <summary>The newest stored snapshot; Log.BeginIndex &lt;= Snapshot.Index.</summary>
+    /// <summary>The latest stored snapshot. Log.BeginIndex &lt;= Snapshot.Index.</summary>
     public SnapshotIdentity Snapshot;
 
-    // Volatile.
+    // Volatile state.
 
     public ReplicaId Self;
     public ulong Directory;
     public ulong Run;
     public ZabPhase Phase;
 
-    /// <summary>Follower: turned to somebody, or waiting. Candidate: a voter that looks, or a prospective leader. Leader: a quorum promised its epoch.</summary>
+    /// <summary>
+    /// A follower follows or awaits a leader. A candidate is a looking voter or a prospective leader. A leader has a quorum's promise.
+    /// </summary>
     public Role Role;
     public ReplicaId Leader;
     public ulong LeaderDirectory;
 
-    /// <summary>The history of the one that it turned to, as that one said: another that calls must rank above it.</summary>
+    /// <summary>The log end that the chosen leader reported. Another prospective leader must rank above it to be followed.</summary>
     public LogEnd LeaderEnd;
 
-    /// <summary>The greatest epoch that anybody was heard to have accepted: the next one is above it.</summary>
+    /// <summary>The highest epoch that any member is known to have accepted. A new epoch must be higher.</summary>
     public ulong HighestAccepted;
 
-    /// <summary>Everything up to it was delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
+    /// <summary>The commit index. All entries up to it were delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
     public long Commit;
     public long Applied;
 
-    /// <summary>Everything persisted up to this ticket survived.</summary>
+    /// <summary>The last ticket that is durable.</summary>
     public Ticket Durable;
 
-    /// <summary>Of the last promise; pending while above Durable.</summary>
+    /// <summary>The ticket of the last promise record, which is pending while this is above Durable.</summary>
     public Ticket PromiseTicket;
 
-    /// <summary>Of the promise that says <see cref="Activated"/>: until it is durable nobody is told.</summary>
+    /// <summary>The ticket of the record that stores <see cref="Activated"/>. The value is not reported until it is durable.</summary>
     public Ticket ActivatedTicket;
 
-    /// <summary>Pending writes of the log, ascending in index and in ticket.</summary>
+    /// <summary>The pending log writes, in index and ticket order.</summary>
     public List<WriteSpan> Spans = [];
 
-    /// <summary>The mark (storage.md §2.4).</summary>
+    /// <summary>The damaged entries whose headers survived (storage.md §2.4).</summary>
     public List<DamagedEntry> Mark = [];
 
-    /// <summary>No whole snapshot reaches the log's begin: only a leader's snapshot at or above it, switched to, brings it back (storage.md §4.5).</summary>
+    /// <summary>
+    /// Whether no intact snapshot reaches the start of the log. Only installing a snapshot at or above that index restores the state
+    /// (storage.md §4.5).
+    /// </summary>
     public bool BaseLost;
 
-    /// <summary>The epoch that questions about the mark are asked with, one for a whole run.</summary>
+    /// <summary>The epoch of loss queries. It is fixed for the run.</summary>
     public ulong LossEpoch;
     public List<LossAnswerOf> LossAnswers = [];
     public long AcceptedLoss;
     public Ticket AcceptedTicket;
 
-    /// <summary>Real monotone time of the last input, and the time that counts against others: a gap counts 200 ms there at most (DESIGN §3).</summary>
+    /// <summary>
+    /// The monotonic time of the last input, followed by the counted time that timeouts use. In counted time, a gap between inputs is at
+    /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
+    /// </summary>
     public long LastNow;
     public long Judged;
 
-    /// <summary>What answers claim as their time, once the host said it (<see cref="Kernel.Answered"/>). -1: it never did, the time of sending holds.</summary>
+    /// <summary>
+    /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.
+    /// While it is -1, replies use the current time.
+    /// </summary>
     public long AnsweredUpTo = -1;
 
     public long ClaimedMicros => AnsweredUpTo < 0 ? LastNow : AnsweredUpTo;
 
-    /// <summary>Deadlines in judged time; <see cref="Instant.Never"/> when not armed. Silence of the leader; of a prospective one's, or the own, being elected; of the next question about the mark.</summary>
+    /// <summary>
+    /// The deadlines for hearing from the leader, for a prospective leader to be elected, and for the next loss query. They are in counted
+    /// time, and <see cref="Instant.Never"/> when not set.
+    /// </summary>
     public long SilenceDeadline = Instant.Never;
     public long InitDeadline = Instant.Never;
     public long LossDeadline = Instant.Never;
 
     public List<EarlyCEpoch> Early = [];
 
-    /// <summary>The stream from the leader. Its number; whether a word of it came; and how far it proved this log to be the leader's.</summary>
+    /// <summary>The number of the stream from the leader, followed by whether it has opened and how far it has verified this log.</summary>
     public long Attempt;
     public bool Opened;
     public long Position;
 
-    /// <summary>What was acknowledged to the present leader: the newest round at once, the newest match and the ticket that it waits for.</summary>
+    /// <summary>
+    /// The last round echoed to the current leader, followed by the last position acknowledged and the ticket that it waits for.
+    /// </summary>
     public long EchoedRound;
     public long AckedMatch;
     public Ticket AckedGate;
 
-    /// <summary>Own real time: the permission counts suspension in full.</summary>
+    /// <summary>When the permission to serve clients expires, in monotonic time, so that pauses count in full.</summary>
     public long MayServeUntil;
     public long ProvenCommit;
 
-    /// <summary>The leader whose link was reset, and for how long (judged time) its beats may be older than that, and are no sign of life. Its NEWEPOCH is, which answers a looker.</summary>
+    /// <summary>
+    /// A leader whose link was reset. Until DoubtEnds, in counted time, its heartbeats may predate the reset and do not show that it is
+    /// alive. A NEWEPOCH does, because it answers a looking voter.
+    /// </summary>
     public ReplicaId Doubted;
     public long DoubtEnds;
 
     public bool Retiring;
     public Prng Chance;
 
-    // Only at a leader, prospective or not; rebuilt each time.
+    // State of a prospective or elected leader, rebuilt each time.
 
-    /// <summary>The epoch is chosen and promised by this member itself; NEWEPOCH says it.</summary>
+    /// <summary>Whether this member has chosen and accepted the epoch that it announces in NEWEPOCH.</summary>
     public bool Frozen;
 
-    /// <summary>Index of "epoch opened", ⟨e', 0⟩: until a quorum holds it nothing is decided.</summary>
+    /// <summary>The index of the epoch's first entry, ⟨e', 0⟩. Nothing is committed until a quorum holds it.</summary>
     public long EpochStart;
 
-    /// <summary>The low half of the last zxid: how many proposals of this epoch took one. An epoch never outlives its leader, so nothing of it needs to be known after a restart (docs/decisions/0033).</summary>
+    /// <summary>
+    /// The low half of the last zxid. It need not survive a restart, because an epoch ends with its leader (docs/decisions/0033).
+    /// </summary>
     public long Counter;
 
     public LearnerProgress[] Learners = [];
@@ -153,7 +181,7 @@ internal sealed class ZabState
     public ReadRounds Reads = new ZabReads();
     public long Round => Reads.Round;
 
-    /// <summary>The change of configuration that is not done yet, inherited or own, and who waits for it.</summary>
+    /// <summary>The index of the unfinished reconfiguration, which may be inherited, followed by the proposal that waits for it.</summary>
     public long ChangeIndex;
     public long ChangeProposal;
 
@@ -161,11 +189,11 @@ internal sealed class ZabState
     public long TransferProposal;
     public long TransferDeadline = Instant.Never;
 
-    // What follows from it.
+    // Derived values.
 
     public LogEnd End => new(Log.LastTerm, Log.Last);
 
-    /// <summary>What a vote may name: a log that a crash cannot shorten (zab.md §1.7).</summary>
+    /// <summary>Gets the end of the durable log, which is the most that a vote may claim (zab.md §1.7).</summary>
     public LogEnd DurableEnd
     {
         get
@@ -179,13 +207,15 @@ internal sealed class ZabState
     public ConfigurationAt Latest => Configurations[^1];
     public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : Configurations[^1].Configuration;
 
-    /// <summary>The configuration before the latest one, while that is not known to be committed: quorums of both are asked for. Null: the latest rules alone.</summary>
+    /// <summary>
+    /// Gets the previous configuration while the latest one is not known to be committed, or null. Both then need a quorum.
+    /// </summary>
     public ClusterConfiguration? Outgoing => Configurations.Count > 1 && Latest.Index > Math.Max(Commit, Activated) ? Configurations[^2].Configuration : null;
 
-    /// <summary>Highest index such that everything up to it survives a crash here.</summary>
+    /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
 
-    /// <summary>The log can be read up to here: the first damaged entry that is still in it stands above.</summary>
+    /// <summary>Gets the index up to which the log is readable, which is just before the first damaged entry.</summary>
     public long WholeTo
     {
         get
@@ -204,7 +234,7 @@ internal sealed class ZabState
         return false;
     }
 
-    /// <summary>The newest of what was lost; ranks like a log's end.</summary>
+    /// <summary>Gets the position of the most recent damaged entry, which ranks like the end of a log.</summary>
     public LogEnd MarkEnd
     {
         get
@@ -216,16 +246,16 @@ internal sealed class ZabState
         }
     }
 
-    /// <summary>A voter of some configuration in force.</summary>
+    /// <summary>Gets whether this member votes in any active configuration.</summary>
     public bool SelfVotes => Configuration.IsVoter(Self, Directory) || Outgoing?.IsVoter(Self, Directory) == true;
 
-    /// <summary>No other voter than this member.</summary>
+    /// <summary>Gets whether this replica is the only voter.</summary>
     public bool SoleVoter => SelfVotes && IsAlone(Configuration) && (Outgoing is null || IsAlone(Outgoing));
 
     public bool PromisePending => PromiseTicket > Durable;
     public bool IsEstablished => Role == Role.Leader && Phase == ZabPhase.Broadcast;
 
-    /// <summary>It turned to a leader whose epoch a quorum promised: a word of its stream came.</summary>
+    /// <summary>Gets whether this member follows an elected leader, which it knows from having received a stream message.</summary>
     public bool FollowsElected => Role == Role.Follower && Opened;
 
     public LearnerProgress? Learner(ReplicaId id)
@@ -235,7 +265,7 @@ internal sealed class ZabState
         return null;
     }
 
-    /// <summary>The configuration that ruled at an index: the last entry not above it.</summary>
+    /// <summary>Returns the last configuration entry at or before an index.</summary>
     public ConfigurationAt ConfigurationAsOf(long index)
     {
         for (int i = Configurations.Count - 1; i > 0; i--)
@@ -243,7 +273,7 @@ internal sealed class ZabState
         return Configurations[0];
     }
 
-    /// <summary>The largest value that a quorum has reached, in every configuration in force.</summary>
+    /// <summary>Returns the highest value that a quorum of every active configuration has reached.</summary>
     public long Reached<T>(QuorumPhase phase, in T values) where T : struct, IVoterValues
     {
         long reached = ReachedIn(Configuration, phase, values);

@@ -34,7 +34,7 @@ public sealed class AcceptedLossTests
         var index = WaitForMark(marked);
         Assert.Matches(new Regex($@"entries {index} to {index} .* are damaged in batch \d+ \(file .*{Path.GetFileName(at.File)}, offset \d+\)"), marked.Child!.ErrText + marked.Child.OutText);
         Assert.True(marked.Role().Length == 0 && absent.Role().Length == 0, "somebody serves without what was acknowledged\n" + e.Words());
-        Refuses("damaged are " + index.ToString(CultureInfo.InvariantCulture), marked, index + 1);
+        Refuses("the damaged indexes are " + index.ToString(CultureInfo.InvariantCulture), marked, index + 1);
         Refuses("nothing is damaged at this member", absent, index);
         Assert.Equal(index, WaitForMark(marked));
 

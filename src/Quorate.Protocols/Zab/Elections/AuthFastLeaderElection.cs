@@ -1,15 +1,16 @@
 namespace Quorate.Protocols.Zab;
 
 /// <summary>
-/// AuthFastLeaderElection (zab.md §3.4): votes travel as letters. Each is acknowledged, sent again until it is, and believed only with the number that its addressee gave out for it: whoever writes under a name must also receive under it.
-/// Who wins is decided as in <see cref="FastLeaderElection"/>, whose ancestor it was; that one's words are put into letters here. The newest word to a voter replaces one that is still on its way.
+/// Implements AuthFastLeaderElection (zab.md §3.4) on top of <see cref="FastLeaderElection"/>. Each vote is resent until acknowledged, and
+/// is trusted only with the challenge that the receiver issued for it, which proves that the sender receives at its claimed address. A new
+/// vote replaces one that is still pending for the same voter.
 /// </summary>
 internal sealed class AuthFastLeaderElection : IElection
 {
-    /// <summary>A word on its way: 0 as challenge while the addressee has not given its number.</summary>
+    /// <summary>An unacknowledged vote. The challenge is 0 until the receiver has issued one.</summary>
     private readonly record struct Letter(ReplicaId To, long Tag, Word Word, ulong Challenge, int Tries, long Deadline);
 
-    /// <summary>What a peer must show with its letter of this tag.</summary>
+    /// <summary>The challenge that a peer must present with its vote of this tag.</summary>
     private readonly record struct Given(ReplicaId To, long Tag, ulong Number);
 
     private readonly ElectionOptions _options;

@@ -1,6 +1,8 @@
 namespace Quorate.Protocols.Zab;
 
-/// <summary>The numbers that the elections run with. ZooKeeper's own are for slow machines and long links (200 ms and a second); these are a LAN's.</summary>
+/// <summary>
+/// The timeouts of the elections. The defaults suit a LAN; ZooKeeper's (200 ms and 1 s) suit slow machines and long links.
+/// </summary>
 internal sealed record ElectionOptions
 {
     /// <summary>How long a quorum's proposal must stay the best before it is decided (ZooKeeper: finalizeWait, 200 ms). What was measured: README.md.</summary>

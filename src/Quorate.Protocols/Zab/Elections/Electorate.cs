@@ -2,7 +2,9 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>Who is asked and who is counted: the voters of every configuration in force, and a quorum of each (zab.md §4.2, §4.3). Immutable.</summary>
+/// <summary>
+/// The immutable set of voters of all active configurations. A quorum of each configuration is required (zab.md §4.2, §4.3).
+/// </summary>
 internal sealed class Electorate
 {
     private readonly ClusterConfiguration[] _inForce;

@@ -1,8 +1,9 @@
 namespace Quorate.Protocols.Zab;
 
 /// <summary>
-/// FastLeaderElection (zab.md §3.1): everybody tells everybody whom it proposes, takes over a better proposal and tells that, too; when a quorum proposes the same, and nothing better comes for a moment, that one leads.
-/// A round is a logical clock: votes of an older one are forgotten, their senders told. Who has found a leader answers lookers with it, and a quorum of such answers, the leader's own among them, brings a latecomer in (rule J).
+/// Implements FastLeaderElection (zab.md §3.1). Each voter broadcasts its vote, and adopts and broadcasts any better one. A candidate wins
+/// when a quorum agrees and no better vote arrives for a short time. Votes from older rounds are discarded and their senders notified. A
+/// late voter joins an existing leader when a quorum, including that leader, reports it (rule J).
 /// </summary>
 internal sealed class FastLeaderElection : IElection
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Zab;
 
-/// <summary>Which of ZooKeeper's elections a group uses; every member the same.</summary>
+/// <summary>The ZooKeeper election algorithm of a group. All members must use the same one.</summary>
 internal enum ElectionKind : byte
 {
     /// <summary>FastLeaderElection: votes are pushed when they change.</summary>
@@ -14,9 +14,9 @@ internal enum ElectionKind : byte
 }
 
 /// <summary>
-/// An oracle that says whom to turn to (DSN'11, phase 0). It is advisory: a wrong word costs time and never safety, because an epoch is promised by ACK-E alone. So it persists nothing, and each of its promises is about progress: a quorum of voters that hear
-/// each other agrees on one of them, on the one whose history is the most recent, and who comes later joins without disturbing anybody.
-/// Pure like a core: time is given, a deadline is a field. A step returns the vote that it decided for, or none.
+/// A leader oracle (DSN'11, phase 0). It is advisory and persists nothing: a wrong result costs time but never safety, because only ACK-E
+/// promises an epoch. A connected quorum agrees on the voter with the most recent history, and later voters join without disruption. Like a
+/// core, it is deterministic and is given the time. Each step returns the vote it decided on, if any.
 /// </summary>
 internal interface IElection
 {
@@ -43,10 +43,10 @@ internal interface IElection
     void AddTo(ref Fingerprint print);
 }
 
-/// <summary>What a voter is doing, as it answers a looker.</summary>
+/// <summary>The state that a voter reports to a looking voter.</summary>
 internal enum ElectionState : byte { Looking, Following, Leading }
 
-/// <summary>Who is proposed, and the end of the log that speaks for it. None is proposed by who does not stand and has heard nobody better.</summary>
+/// <summary>A proposed leader and the end of its log. A voter that cannot lead and knows of no candidate proposes none.</summary>
 internal readonly record struct Vote(ReplicaId Leader, LogEnd End)
 {
     public static Vote None => default;

@@ -1,9 +1,10 @@
 namespace Quorate.Protocols.Zab;
 
 /// <summary>
-/// LeaderElection (zab.md §3.3): a looker asks the voters one after the other whom they propose, then counts; a round more, until a quorum names the same. Everybody answers at any time; nobody is told anything unasked.
-/// The greatest vote is taken over between two rounds, so that the second one agrees. A vote for somebody who did not answer is dropped: that is its only protection against electing the dead.
-/// ZooKeeper ranked by zxid alone; the current epoch goes before it here (§2.3: else the winner may lack what an epoch decided, and is refused for ever).
+/// Implements LeaderElection (zab.md §3.3). A looking voter polls the voters one by one, adopts the best vote, and repeats until a quorum
+/// agrees. Voters only answer queries. Votes for a member that did not answer are dropped, which is the only protection against electing a
+/// dead one. Unlike ZooKeeper, which ranked by zxid alone, it ranks by current epoch first; otherwise the winner could lack committed
+/// entries and be refused forever (§2.3).
 /// </summary>
 internal sealed class LeaderElection : IElection
 {
@@ -135,7 +136,7 @@ internal sealed class LeaderElection : IElection
         print.Add(_deadline != Instant.Never);
     }
 
-    /// <summary>1 for each voter that names this candidate: how far it saw the other's log differs by time (zab.md §3.3).</summary>
+    /// <summary>Supplies 1 for each voter that names this candidate, ignoring the log end, which varies over time (zab.md §3.3).</summary>
     private readonly struct Namers(WordsHeard heard, ReplicaId leader) : Quorums.IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) => heard.Of(voter.Id, voter.Directory) is { } w && w.Vote.Leader == leader ? 1 : 0;

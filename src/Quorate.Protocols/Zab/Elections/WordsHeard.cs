@@ -2,7 +2,7 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>The newest word of each voter, by id: what is counted is voters, never messages.</summary>
+/// <summary>The latest state received from each voter, so that voters are counted instead of messages.</summary>
 internal sealed class WordsHeard
 {
     public readonly record struct Heard(ReplicaId Id, ulong Directory, Word Word);
@@ -63,15 +63,15 @@ internal sealed class WordsHeard
     }
 }
 
-/// <summary>1 for each voter that proposes exactly this.</summary>
+/// <summary>Supplies 1 for each voter that proposes exactly this vote.</summary>
 internal readonly struct ProposersOf(WordsHeard heard, Vote vote) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter) => heard.Of(voter.Id, voter.Directory) is { } w && w.Vote == vote ? 1 : 0;
 }
 
 /// <summary>
-/// 1 for each voter that names this leader, in this epoch; with <paramref name="anyEpoch"/> lookers that propose it as well, who know none. The rest of a vote differs between members of one ensemble by right: each rewrote it when it came
-/// (ZOOKEEPER-1732, 1805).
+/// Supplies 1 for each voter that names this leader in this epoch. <paramref name="anyEpoch"/> also includes looking voters that propose
+/// it. Other fields of a vote are ignored, because each member rewrites them when it joins (ZOOKEEPER-1732, 1805).
 /// </summary>
 internal readonly struct FollowersOf(WordsHeard heard, Word word, bool anyEpoch) : IVoterValues
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Zab;
 
-/// <summary>The elections' messages. ZooKeeper's own are in zab.md §3.3, §3.4 and §5.8.</summary>
+/// <summary>Encodes and decodes election messages. ZooKeeper's own formats are described in zab.md §3.3, §3.4 and §5.8.</summary>
 internal sealed partial class ZabCodec
 {
     private static void WriteElection(ByteWriter w, ElectionMessage message)
