@@ -36,7 +36,9 @@ internal sealed partial class MultiPaxosCore
         SendPromise(from.Id, m);
     }
 
-    /// <summary>After the newest write: what it reports, promise and votes, survives whatever comes (paxos.md, bug 1).</summary>
+    /// <summary>
+    /// Sends a promise once all earlier writes are durable, so that everything it reports survives a crash (paxos.md, bug 1).
+    /// </summary>
     private void SendPromise(ReplicaId to, Prepare m)
     {
         long first = m.More ? m.From : Math.Min(m.From, S.Chosen + 1);
@@ -54,7 +56,7 @@ internal sealed partial class MultiPaxosCore
         }, after);
     }
 
-    /// <summary>What was accepted from a slot on, as the log's stamps and the mark tell it: votes whose values are lost are votes.</summary>
+    /// <summary>Lists the accepted ranges from a slot on. Damaged entries are included, because they are still votes.</summary>
     private AcceptedRun[] RunsFrom(long first, int most)
     {
         var runs = new List<AcceptedRun>();
@@ -74,7 +76,7 @@ internal sealed partial class MultiPaxosCore
         return [.. runs];
     }
 
-    /// <summary>Hands over values, chosen or merely accepted, as it holds them; what its log forgot only as a snapshot.</summary>
+    /// <summary>Returns the requested values, whether chosen or only accepted, or a snapshot if they were compacted.</summary>
     private void OnFetch(Sender from, Fetch m)
     {
         long whole = S.Log.Last;
@@ -127,7 +129,7 @@ internal sealed partial class MultiPaxosCore
         Acknowledge(from, m);
     }
 
-    /// <summary>Ballot, role and timers of a message that only a leader sends.</summary>
+    /// <summary>Updates the ballot, role and timers for a message from a leader.</summary>
     private void FollowLeader(Sender from, Ballot ballot, bool connected)
     {
         if (ballot > S.Promised)
@@ -138,7 +140,8 @@ internal sealed partial class MultiPaxosCore
             PromiseTo(ballot);
             Rules.Reached(Rule.PromisedByAccepting);
         }
-        if (S.Leader != from.Id) S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0); // what was reported went to another leader (sessions.md §6.1)
+        // Session activity was reported to the previous leader (sessions.md §6.1).
+        if (S.Leader != from.Id) S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
         if (S.Role != Role.Follower || S.Leader != from.Id) BecomeFollower(from.Id, "a leader speaks");
         if (from.Old) return;
         if (!connected)
@@ -152,7 +155,10 @@ internal sealed partial class MultiPaxosCore
         ArmElection();
     }
 
-    /// <summary>What this replica's promise told its leader, taken at its word only where the own log says the same: chosen up to an equal stamp; voted for anew where the value is of the ballot that phase 1 found.</summary>
+    /// <summary>
+    /// Applies what the leader inferred from this replica's promise, where the local log confirms it: slots up to an equal stamp are
+    /// chosen, and values from the ballot that phase 1 found are restamped.
+    /// </summary>
     private void TakeHeld(Accept m)
     {
         if (m.Known.Index > S.Chosen && m.Known.Index <= m.Chosen) TakeKnown(m.Ballot, m.Known);
@@ -167,7 +173,9 @@ internal sealed partial class MultiPaxosCore
                 long last = Math.Min(Math.Min(run.Last, whole), S.Log.LastOfTermAt(slot));
                 if (stamp != S.Promised.Term)
                 {
-                    Invariant.That(stamp == run.Ballot, "RestampedTruth", $"{m.Ballot} counts on ({slot}, {Ballot.Of(run.Ballot)}), which is {Ballot.Of(stamp)} here"); // since it was reported only this ballot wrote here
+                    // Only this ballot has written here since the report.
+                    Invariant.That(stamp == run.Ballot, "RestampedTruth",
+                    $"{m.Ballot} counts on ({slot}, {Ballot.Of(run.Ballot)}), which is {Ballot.Of(stamp)} here");
                     Restamp(slot, last);
                 }
                 slot = last + 1;
@@ -175,7 +183,9 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    /// <summary>Each entry into its slot, under its stamp; what is above stays, for each is a vote of its own (§16 of paxos.md). What is held already is skipped.</summary>
+    /// <summary>
+    /// Writes each entry to its slot, skipping those already held. Later slots are kept, because each is a separate vote (paxos.md §16).
+    /// </summary>
     private void TakeEntries(long first, ReadOnlySpan<StampedEntry> entries)
     {
         for (int at = 0; at < entries.Length;)
@@ -193,14 +203,17 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    /// <summary>Chosen here, or whole and of this ballot. An entry of an older ballot comes only where it is chosen: there any stamp as high holds the same value.</summary>
+    /// <summary>
+    /// Returns whether the slot is chosen, or intact with a sufficient stamp. An entry of an older ballot is sent only if it is chosen, so
+    /// any stamp at least as high has the same value.
+    /// </summary>
     private bool IsHeld(long index, ulong ballot) =>
         index <= S.Chosen || (S.Log.TryTermOf(index, out ulong own) && !S.IsMarked(index) && (own == ballot || (own > ballot && ballot != S.Promised.Term)));
 
-    /// <summary>A slot's stamp never falls, also where a lost value comes back under an older one.</summary>
+    /// <summary>Returns the stamp to write. It never decreases, even when a damaged value is restored from an older ballot.</summary>
     private ulong StampFor(long index, ulong ballot) => S.Log.TryTermOf(index, out ulong own) && own > ballot ? own : ballot;
 
-    /// <summary>What was gathered goes into the slots from <paramref name="first"/> on: over what stands there, and behind the end of the log.</summary>
+    /// <summary>Writes the batch from slot <paramref name="first"/> on, overwriting existing slots and appending the rest.</summary>
     private void PersistBatch(long first, ulong stamp)
     {
         var entries = _batch.Entries;
@@ -225,7 +238,10 @@ internal sealed partial class MultiPaxosCore
         _batch.Clear();
     }
 
-    /// <summary>As far as this replica holds the values of the ballot that says so: an older vote may be for another value (paxos.md, bug 10).</summary>
+    /// <summary>
+    /// Limits the chosen slot to what this replica holds from the leader's ballot. An older vote may be for another value (paxos.md, bug
+    /// 10).
+    /// </summary>
     private long ChosenAllowedBy(Accept m, long verified)
     {
 #if MUTANTS
@@ -235,7 +251,8 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>
-    /// The acknowledgement waits for the newest ticket that covers what it claims, also when this message brought no entries. A new round is echoed at once, with what is durable by now: beats need no disk.
+    /// Acknowledges slots once they are durable, even if the message had no entries. A new round is echoed at once with the current durable
+    /// slot, so heartbeats never wait for the disk.
     /// </summary>
     private void Acknowledge(Sender from, Accept m)
     {
@@ -249,7 +266,7 @@ internal sealed partial class MultiPaxosCore
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
         if (gate.IsNone)
         {
-            if (!newRound && m.Count == 0 && upTo == S.AckedUpTo) return; // a notice: nothing to say
+            if (!newRound && m.Count == 0 && upTo == S.AckedUpTo) return; // a commit notification needs no reply
             S.AckedUpTo = upTo;
             _out.Send(from.Id, AcceptedOf(m, upTo));
             return;
@@ -275,7 +292,9 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Leases (paxos.md §4.6.2)
 
-    /// <summary>From now on, by the own clock. Only what the durable promise names: a restart waits that long before it promises anything.</summary>
+    /// <summary>
+    /// Grants a lease from now, on the local clock. It is no longer than the durable promise records, which is how long a restart waits.
+    /// </summary>
     private long GrantLease(Ballot ballot)
     {
         if (_options.LeaseMicros == 0 || S.PromisePending || S.LeaseRecorded < _options.LeaseMicros) return 0;
@@ -284,7 +303,9 @@ internal sealed partial class MultiPaxosCore
         return _options.LeaseMicros;
     }
 
-    /// <summary>Somebody else holds a lease here that runs: neither he nor whoever he handed over to asks.</summary>
+    /// <summary>
+    /// Returns whether a valid lease blocks this request, because it comes from neither the holder nor its designated successor.
+    /// </summary>
     private bool Leased(ReplicaId asker, Ballot handedOverBy)
     {
 #if MUTANTS

@@ -28,7 +28,8 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// The word is the present primary's. Of another term nothing is looked at: who knows the older row is told the newer one (§3.6).
+    /// Returns whether the message is from the current primary. If the terms differ, the side with the older view is sent the newer one
+    /// (§3.6).
     /// </summary>
     private bool HearsPrimary(Sender from, ulong term, long round)
     {
@@ -40,17 +41,17 @@ internal sealed partial class PrimaryBackupCore
             else _out.Send(from.Id, Say(AppendVerdict.OtherTerm, 0));
             return false;
         }
-        if (S.View.Primary.IsNone) return false; // its life is over, and so is its office
+        if (S.View.Primary.IsNone) return false; // that incarnation has ended, so it is no longer the primary
         bool its = from.Id == S.View.Primary.Id || term < S.Term;
         Invariant.That(its, "OnePrimaryPerTerm", $"{from.Id} orders in term {term}, which is {S.View.Primary}'s");
         if (!from.Old) S.HeardPrimary = S.Judged;
 
-        // Whoever echoes a round keeps still for a lease's time, should it take over (§5.2).
+        // Echoing a round grants a lease, which this replica must wait out if it takes over (§5.2).
         if (round > 0) S.GrantUntil = Math.Max(S.GrantUntil, S.LastNow + _options.GrantMicros);
         return true;
     }
 
-    /// <summary>sessions.md §6.2: what was sent here lies in this primary's time.</summary>
+    /// <summary>Extends the permission to serve from a local timestamp that the primary has proven (sessions.md §6.2).</summary>
     private void TakeProof(Sender from, Append m)
     {
         if (from.Old || m.ProvenRun != S.Self.Run || m.ProvenMicros <= 0 || m.ProvenMicros > S.LastNow) return;
@@ -59,8 +60,8 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// The entry before is here, of the same term: then everything before it is equal (race 7). Below the log's begin stands what was
-    /// committed, which is equal everywhere unless something may be lost: then it is not known, and only a snapshot helps.
+    /// Returns whether the previous entry matches, which implies that all earlier ones do (race 7). Compacted entries were committed and
+    /// match, unless entries can be lost; in that case a snapshot is needed.
     /// </summary>
     private bool Follows(Append m, out bool diverged)
     {
@@ -72,7 +73,7 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// Something that was delivered here is not the primary's: only where a loss was accepted, or answers do not wait for others.
+    /// Returns whether a delivered entry conflicts with the primary's log. This needs an accepted loss or asynchronous mode.
     /// </summary>
     private bool LosesDelivered(Append m)
     {
@@ -83,9 +84,7 @@ internal sealed partial class PrimaryBackupCore
         return false;
     }
 
-    /// <summary>
-    /// A state machine cannot take back what it applied: the state comes anew (§7). What only this replica had is counted.
-    /// </summary>
+    /// <summary>Counts the lost entries and waits for a snapshot, because a state machine cannot undo what it applied (§7).</summary>
     private void LoseState(Append m)
     {
         long agreed = S.Log.LastAtMost(Math.Min(m.PrevIndex, S.Commit), m.PrevTerm);
@@ -96,8 +95,7 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// Walks the entries, skips what is equal, cuts only at a conflict, appends the rest. Returns the last index that this message
-    /// verified.
+    /// Skips matching entries, truncates only at a conflict, and appends the rest. Returns the last index that the message verified.
     /// </summary>
     private long TakeEntries(Append m)
     {
@@ -107,7 +105,7 @@ internal sealed partial class PrimaryBackupCore
         while (at < entries.Length && IsHeld(m.First + at, entries[at].Term)) at++;
         if (at < entries.Length) AppendFrom(m.First + at, entries[at..]);
         long verified = m.PrevIndex + entries.Length;
-        return S.MayLose ? verified : Math.Max(verified, Math.Min(S.Commit, S.Log.Last)); // what is committed here, every later primary has
+        return S.MayLose ? verified : Math.Max(verified, Math.Min(S.Commit, S.Log.Last)); // every later primary has the committed entries
     }
 
     private bool IsHeld(long index, ulong term) => index <= S.Log.BeginIndex || S.Log.Matches(index, term);
@@ -145,9 +143,7 @@ internal sealed partial class PrimaryBackupCore
     private AppendReply Say(AppendVerdict verdict, long round, long match = 0) =>
         new() { Term = S.Term, Run = S.Self.Run, Verdict = verdict, Match = match, Round = round, SentMicros = S.ClaimedMicros };
 
-    /// <summary>
-    /// The largest index whose term is not above the primary's there: both sides skip whole terms. Nothing is cut (§6.2).
-    /// </summary>
+    /// <summary>Rejects an Append, hinting at the last index whose term is not above the primary's. Nothing is truncated (§6.2).</summary>
     private void Reject(ReplicaId primary, Append m)
     {
         Rules.Reached(Rule.BackupAppendRefused, !S.NeedsState);
@@ -168,8 +164,8 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// The acknowledgement waits for the newest ticket that covers its match, also when this message brought no entries (race 4).
-    /// A new round is echoed at once, with what is durable by now: beacons need no disk.
+    /// Acknowledges an Append once its match index is durable, even if the message had no entries (race 4). A new round is echoed at once
+    /// with the current durable index, so heartbeats never wait for the disk.
     /// </summary>
     private void Acknowledge(Sender from, Append m, long verified)
     {
@@ -182,7 +178,7 @@ internal sealed partial class PrimaryBackupCore
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
         if (gate.IsNone)
         {
-            if (!newRound && m.Count == 0 && match == S.AckedMatch) return; // a notice of what is committed: nothing to say
+            if (!newRound && m.Count == 0 && match == S.AckedMatch) return; // a commit notification needs no reply
             S.AckedMatch = match;
             _out.Send(from.Id, Say(AppendVerdict.Holds, m.Round, match));
             return;

@@ -3,57 +3,57 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// <summary>The timeouts and limits of a primary-backup group (§4.3). Shared defaults come from <see cref="Limits"/>.</summary>
 internal sealed record PrimaryBackupOptions
 {
-    /// <summary>A restart keeps what was durable. Not at level memory: there every life begins with nothing (§1.1).</summary>
+    /// <summary>Whether data survives a restart. At durability level memory, every run starts empty (§1.1).</summary>
     public bool Keeps { get; init; } = true;
 
     public long BeaconMicros { get; init; } = Limits.HeartbeatMicros;
 
-    /// <summary>Whoever takes over commits and answers nothing for so long after it last echoed another primary's round (§5.2).</summary>
+    /// <summary>
+    /// How long a new primary waits after it last echoed another primary's round, before it commits or answers anything (§5.2).
+    /// </summary>
     public long LeaseMicros { get; init; } = 300_000;
 
-    /// <summary>
-    /// Parts in a thousand by which any clock may run wrong. A primary's lease is shorter by it, a successor's wait longer.
-    /// </summary>
+    /// <summary>The maximum clock drift in parts per thousand. It shortens a primary's lease and lengthens a successor's wait.</summary>
     public int DriftPerMille { get; init; } = 10;
 
     /// <summary>
-    /// A primary takes its lease for over by so much earlier: between its look at the clock and its answer on the wire lies a pause.
+    /// How much earlier a primary considers its lease expired, to allow for a pause between reading the clock and replying.
     /// </summary>
     public long LeaseMarginMicros { get; init; } = 30_000;
 
-    /// <summary>Who in sync echoes nothing for so long is taken out: well before the lease ends (primary-backup.md §13).</summary>
+    /// <summary>The silence after which an in-sync replica is removed, well before the lease expires (primary-backup.md §13).</summary>
     public long SilenceMicros { get; init; } = 120_000;
 
-    /// <summary>And who made nothing durable up to an end of the log that is so old, whatever else it says (§12, race 22).</summary>
+    /// <summary>The durability lag after which an in-sync replica is removed, even if it still replies (§12, race 22).</summary>
     public long LagMicros { get; init; } = 400_000;
 
-    /// <summary>Where answers do not wait for the others: entries that the slowest in sync may lack before they do (§7).</summary>
+    /// <summary>
+    /// In asynchronous mode, the number of entries that the slowest in-sync replica may lack before writes wait for it (§7).
+    /// </summary>
     public long AsyncMaxLag { get; init; } = 10_000;
 
-    /// <summary>A question to the management group is asked again after so long.</summary>
+    /// <summary>The interval for repeating an unanswered request to the management group.</summary>
     public long AskAgainMicros { get; init; } = 100_000;
 
-    /// <summary>Every replica says so often that it lives.</summary>
+    /// <summary>The interval at which each replica reports that it is alive.</summary>
     public long ReportMicros { get; init; } = 100_000;
 
-    /// <summary>A handover that does not come about in time is given up (§8).</summary>
+    /// <summary>The time after which an unfinished handover is aborted (§8).</summary>
     public long HandoverMicros { get; init; } = 500_000;
 
-    /// <summary>
-    /// Payload bytes that a learner may lack when it is taken into the in-sync set: they hold up writes until it has them.
-    /// </summary>
+    /// <summary>The payload bytes that a learner may lack when it joins the in-sync set. Writes wait until it has them.</summary>
     public long JoinLagBytes { get; init; } = 64 * 1024;
 
-    /// <summary>How long a member may serve after it sent what a proof echoes (sessions.md §6.2).</summary>
+    /// <summary>How long a member may serve clients after its latest proven timestamp (sessions.md §6.2).</summary>
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
 
-    /// <summary>How much of a gap between two inputs counts against others (DESIGN §3, Time).</summary>
+    /// <summary>The most that a gap between two inputs adds to counted time (DESIGN §3, Time).</summary>
     public long MaxJudgedGapMicros { get; init; } = Limits.MaxJudgedGapMicros;
 
     public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
     public int MaxAppendBytes { get; init; } = Limits.MaxAppendBytes;
 
-    /// <summary>Entries of one Append: bounds a message of empty entries.</summary>
+    /// <summary>The maximum number of entries per message, which bounds a message of empty entries.</summary>
     public int MaxAppendEntries { get; init; } = 16_384;
 
     public int MaxInflightMessages { get; init; } = Limits.MaxInflightMessages;
@@ -62,9 +62,9 @@ internal sealed record PrimaryBackupOptions
     public long TrailingBytes { get; init; } = Limits.TrailingBytes;
     public int MaxPendingReads { get; init; } = 10_000;
 
-    /// <summary>What the primary believes of its lease, from the begin of the round that was echoed.</summary>
+    /// <summary>Gets the lease duration that the primary assumes, from the start of the acknowledged round.</summary>
     public long PrimaryLease => LeaseMicros - LeaseMicros * DriftPerMille / 1_000 - LeaseMarginMicros;
 
-    /// <summary>What a successor waits, from its own last echo.</summary>
+    /// <summary>Gets how long a successor waits after its last echo.</summary>
     public long GrantMicros => LeaseMicros + LeaseMicros * DriftPerMille / 1_000;
 }

@@ -6,13 +6,13 @@ namespace Quorate.Protocols.Quorums;
 /// </summary>
 internal static class Byzantine
 {
-    /// <summary>Voters that may lie, f: fewer than a third.</summary>
+    /// <summary>Returns f, the number of Byzantine voters tolerated, which is less than a third.</summary>
     public static int Faults(int voters) => (voters - 1) / 3;
 
-    /// <summary>f + 1: one of them at least does not lie (a weak certificate).</summary>
+    /// <summary>Returns f + 1, which includes at least one correct voter (a weak certificate).</summary>
     public static int Weak(int voters) => Faults(voters) + 1;
 
-    /// <summary>Any two quorums meet in f + 1 voters, so in one that does not lie; and those that do not lie can always form one.</summary>
+    /// <summary>Returns the quorum size. Any two quorums share f + 1 voters, and the correct voters can always form one.</summary>
     public static int Quorum(int voters)
     {
 #if MUTANTS
@@ -21,7 +21,10 @@ internal static class Byzantine
         return (voters + Faults(voters)) / 2 + 1;
     }
 
-    /// <summary>The largest value that <paramref name="count"/> voters have reached, each of them given once. Sorts what it is given; <see cref="Majorities.Nothing"/> when there are fewer voters.</summary>
+    /// <summary>
+    /// Returns the highest value that <paramref name="count"/> voters have reached, or <see cref="Majorities.Nothing"/> if there are fewer.
+    /// The input has one value per voter and is sorted in place.
+    /// </summary>
     public static long Reached(Span<long> values, int count)
     {
         if (values.Length < count || count <= 0) return Majorities.Nothing;

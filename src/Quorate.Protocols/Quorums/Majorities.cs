@@ -12,20 +12,23 @@ internal interface IVoterValues
 /// </summary>
 internal static class Majorities
 {
-    /// <summary>What is reached in a configuration without voters: nothing.</summary>
+    /// <summary>The result for a configuration without voters.</summary>
     public const long Nothing = long.MinValue;
 
-    /// <summary>How many of <paramref name="voters"/> are more than half.</summary>
+    /// <summary>Returns the size of a majority of <paramref name="voters"/>.</summary>
     public static int Of(int voters) => voters / 2 + 1;
 
-    /// <summary>The largest value that a majority of the voters has reached; in a joint configuration that a majority of each half has.</summary>
+    /// <summary>Returns the highest value that a majority has reached. A joint configuration needs a majority of each half.</summary>
     public static long Reached<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues, allows ref struct
     {
         long reached = ReachedBy(configuration.Members, values);
         return configuration.Outgoing.Length == 0 ? reached : Math.Min(reached, ReachedBy(configuration.Outgoing, values));
     }
 
-    /// <summary>Those whose value is at least 1 meet every majority of the voters: the rest is none. Of a joint configuration one half is enough, since its quorums hold a majority of each.</summary>
+    /// <summary>
+    /// Returns whether the voters with a value of at least 1 intersect every majority. In a joint configuration one half suffices, because
+    /// its quorums contain a majority of each.
+    /// </summary>
     public static bool MeetEveryOne<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues, allows ref struct =>
         MeetEveryOne(configuration.Members, values) || MeetEveryOne(configuration.Outgoing, values);
 
@@ -49,7 +52,7 @@ internal static class Majorities
         {
             if (!m.Voter) continue;
             long value = values.ValueOf(m);
-            int at = voters++; // voters are few: each is put in its place
+            int at = voters++; // insertion sort, because there are few voters
             for (; at > 0 && sorted[at - 1] > value; at--) sorted[at] = sorted[at - 1];
             sorted[at] = value;
         }

@@ -3,7 +3,10 @@ namespace Quorate.Protocols.Quorums;
 /// <summary>Checks that the quorums of two configurations always intersect, which a direct change between them requires.</summary>
 internal static class Overlap
 {
-    /// <summary>Whoever decides under one of them meets whoever could begin anew under the other: there is no decision's quorum in one whose other voters are an election's and a decision's quorum in the other. Tries every set of voters (member, directory): there are few (<see cref="Limits.MaxVoters"/>).</summary>
+    /// <summary>
+    /// Returns whether every write quorum of one configuration intersects every set of voters that could both elect and write in the other.
+    /// It tries all subsets, because there are at most <see cref="Limits.MaxVoters"/> voters.
+    /// </summary>
     public static bool Always(ClusterConfiguration before, ClusterConfiguration after)
     {
         var voters = new List<(ReplicaId, ulong)>();

@@ -3,10 +3,10 @@ namespace Quorate.Protocols.Quorums;
 /// <summary>The purpose of a quorum. Every election quorum must intersect every write quorum (Flexible Paxos).</summary>
 internal enum QuorumPhase : byte
 {
-    /// <summary>To lead: votes, promises, ACK-E; reads that must meet every write.</summary>
+    /// <summary>Votes, promises, ACK-E, and reads that must intersect every write.</summary>
     Election,
 
-    /// <summary>To decide: acknowledgements of entries.</summary>
+    /// <summary>Acknowledgments of entries.</summary>
     Write,
 }
 
@@ -16,7 +16,9 @@ internal enum QuorumPhase : byte
 /// </summary>
 internal static class QuorumSystem
 {
-    /// <summary>The largest value that a quorum of this phase has reached; <see cref="Majorities.Nothing"/> without voters.</summary>
+    /// <summary>
+    /// Returns the highest value that a quorum of this phase has reached, or <see cref="Majorities.Nothing"/> without voters.
+    /// </summary>
     public static long Reached<T>(ClusterConfiguration configuration, QuorumPhase phase, in T values) where T : struct, IVoterValues, allows ref struct
     {
         if (configuration.Rule.Kind == QuorumKind.Majority) return Majorities.Reached(configuration, values);
@@ -24,11 +26,16 @@ internal static class QuorumSystem
         return configuration.Outgoing.Length == 0 ? reached : Math.Min(reached, ReachedBy(configuration.Outgoing, configuration.Rule, phase, values));
     }
 
-    /// <summary>Those whose value is at least 1 meet every quorum of this phase: the rest holds none. Of a joint configuration one half is enough, since its quorums hold one of each.</summary>
+    /// <summary>
+    /// Returns whether the voters with a value of at least 1 intersect every quorum of this phase. In a joint configuration one half
+    /// suffices, because its quorums contain a quorum of each.
+    /// </summary>
     public static bool MeetsEveryOne<T>(ClusterConfiguration configuration, QuorumPhase phase, in T values) where T : struct, IVoterValues, allows ref struct =>
         MeetsEveryOne(configuration.Members, configuration.Rule, phase, values) || MeetsEveryOne(configuration.Outgoing, configuration.Rule, phase, values);
 
-    /// <summary>Why a configuration's quorums cannot be used: an election that might miss a decision, a vote that nobody counts; null when they can.</summary>
+    /// <summary>
+    /// Returns why the quorum rule is invalid, such as an election quorum that could miss a write, or null if it is valid.
+    /// </summary>
     public static string? Refusal(ClusterConfiguration configuration)
     {
         var rule = configuration.Rule;
@@ -46,10 +53,12 @@ internal static class QuorumSystem
         return "no voter has any weight";
     }
 
-    /// <summary>So many voters say a thing that one of them does not lie.</summary>
+    /// <summary>Returns how many voters must agree for at least one of them to be correct.</summary>
     public static int Witnesses(ClusterConfiguration configuration) => configuration.Rule.Kind == QuorumKind.Byzantine ? Byzantine.Weak(configuration.VoterCount) : 1;
 
-    /// <summary>The largest value that one voter at least has reached which does not lie: the largest of all where nobody does, the (f + 1)-th largest where f may.</summary>
+    /// <summary>
+    /// Returns the highest value that at least one correct voter has reached: the (f + 1)-th highest if f may be Byzantine.
+    /// </summary>
     public static long Witnessed<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues, allows ref struct
     {
         Span<long> has = stackalloc long[configuration.Members.Length];
@@ -71,7 +80,7 @@ internal static class QuorumSystem
         return voters > 0 && !IsQuorum(members, rule, phase, rest);
     }
 
-    // Each voter's own value is a candidate: the largest whose holders are a quorum.
+    // Try each voter's value, and keep the highest that a quorum has reached.
     private static long ReachedBy<T>(ConfiguredMember[] members, in QuorumRule rule, QuorumPhase phase, in T values) where T : struct, IVoterValues, allows ref struct
     {
         Span<long> has = stackalloc long[members.Length];
@@ -87,7 +96,7 @@ internal static class QuorumSystem
         return reached;
     }
 
-    /// <summary>Whether these voters are a quorum; monotone: more of them are one, too.</summary>
+    /// <summary>Returns whether these voters form a quorum. Any superset of a quorum is also one.</summary>
     private static bool IsQuorum(ConfiguredMember[] members, in QuorumRule rule, QuorumPhase phase, ReadOnlySpan<bool> holds) => rule.Kind switch
     {
         QuorumKind.Weighted => HasMoreThanHalf(members, holds, zone: -1),

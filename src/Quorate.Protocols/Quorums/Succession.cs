@@ -3,7 +3,7 @@ namespace Quorate.Protocols.Quorums;
 /// <summary>Orders the voters that campaign after a suspected leader failure, to avoid split votes. Safety does not depend on it.</summary>
 internal static class Succession
 {
-    /// <summary>How many stand before this one: by their ids, beginning at the voter that <paramref name="rotation"/> counts to.</summary>
+    /// <summary>Returns how many voters campaign before this one, in id order starting at <paramref name="rotation"/>.</summary>
     public static int RankOf(ReplicaId self, ClusterConfiguration configuration, ReplicaId gone, int rotation)
     {
         int before = 0, all = 1;

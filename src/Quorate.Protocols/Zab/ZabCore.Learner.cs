@@ -8,7 +8,7 @@ namespace Quorate.Protocols.Zab;
 /// </summary>
 internal sealed partial class ZabCore
 {
-    /// <summary>Begins an attempt: says where the own log stands, and everything that comes in answer names this number.</summary>
+    /// <summary>Starts a new attempt by reporting the end of the local log. The leader's stream carries the attempt number.</summary>
     private void AskForStream()
     {
         S.Attempt++;
@@ -17,7 +17,7 @@ internal sealed partial class ZabCore
         SendAckEpoch();
     }
 
-    /// <summary>ACK-E, held until the acceptance is durable; the log before it is, then (first in, first out).</summary>
+    /// <summary>Sends ACK-E once the acceptance is durable. Writes complete in order, so the earlier log is durable too.</summary>
     private void SendAckEpoch()
     {
         bool mine = S.GivenTo == S.Leader && S.GivenToDirectory == S.LeaderDirectory;
@@ -56,9 +56,11 @@ internal sealed partial class ZabCore
         return runs;
     }
 
-    // ---- Whose word it is
+    // ---- Identifying the stream
 
-    /// <summary>Of the present attempt with the present leader: only that is taken.</summary>
+    /// <summary>
+    /// Returns whether the message belongs to the current attempt with the current leader. Other messages are not applied.
+    /// </summary>
     private bool OfMyStream(Sender from, StreamMessage m)
     {
         bool mine = S.Role == Role.Follower && S.Phase >= ZabPhase.Synchronisation && S.Leader == from.Id && m.Epoch == S.Accepted && m.Run == S.Run && m.Attempt == S.Attempt;
@@ -72,14 +74,17 @@ internal sealed partial class ZabCore
         }
         Rules.Reached(Rule.ZabHeardLeader);
         Hear(from);
-        S.InitDeadline = S.LossDeadline = Instant.Never; // a leader with a stream is elected, and brings this log past what it lost
+        S.InitDeadline = S.LossDeadline = Instant.Never; // the elected leader will repair any damage
         if (from.Old || m.ProvenMicros == 0) return true;
         S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
         S.ProvenCommit = Math.Max(S.ProvenCommit, m.Commit);
         return true;
     }
 
-    /// <summary>An elected leader speaks of a stream that this member does not know: of an attempt before this one, of a run before this one, or it is not its leader yet. Beats are answered, so that nothing waits for a word that was lost.</summary>
+    /// <summary>
+    /// Handles a stream message from an earlier attempt or run, or from a leader that this member does not follow yet. Heartbeats are
+    /// answered, so that a lost message cannot stall either side.
+    /// </summary>
     private void HearStranger(Sender from, StreamMessage m)
     {
         bool joined = S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation && m.Epoch == S.Accepted;
@@ -92,7 +97,7 @@ internal sealed partial class ZabCore
         }
         else if (joined)
         {
-            if (!S.Opened) SendAckEpoch(); // the wish for this attempt may be lost
+            if (!S.Opened) SendAckEpoch(); // the request for this attempt may be lost
         }
         else if (MayJoin(from, m.Epoch) && (from.Id != S.Doubted || S.Judged >= S.DoubtEnds)) Join(from, m.Epoch, default);
     }
@@ -119,7 +124,10 @@ internal sealed partial class ZabCore
         Acknowledge(from, m.Round, brought: m.Count > 0);
     }
 
-    /// <summary>The one check of an attempt: the entry before the first. Equal (index, epoch) means equal down to the first entry; behind it the stream counts by itself (§2.3).</summary>
+    /// <summary>
+    /// Checks the entry before the attempt's first one. An equal index and epoch imply equal logs up to there, so later messages need no
+    /// check (§2.3).
+    /// </summary>
     private bool OpensHere(Propose m) => m.PrevIndex <= S.Commit || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.WholeTo)
 #if MUTANTS
         || (Mutants.On(Mutant.ZabSyncLooksForward) && m.PrevIndex <= S.Log.Last)
@@ -145,7 +153,7 @@ internal sealed partial class ZabCore
         AskForStream();
     }
 
-    /// <summary>COMMIT: only what the stream has brought (§1.9). The epoch is established when its opening is among it.</summary>
+    /// <summary>Commits what the stream has verified (§1.9). The epoch is established once that includes its first entry.</summary>
     private void Follow(StreamMessage m)
     {
         long commit = Math.Min(m.Commit, S.Position);
@@ -157,7 +165,10 @@ internal sealed partial class ZabCore
         if (S.Phase == ZabPhase.Synchronisation && S.Log.TryTermOf(S.Commit, out ulong epoch) && epoch == S.Accepted) S.Phase = ZabPhase.Broadcast;
     }
 
-    /// <summary>Skips what it has, cuts only where the two histories part, appends the rest. TRUNC is no step of its own: the tail goes in the record that brings what replaces it, so that a crash finds the one or the other.</summary>
+    /// <summary>
+    /// Skips matching entries, truncates only where the histories diverge, and appends the rest. Truncation and replacement are one record,
+    /// so a crash leaves either the old tail or the new one.
+    /// </summary>
     private void TakeEntries(Propose m)
     {
         var entries = m.Entries.Span;
@@ -170,7 +181,7 @@ internal sealed partial class ZabCore
 
     private bool IsHeld(long index, ulong epoch) => index <= S.Commit || S.Log.Matches(index, epoch);
 
-    /// <summary>Of the mark and of the right epoch: the bytes are put back in their place, what is above stays (storage.md §2.4). Returns how many entries it took.</summary>
+    /// <summary>Overwrites damaged entries in place and returns how many it repaired (storage.md §2.4).</summary>
     private int Repair(long first, ReadOnlySpan<TermedEntry> entries)
     {
         ulong epoch = entries[0].Term;
@@ -181,7 +192,7 @@ internal sealed partial class ZabCore
         var ticket = _out.PersistPut(first, epoch, _batch.Entries);
         _batch.Clear();
 
-        // The log is durable below it only, until this write is: what lies above counts no earlier.
+        // The log from this index on does not count as durable until this write completes.
         S.Spans.TruncateFrom(first);
         S.Spans.Add(new WriteSpan(first, S.Log.Last, ticket));
         return count;
@@ -201,7 +212,7 @@ internal sealed partial class ZabCore
                 S.Log.Append(epoch, entry.Payload.Length);
                 if (entry.Kind == EntryKind.Configuration) AdoptConfiguration(S.Log.Last, entry.Payload);
             }
-            PersistBatch(runFirst, epoch); // a record holds one epoch; what stood at or above its first index goes with it
+            PersistBatch(runFirst, epoch); // a record holds one epoch and replaces everything from its first index on
         }
     }
 
@@ -234,7 +245,8 @@ internal sealed partial class ZabCore
     // ---- ACK
 
     /// <summary>
-    /// The acknowledgement waits for the newest ticket that covers it (F7, F9); it is ACK-LD when "epoch opened" is below it. A new round is echoed at once, with what is durable by now: beats need no disk.
+    /// Acknowledges entries once they are durable (F7, F9), which is ACK-LD if they include the epoch's first entry. A new round is echoed
+    /// at once with the current durable index, so heartbeats never wait for the disk.
     /// </summary>
     private void Acknowledge(Sender from, long round, bool brought)
     {
@@ -249,7 +261,7 @@ internal sealed partial class ZabCore
         S.EchoedRound = Math.Max(S.EchoedRound, round);
         if (gate <= S.Durable)
         {
-            if (!newRound && !brought && match == S.AckedMatch) return; // a notice of a commit: nothing to say
+            if (!newRound && !brought && match == S.AckedMatch) return; // a commit notification needs no reply
             S.AckedMatch = match;
             SendAck(from.Id, match, round, Ticket.None);
             return;

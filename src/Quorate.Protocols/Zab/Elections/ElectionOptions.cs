@@ -5,14 +5,16 @@ namespace Quorate.Protocols.Zab;
 /// </summary>
 internal sealed record ElectionOptions
 {
-    /// <summary>How long a quorum's proposal must stay the best before it is decided (ZooKeeper: finalizeWait, 200 ms). What was measured: README.md.</summary>
+    /// <summary>
+    /// How long a quorum's vote must remain the best before it wins (ZooKeeper's finalizeWait). See README.md for measurements.
+    /// </summary>
     public long WaitMicros { get; init; } = 2_000;
 
-    /// <summary>Silence after which a vote is told again; it doubles up to the other.</summary>
+    /// <summary>The initial interval for resending a vote. It doubles up to <see cref="MaxRepeatMicros"/>.</summary>
     public long RepeatMicros { get; init; } = 10_000;
     public long MaxRepeatMicros { get; init; } = 160_000;
 
-    /// <summary>LeaderElection: how long one voter is waited for, and the pause between two rounds.</summary>
+    /// <summary>How long LeaderElection waits for one voter, followed by its pause between rounds.</summary>
     public long AnswerMicros { get; init; } = 5_000;
     public long PauseMicros { get; init; } = 5_000;
 }
