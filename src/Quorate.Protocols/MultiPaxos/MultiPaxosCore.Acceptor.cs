@@ -175,7 +175,7 @@ internal sealed partial class MultiPaxosCore
                 {
                     // Only this ballot has written here since the report.
                     Invariant.That(stamp == run.Ballot, "RestampedTruth",
-                    $"{m.Ballot} counts on ({slot}, {Ballot.Of(run.Ballot)}), which is {Ballot.Of(stamp)} here");
+                        $"{m.Ballot} counts on ({slot}, {Ballot.Of(run.Ballot)}), which is {Ballot.Of(stamp)} here");
                     Restamp(slot, last);
                 }
                 slot = last + 1;
