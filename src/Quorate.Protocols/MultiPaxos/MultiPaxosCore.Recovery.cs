@@ -1,9 +1,11 @@
+using Quorate.Protocols.Leading;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
-/// Phase 1 and what follows from it (PMS §2.2, §3; paxos.md §4.3): a candidate learns what others know as chosen, then what a quorum of promises binds it to in the open range, brings its own log there under its own ballot, and leads.
+/// Phase 1 (PMS §2.2, §3; paxos.md §4.3). A candidate learns the chosen values, determines from a quorum of promises what it must propose
+/// in the open slots, writes those values under its own ballot, and becomes the leader.
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {
@@ -181,7 +183,7 @@ internal sealed partial class MultiPaxosCore
     {
         Rules.Reached(Rule.HoleClosed);
         _out.Note("a hole is closed: from, to", first, last, level: 1);
-        for (long i = first; i <= last; i++) AddToBatch(new Entry(EntryKind.Noop, Payload.Empty));
+        for (long i = first; i <= last; i++) _batch.Add(new Entry(EntryKind.Noop, Payload.Empty));
         PersistBatch(first, S.Promised.Term);
     }
 
@@ -191,8 +193,8 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Fetching.From == holder && S.Fetching.First == first && S.Judged < S.Fetching.Deadline) return;
         Rules.Reached(Rule.ValuesAskedFor);
-        S.Fetching = new Fetching(++S.LastToken, holder, first, S.Judged + _options.FetchMicros);
-        _out.Send(holder, new Fetch(S.LastToken, first, last));
+        S.Fetching = new Fetching(S.Reads.NextToken(), holder, first, S.Judged + _options.FetchMicros);
+        _out.Send(holder, new Fetch(S.Reads.LastToken, first, last));
     }
 
     private void OnValues(Sender from, Values m)
@@ -241,7 +243,7 @@ internal sealed partial class MultiPaxosCore
             if (values[count].Ballot != c.Ballot) return false;
             if (values[count++].Entry.Kind == EntryKind.Configuration) break; // nothing follows a stop
         }
-        foreach (ref readonly var e in values[..count]) AddToBatch(e.Entry);
+        foreach (ref readonly var e in values[..count]) _batch.Add(e.Entry);
         PersistBatch(c.First, S.Promised.Term);
         long last = c.First + count - 1;
         S.Choices[S.ChoicesTaken++] = c with { Last = last };

@@ -1,9 +1,11 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>The primary's side: appending, sending, counting, committing (§3.2).</summary>
+/// <summary>Appends, replicates and commits entries at the primary (§3.2).</summary>
 internal sealed partial class PrimaryBackupCore
 {
-    // ---- The own log
+    // ---- The local log
 
     private void ProposeCommand(in Proposal p)
     {
@@ -13,38 +15,29 @@ internal sealed partial class PrimaryBackupCore
         else AppendEntry(new Entry(EntryKind.Command, p.Payload));
     }
 
-    /// <summary>Into the map and the batch; <see cref="PersistBatch"/> follows in the same step.</summary>
+    /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
     private void AppendEntry(in Entry entry)
     {
-        AddToBatch(entry);
+        _batch.Add(entry);
         S.Log.Append(S.Term, entry.Payload.Length);
     }
 
-    private void AddToBatch(in Entry entry)
-    {
-        if (_batchCount == _batch.Length) Array.Resize(ref _batch, Math.Max(64, _batchCount * 2));
-        _batch[_batchCount++] = entry;
-    }
+    private void PersistBatch(long first, ulong term) => S.Spans.Add(_batch.PersistAppend(first, term, _out));
 
-    private void PersistBatch(long first, ulong term)
-    {
-        var ticket = _out.PersistAppend(first, term, _batch.AsSpan(0, _batchCount));
-        S.Spans.Add(new WriteSpan(first, first + _batchCount - 1, ticket));
-        Array.Clear(_batch, 0, _batchCount);
-        _batchCount = 0;
-    }
+    // ---- Sending, in parallel with the local disk write
 
-    // ---- Sending. Ungated: the own disk works in parallel
+    private WindowLimits Window =>
+        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
 
     private void Beat()
     {
         S.BeaconDeadline = S.Judged + _options.BeaconMicros;
         StartRound();
         foreach (var p in S.Peers) SendBeacon(p);
-        ConfirmRounds(); // where nobody else could take over
+        ConfirmRounds(); // needed when no other replica could take over
     }
 
-    /// <summary>Everything that waits, and to who got nothing by that the newest round.</summary>
+    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
     private void Broadcast()
     {
         foreach (var p in S.Peers)
@@ -56,43 +49,26 @@ internal sealed partial class PrimaryBackupCore
 
     private void SendEntries(PeerProgress p)
     {
-        if (p.Delayed || p.State == ProgressState.Snapshot || (p.State == ProgressState.Probe && p.Paused)) return;
+        if (p.IsBlocked) return;
         if (TakesOnlySnapshots(p))
         {
-            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // who is silent gets beacons until it answers
+            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         if (p.State == ProgressState.Probe)
         {
-            p.Paused = true;
-            SendAppend(p, p.Next, p.Next <= S.Log.Last ? LastOfAppend(p.Next) : p.Next - 1);
+            SendAppend(p, p.Next, p.StartProbe(S.Log, Window));
             return;
         }
-        while (p.Next <= S.Log.Last && p.Flights.Count < _options.MaxInflightMessages && p.FlightBytes < _options.MaxInflightBytes)
-        {
-            long last = LastOfAppend(p.Next), bytes = S.Log.BytesOf(p.Next, last);
-            p.Flights.Add(new Flight(last, bytes));
-            p.FlightBytes += bytes;
-            SendAppend(p, p.Next, last);
-            p.Next = last + 1;
-        }
+        while (p.TryReserve(S.Log, S.Log.Last, Window, out long first, out long last)) SendAppend(p, first, last);
     }
 
-    private long LastOfAppend(long first) =>
-        Math.Min(S.Log.LastWithin(first, _options.MaxAppendBytes), first + _options.MaxAppendEntries - 1);
-
-    /// <summary>
-    /// An empty Append: beacon, notice of what is committed, bearer of a round; it finds out what was lost, also over a full window.
-    /// </summary>
+    /// <summary>Sends an empty Append with the commit index and the round. It also detects lost messages when the window is full.</summary>
     private void SendBeacon(PeerProgress p)
     {
-        long prev = BeaconPrev(p);
+        long prev = p.HeartbeatPrev(S.Log);
         SendAppend(p, prev + 1, prev);
     }
-
-    /// <summary>A beacon that passes entries on their way would be refused for want of them: it says what the peer has.</summary>
-    private long BeaconPrev(PeerProgress p) =>
-        Math.Max(p.Delayed && p.State == ProgressState.Replicate ? p.Match : p.Next - 1, S.Log.BeginIndex);
 
     private void SendAppend(PeerProgress p, long first, long last)
     {
@@ -112,30 +88,13 @@ internal sealed partial class PrimaryBackupCore
         });
     }
 
-    /// <summary>Back to one at a time: everything in flight may be gone.</summary>
-    private static void BecomeProbe(PeerProgress p, long next)
-    {
-        p.State = ProgressState.Probe;
-        p.Paused = p.Delayed = false;
-        p.ClearFlights();
-        p.Next = Math.Max(next, p.Match + 1);
-    }
-
-    private static void BecomeReplicate(PeerProgress p)
-    {
-        p.State = ProgressState.Replicate;
-        p.Paused = false;
-        p.ClearFlights();
-        p.Next = Math.Max(p.Next, p.Match + 1);
-    }
-
-    /// <summary>Undelivered or a reset link. Nothing is sent now: the next beacon tries.</summary>
+    /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
     private void StopReplicating(ReplicaId peer)
     {
-        if (S.Leads && S.Peer(peer) is { } p) BecomeProbe(p, p.Match > 0 ? p.Match + 1 : S.Log.Last + 1);
+        if (S.Leads && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
     }
 
-    /// <summary>The host reads from its disk what a peer lacks: beacons go on meanwhile (DESIGN §4).</summary>
+    /// <summary>Pauses or resumes a peer whose entries the host must read from disk. Heartbeats continue meanwhile (DESIGN §4).</summary>
     private void OnDelayed(Delayed m)
     {
         if (!S.Leads || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
@@ -156,11 +115,11 @@ internal sealed partial class PrimaryBackupCore
     {
         StopReplicating(peer);
         if (S.Place != Place.Backup || peer != S.View.Primary.Id) return;
-        S.HeardPrimary = S.Judged - _options.SilenceMicros; // a hint: the management group wants more than this one word
+        S.HeardPrimary = S.Judged - _options.SilenceMicros; // only a hint: the management group needs more than one report
         S.ReportDeadline = S.Judged;
     }
 
-    // ---- Answers
+    // ---- Replies
 
     private void OnAppendReply(Sender from, AppendReply m)
     {
@@ -174,12 +133,12 @@ internal sealed partial class PrimaryBackupCore
             case AppendVerdict.Differs: TakeRejection(p, m); break;
             case AppendVerdict.NeedsState when p.State != ProgressState.Snapshot && m.RejectedPrev >= p.Match:
                 p.NeedsSnapshot = true;
-                BecomeProbe(p, p.Next);
+                p.BecomeProbe(p.Next);
                 break;
             case AppendVerdict.NotStored or AppendVerdict.TooOld when p.State == ProgressState.Snapshot:
                 if (m.Verdict == AppendVerdict.TooOld) p.RefusedSnapshot = p.SnapshotIndex;
-                BecomeProbe(p, p.Match + 1);
-                return; // the next beacon tries
+                p.BecomeProbe(p.Match + 1);
+                return; // the next heartbeat retries
             default: break;
         }
         ConfirmRounds();
@@ -187,62 +146,38 @@ internal sealed partial class PrimaryBackupCore
         if (S.Leads) SendEntries(p);
     }
 
-    /// <summary>Whose word it is: this very life of it, as the row names it (§12, race 24). Null: nobody's.</summary>
+    /// <summary>
+    /// Records contact with the sender and returns its progress. Returns null unless the view lists this incarnation (§12, race 24).
+    /// </summary>
     private PeerProgress? HeardFrom(Sender from, AppendReply m)
     {
         if (S.Peer(from.Id) is not { } p) return null;
         bool itself = p.Seat.Directory == from.Directory && p.Seat.Run == m.Run;
         Mutants.Swap(Mutant.AckByNamesake, ref itself, true);
         if (!itself) return null;
-        if (from.Old) return p;
-        p.Contact = S.Judged;
-        p.NewestSent = Math.Max(p.NewestSent, m.SentMicros);
+        p.RecordContact(from, S.Judged, m.SentMicros);
         return p;
     }
 
     private void TakeMatch(PeerProgress p, long match)
     {
         Invariant.That(match <= S.Log.Last, "MatchTruth", $"{p.Id} claims {match}, the primary's log ends at {S.Log.Last}");
-        bool probed = match >= p.Next - 1; // the early echo of a round says less than the probe asked: its own answer follows
-        p.Match = Math.Max(p.Match, match); // replies may be reordered
-        p.Next = Math.Max(p.Next, p.Match + 1);
-        p.Land(p.Match);
+        p.Advance(match, S.Log);
         p.NeedsSnapshot = false;
         MeasureLag(p);
-        if (p.State == ProgressState.Probe && probed) BecomeReplicate(p);
-        else if (p.State == ProgressState.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) BecomeProbe(p, p.Match + 1);
         HandOverWhenAllIsCommitted();
     }
 
     private void TakeRejection(PeerProgress p, AppendReply m)
     {
-        bool stale = p.State switch
-        {
-            ProgressState.Snapshot => true,
-            ProgressState.Replicate => m.RejectedPrev <= p.Match,
-            _ => m.RejectedPrev != BeaconPrev(p),
-        };
-        if (stale) return;
-        BecomeProbe(p, BackUp(m));
-    }
-
-    /// <summary>
-    /// Where to go on: the own largest index not above the hint in index and term (§6.2); below the begin of the log only a snapshot
-    /// helps.
-    /// </summary>
-    private long BackUp(AppendReply m)
-    {
-        long index = S.Log.LastAtMost(m.HintIndex, m.HintTerm);
-        if (m.HintIndex < S.Log.BeginIndex || (index == S.Log.BeginIndex && index > 0 && S.Log.BeginTerm > m.HintTerm))
-            return S.Log.BeginIndex;
-        return Math.Max(1, Math.Min(index + 1, m.RejectedPrev));
+        if (!p.IsStaleRejection(m.RejectedPrev, S.Log)) p.BackUp(m.RejectedPrev, m.HintIndex, m.HintTerm, S.Log);
     }
 
     // ---- Committing
 
     /// <summary>
-    /// Everything up to what all in sync hold durably, itself included; by an entry of the own term only; by enough of them by a
-    /// confirmed row; and not while a lease of an earlier primary may hold (§3.2, §5.2).
+    /// Commits up to the index that all in-sync replicas hold durably, if that entry is from the current term. Nothing is committed while
+    /// the confirmed view has too few in sync, or while an earlier primary's lease may be valid (§3.2, §5.2).
     /// </summary>
     private void AdvanceCommit()
     {
@@ -263,10 +198,10 @@ internal sealed partial class PrimaryBackupCore
         Rules.Reached(Rule.BackupCommitted);
         Rules.Reached(Rule.BackupTermOpened, opens);
         DeliverTo(index);
-        if (opens) OpenReads();
+        if (opens && S.Reads.Open(S.Commit)) StartReadRound();
         foreach (var p in S.Peers)
         {
-            // Who gets nothing else is told at once: backups' reads wait for it.
+            // Notify idle peers at once, because reads at a backup wait for the commit index.
             if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendBeacon(p);
         }
         HandOverWhenAllIsCommitted();
@@ -280,7 +215,7 @@ internal sealed partial class PrimaryBackupCore
         foreach (var p in S.Peers)
             if (p.Gates) index = Math.Min(index, p.Match + lag);
         if (lag == 0) return index;
-        // Nobody else's acknowledgement says that this is still the primary: the lease does, in no mode less (race 5).
+        // In asynchronous mode, no acknowledgment proves that this replica is still the primary, so the lease must (race 5).
         bool leased = HoldsLease;
         Mutants.Swap(Mutant.AsyncWithoutLease, ref leased, true);
         return leased ? index : 0;

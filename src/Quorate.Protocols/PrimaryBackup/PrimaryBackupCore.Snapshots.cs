@@ -1,8 +1,10 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
-/// Compaction, and catching up by state (§6.1; storage.md §4). The host makes, stores and streams the bytes; the core decides what the
-/// log may forget and who needs a snapshot.
+/// Log compaction and snapshot installation (§6.1; storage.md §4). The host creates, stores and streams snapshots. The core decides which
+/// entries to discard and which peers need a snapshot.
 /// </summary>
 internal sealed partial class PrimaryBackupCore
 {
@@ -87,7 +89,7 @@ internal sealed partial class PrimaryBackupCore
         if (S.NeedsState || snapshot.Index > S.Commit) Install(m);
         // What it claims must be durable, an older pending write included.
         long match = S.MayLose ? snapshot.Index : Math.Max(snapshot.Index, S.Commit);
-        var gate = S.Covering(match);
+        var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
         Mutants.Swap(Mutant.InstalledUngated, ref gate, Ticket.None);
         _out.Send(from.Id, Say(AppendVerdict.Holds, 0, match), gate);

@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>Taking over (§3.5), and handing over (§8).</summary>
+/// <summary>Takes over as the primary (§3.5) and hands the role over to a backup (§8).</summary>
 internal sealed partial class PrimaryBackupCore
 {
     // ---- Taking over
@@ -8,13 +8,11 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>The whole log is kept, committed or not: every entry in it may have been answered.</summary>
     private void TakeOver()
     {
-        if (S.Leads) FailReads();
+        if (S.Leads) S.Reads.RefusePending(_out);
         S.Place = Place.Primary;
         if (S.View.Released) S.GrantUntil = 0; // its predecessor had waited for all older leases, and gave its own up
         Mutants.Swap(Mutant.GrantForgottenInNewTerm, ref S.GrantUntil, 0);
-        S.Reads.Clear();
-        S.ConfirmedRound = S.Round;
-        S.RoundStarts = new long[PrimaryBackupState.RoundRing];
+        S.Reads.BeginLeadership();
         S.Peers = [];
         (S.DiskMarkIndex, S.DiskMarkAt) = (S.DurableIndex, S.Judged);
         SyncPeers();
@@ -104,7 +102,7 @@ internal sealed partial class PrimaryBackupCore
         else if (p.Target == S.Self.Id) _out.Answer(p.Id, AnswerKind.Done);
         else if (ChooseTarget(p.Target) is not { } target)
         {
-            string reason = p.Target.IsNone ? "nobody else is in sync" : $"{p.Target} is not in sync";
+            string reason = p.Target.IsNone ? "no other replica is in sync" : $"{p.Target} is not in sync";
             _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
         }
         else
@@ -150,7 +148,7 @@ internal sealed partial class PrimaryBackupCore
         // From here on it answers nobody, until a newer row says that it is still the primary.
         S.HandoverDeadline = Instant.Never;
         Rules.Reached(Rule.BackupResigned);
-        FailReads();
+        S.Reads.RefusePending(_out);
         AskOnce(new ViewRequest(ViewRequestKind.Resign, S.Self, p.Seat) { Term = S.View.Term, Version = S.View.Version });
     }
 

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous check, for invariants that compare two consecutive states.</summary>
 internal sealed class PrimaryBackupShadow
 {
     internal ulong Term;
@@ -15,10 +15,7 @@ internal sealed class PrimaryBackupShadow
     internal PrimaryBackupShadow Copy() => (PrimaryBackupShadow)MemberwiseClone();
 }
 
-/// <summary>
-/// The local promises, by the names of primary-backup.md §11; each is stated here once. The global ones:
-/// <see cref="PrimaryBackupGlobalInvariants"/>.
-/// </summary>
+/// <summary>Checks the single-replica invariants of primary-backup.md §11. See also <see cref="PrimaryBackupGlobalInvariants"/>.</summary>
 internal static class PrimaryBackupInvariants
 {
     public static void CheckLocal(PrimaryBackupCore core, PrimaryBackupShadow shadow)
@@ -58,7 +55,7 @@ internal static class PrimaryBackupInvariants
         Invariant.That(s.View.Primary == s.Self && s.View.Term == s.Term, "OnePrimaryPerTerm", $"{s.Self} orders by {s.View}"); // PB1
         bool wasTheSame = shadow.Leads && shadow.Term == s.Term;
         if (wasTheSame) Invariant.That(s.Log.Last >= shadow.Last, "PrimaryAppendsOnly", $"last fell from {shadow.Last} to {s.Log.Last}");
-        foreach (ref readonly var r in CollectionsMarshal.AsSpan(s.Reads))
+        foreach (ref readonly var r in CollectionsMarshal.AsSpan(s.Reads.Pending))
             Invariant.That(r.Index < 0 || s.Commit >= s.TermStart, "TakeoverFirst",
                 $"read at {r.Index}, term opened at {s.TermStart}, commit {s.Commit}"); // PB11
         bool commits = wasTheSame && s.Commit > shadow.Commit;

@@ -1,6 +1,11 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Raft;
 
-/// <summary>Compaction and installation (P §7, T §5; raft.md §11; storage.md §4). The host makes, stores and streams the bytes; the core decides what the log may forget and who needs a snapshot.</summary>
+/// <summary>
+/// Log compaction and snapshot installation (P §7, T §5; raft.md §11; storage.md §4). The host creates, stores and streams snapshots. The
+/// core decides which entries to discard and which peers need a snapshot.
+/// </summary>
 internal sealed partial class RaftCore
 {
     // ---- Compaction
@@ -70,7 +75,7 @@ internal sealed partial class RaftCore
         {
             Rules.Reached(Rule.SnapshotCameToNothing);
             // It came to nothing there. As after Undelivered nothing is sent now: the next beat tries.
-            BecomeProbe(p, p.Match + 1);
+            p.BecomeProbe(p.Match + 1);
             return;
         }
         SendEntries(p);
@@ -110,14 +115,15 @@ internal sealed partial class RaftCore
     {
         Rules.Reached(Rule.SnapshotNotStored);
         _out.Note("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-        if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Commit, tooOld: false); // what is committed here, every leader has
+        // Every leader has the committed entries.
+        if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Commit, tooOld: false);
     }
 
     /// <summary>Every way its ticket: what it claims must be durable, an older pending write included (raft.md §11.6). Who stands on a lost base claims nothing (storage.md §4.5).</summary>
     private void AnswerInstall(ReplicaId leader, long match, bool tooOld)
     {
         if (S.BaseLost) match = 0;
-        var gate = S.Covering(match);
+        var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
         Mutants.Swap(Mutant.InstallAckUngated, ref gate, Ticket.None);
         _out.Send(leader, new InstallReply(S.Term, match, S.Run, S.ClaimedMicros, tooOld), gate);

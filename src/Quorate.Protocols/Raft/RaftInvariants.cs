@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Protocols.Raft;
 
-/// <summary>What the last look saw: some promises are about the step between two looks.</summary>
+/// <summary>The state at the previous check, for invariants that compare two consecutive states.</summary>
 internal sealed class RaftShadow
 {
     internal ulong Term;
@@ -20,7 +20,7 @@ internal sealed class RaftShadow
     internal RaftShadow Copy() => (RaftShadow)MemberwiseClone();
 }
 
-/// <summary>The local promises, by the names of raft.md §19; each is stated here once. The global ones: <see cref="RaftGlobalInvariants"/>.</summary>
+/// <summary>Checks the single-replica invariants of raft.md §19. See also <see cref="RaftGlobalInvariants"/>.</summary>
 internal static class RaftInvariants
 {
     public static void CheckLocal(RaftCore core, RaftShadow shadow)
@@ -117,7 +117,7 @@ internal static class RaftInvariants
     {
         Invariant.That(s.Leader == s.Self && s.VotedFor == s.Self, "ElectionSafety", "leads without its own vote");
         if (s.ChangeIndex > 0) Invariant.That(s.Commit >= s.TermStart, "ChangeAfterOwnTerm", $"change at {s.ChangeIndex}, term opened at {s.TermStart}, commit {s.Commit}"); // Ongaro 2015
-        foreach (ref readonly var r in CollectionsMarshal.AsSpan(s.Reads))
+        foreach (ref readonly var r in CollectionsMarshal.AsSpan(s.Reads.Pending))
             Invariant.That(r.Index < 0 || s.Commit >= s.TermStart, "ReadAfterOwnTerm", $"read at {r.Index}, term opened at {s.TermStart}"); // T §6.4
         if (shadow.Role == Role.Leader && shadow.Term == s.Term && s.Commit > shadow.Commit && s.Log.TryTermOf(s.Commit, out ulong term))
             Invariant.That(term == s.Term, "CommitCurrentTerm", $"commit {s.Commit} is of term {term}, the leader's is {s.Term}"); // P §5.4.2

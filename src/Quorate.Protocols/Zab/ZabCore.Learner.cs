@@ -1,9 +1,14 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Zab;
 
-/// <summary>The learner's end of a stream, a follower's and an observer's alike (zab.md §1.5 F4 to F10, §1.9, §1.11). What links do for ZooKeeper, attempts do here: a gap or a doubt begins a new one, and the words of older ones are nobody's.</summary>
+/// <summary>
+/// The receiving end of a stream, at followers and observers (zab.md §1.5 F4 to F10, §1.9, §1.11). Numbered attempts replace ZooKeeper's
+/// connections: a gap or a suspected loss starts a new attempt, and messages of older ones are ignored.
+/// </summary>
 internal sealed partial class ZabCore
 {
-    /// <summary>Begins an attempt: says where the own log stands, and everything that comes in answer names this number.</summary>
+    /// <summary>Starts a new attempt by reporting the end of the local log. The leader's stream carries the attempt number.</summary>
     private void AskForStream()
     {
         S.Attempt++;
@@ -12,7 +17,7 @@ internal sealed partial class ZabCore
         SendAckEpoch();
     }
 
-    /// <summary>ACK-E, held until the acceptance is durable; the log before it is, then (first in, first out).</summary>
+    /// <summary>Sends ACK-E once the acceptance is durable. Writes complete in order, so the earlier log is durable too.</summary>
     private void SendAckEpoch()
     {
         bool mine = S.GivenTo == S.Leader && S.GivenToDirectory == S.LeaderDirectory;
@@ -51,9 +56,11 @@ internal sealed partial class ZabCore
         return runs;
     }
 
-    // ---- Whose word it is
+    // ---- Identifying the stream
 
-    /// <summary>Of the present attempt with the present leader: only that is taken.</summary>
+    /// <summary>
+    /// Returns whether the message belongs to the current attempt with the current leader. Other messages are not applied.
+    /// </summary>
     private bool OfMyStream(Sender from, StreamMessage m)
     {
         bool mine = S.Role == Role.Follower && S.Phase >= ZabPhase.Synchronisation && S.Leader == from.Id && m.Epoch == S.Accepted && m.Run == S.Run && m.Attempt == S.Attempt;
@@ -67,14 +74,17 @@ internal sealed partial class ZabCore
         }
         Rules.Reached(Rule.ZabHeardLeader);
         Hear(from);
-        S.InitDeadline = S.LossDeadline = Instant.Never; // a leader with a stream is elected, and brings this log past what it lost
+        S.InitDeadline = S.LossDeadline = Instant.Never; // the elected leader will repair any damage
         if (from.Old || m.ProvenMicros == 0) return true;
         S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
         S.ProvenCommit = Math.Max(S.ProvenCommit, m.Commit);
         return true;
     }
 
-    /// <summary>An elected leader speaks of a stream that this member does not know: of an attempt before this one, of a run before this one, or it is not its leader yet. Beats are answered, so that nothing waits for a word that was lost.</summary>
+    /// <summary>
+    /// Handles a stream message from an earlier attempt or run, or from a leader that this member does not follow yet. Heartbeats are
+    /// answered, so that a lost message cannot stall either side.
+    /// </summary>
     private void HearStranger(Sender from, StreamMessage m)
     {
         bool joined = S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation && m.Epoch == S.Accepted;
@@ -87,7 +97,7 @@ internal sealed partial class ZabCore
         }
         else if (joined)
         {
-            if (!S.Opened) SendAckEpoch(); // the wish for this attempt may be lost
+            if (!S.Opened) SendAckEpoch(); // the request for this attempt may be lost
         }
         else if (MayJoin(from, m.Epoch) && (from.Id != S.Doubted || S.Judged >= S.DoubtEnds)) Join(from, m.Epoch, default);
     }
@@ -106,7 +116,7 @@ internal sealed partial class ZabCore
         {
             Rules.Reached(Rule.ZabStreamOpened);
             S.Opened = true;
-            S.Position = Math.Max(m.PrevIndex, S.Commit); // what is committed here, every leader has
+            S.Position = Math.Max(m.PrevIndex, S.Commit); // every leader has the committed entries
         }
         TakeEntries(m);
         ForgetMark(S.Position);
@@ -114,7 +124,10 @@ internal sealed partial class ZabCore
         Acknowledge(from, m.Round, brought: m.Count > 0);
     }
 
-    /// <summary>The one check of an attempt: the entry before the first. Equal (index, epoch) means equal down to the first entry; behind it the stream counts by itself (§2.3).</summary>
+    /// <summary>
+    /// Checks the entry before the attempt's first one. An equal index and epoch imply equal logs up to there, so later messages need no
+    /// check (§2.3).
+    /// </summary>
     private bool OpensHere(Propose m) => m.PrevIndex <= S.Commit || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.WholeTo)
 #if MUTANTS
         || (Mutants.On(Mutant.ZabSyncLooksForward) && m.PrevIndex <= S.Log.Last)
@@ -140,7 +153,7 @@ internal sealed partial class ZabCore
         AskForStream();
     }
 
-    /// <summary>COMMIT: only what the stream has brought (§1.9). The epoch is established when its opening is among it.</summary>
+    /// <summary>Commits what the stream has verified (§1.9). The epoch is established once that includes its first entry.</summary>
     private void Follow(StreamMessage m)
     {
         long commit = Math.Min(m.Commit, S.Position);
@@ -152,7 +165,10 @@ internal sealed partial class ZabCore
         if (S.Phase == ZabPhase.Synchronisation && S.Log.TryTermOf(S.Commit, out ulong epoch) && epoch == S.Accepted) S.Phase = ZabPhase.Broadcast;
     }
 
-    /// <summary>Skips what it has, cuts only where the two histories part, appends the rest. TRUNC is no step of its own: the tail goes in the record that brings what replaces it, so that a crash finds the one or the other.</summary>
+    /// <summary>
+    /// Skips matching entries, truncates only where the histories diverge, and appends the rest. Truncation and replacement are one record,
+    /// so a crash leaves either the old tail or the new one.
+    /// </summary>
     private void TakeEntries(Propose m)
     {
         var entries = m.Entries.Span;
@@ -165,31 +181,21 @@ internal sealed partial class ZabCore
 
     private bool IsHeld(long index, ulong epoch) => index <= S.Commit || S.Log.Matches(index, epoch);
 
-    /// <summary>Of the mark and of the right epoch: the bytes are put back in their place, what is above stays (storage.md §2.4). Returns how many entries it took.</summary>
+    /// <summary>Overwrites damaged entries in place and returns how many it repaired (storage.md §2.4).</summary>
     private int Repair(long first, ReadOnlySpan<TermedEntry> entries)
     {
         ulong epoch = entries[0].Term;
         int count = 0;
         while (count < entries.Length && entries[count].Term == epoch && S.IsMarked(first + count) && S.Log.Matches(first + count, epoch))
-            AddToBatch(entries[count++].Entry);
+            _batch.Add(entries[count++].Entry);
         Rules.Reached(Rule.ZabDamagedEntryPutBack);
-        var ticket = _out.PersistPut(first, epoch, _batch.AsSpan(0, _batchCount));
-        Array.Clear(_batch, 0, _batchCount);
-        _batchCount = 0;
+        var ticket = _out.PersistPut(first, epoch, _batch.Entries);
+        _batch.Clear();
 
-        // The log is durable below it only, until this write is: what lies above counts no earlier.
-        ReleaseSpansFrom(first);
+        // The log from this index on does not count as durable until this write completes.
+        S.Spans.TruncateFrom(first);
         S.Spans.Add(new WriteSpan(first, S.Log.Last, ticket));
         return count;
-    }
-
-    private void ReleaseSpansFrom(long first)
-    {
-        for (int i = S.Spans.Count - 1; i >= 0 && S.Spans[i].Last >= first; i--)
-        {
-            if (S.Spans[i].First >= first) S.Spans.RemoveAt(i);
-            else S.Spans[i] = S.Spans[i] with { Last = first - 1 };
-        }
     }
 
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
@@ -202,11 +208,11 @@ internal sealed partial class ZabCore
             while (at < entries.Length && entries[at].Term == epoch)
             {
                 var entry = entries[at++].Entry;
-                AddToBatch(entry);
+                _batch.Add(entry);
                 S.Log.Append(epoch, entry.Payload.Length);
                 if (entry.Kind == EntryKind.Configuration) AdoptConfiguration(S.Log.Last, entry.Payload);
             }
-            PersistBatch(runFirst, epoch); // a record holds one epoch; what stood at or above its first index goes with it
+            PersistBatch(runFirst, epoch); // a record holds one epoch and replaces everything from its first index on
         }
     }
 
@@ -216,12 +222,12 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabTruncated);
         _out.Note("cut: from, last", first, S.Log.Last, S.Leader.Value);
         S.Log.TruncateAfter(first - 1);
-        ReleaseSpansFrom(first);
+        S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
         RollConfigurationsBack(first);
     }
 
-    /// <summary>An entry of the mark leaves when a leader overwrote it or brought this log past it (storage.md §2.4).</summary>
+    /// <summary>Forgets the damaged entries that a leader has overwritten or moved this log past (storage.md §2.4).</summary>
     private void ForgetMark(long verified)
     {
         if (S.Mark.Count == 0 || !S.Log.TryTermOf(verified, out ulong epoch)) return;
@@ -239,12 +245,13 @@ internal sealed partial class ZabCore
     // ---- ACK
 
     /// <summary>
-    /// The acknowledgement waits for the newest ticket that covers it (F7, F9); it is ACK-LD when "epoch opened" is below it. A new round is echoed at once, with what is durable by now: beats need no disk.
+    /// Acknowledges entries once they are durable (F7, F9), which is ACK-LD if they include the epoch's first entry. A new round is echoed
+    /// at once with the current durable index, so heartbeats never wait for the disk.
     /// </summary>
     private void Acknowledge(Sender from, long round, bool brought)
     {
         long match = S.Opened ? S.Position : 0;
-        var gate = S.Covering(match);
+        var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
 #if MUTANTS
         if (Mutants.On(Mutant.ZabAckUngated)) gate = Ticket.None;
@@ -254,14 +261,14 @@ internal sealed partial class ZabCore
         S.EchoedRound = Math.Max(S.EchoedRound, round);
         if (gate <= S.Durable)
         {
-            if (!newRound && !brought && match == S.AckedMatch) return; // a notice of a commit: nothing to say
+            if (!newRound && !brought && match == S.AckedMatch) return; // a commit notification needs no reply
             S.AckedMatch = match;
             SendAck(from.Id, match, round, Ticket.None);
             return;
         }
         Rules.Reached(Rule.ZabRoundEchoedBeforeTheDisk, newRound);
         if (newRound) SendAck(from.Id, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), round, Ticket.None);
-        if (!brought && match <= S.AckedMatch && gate <= S.AckedGate) return; // already waits for the same ticket
+        if (!brought && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
         SendAck(from.Id, match, round, gate);

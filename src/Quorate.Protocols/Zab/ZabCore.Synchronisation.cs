@@ -2,7 +2,10 @@ using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>Phase 2 at the leader: a quorum has promised its epoch, so its history is the one that counts; each learner gets what it lacks and "epoch opened" behind it, and when a quorum holds that, everything before it is decided (zab.md §1.5 L4, L5; §1.6).</summary>
+/// <summary>
+/// Phase 2 at the leader (zab.md §1.5 L4, L5; §1.6). Once a quorum has promised its epoch, the leader sends each learner the missing
+/// history, followed by the epoch's first entry. When a quorum holds that entry, the whole history is committed.
+/// </summary>
 internal sealed partial class ZabCore
 {
     /// <summary>L3 complete. The own ACK-E counts when the acceptance is durable, and with it the whole claimed history.</summary>
@@ -14,8 +17,7 @@ internal sealed partial class ZabCore
         S.Role = Role.Leader;
         S.Leader = S.Self;
         S.InitDeadline = Instant.Never;
-        S.ConfirmedRound = S.Round;
-        S.RoundStarts = new long[ZabState.RoundRing];
+        S.Reads.BeginLeadership();
         S.ChangeIndex = S.Outgoing is null ? 0 : S.Latest.Index; // inherited: establishing commits it, and then it is completed as an own one
         _out.Note("leads epoch", (long)S.Accepted);
         OpenEpoch();
@@ -92,9 +94,7 @@ internal sealed partial class ZabCore
     private LearnerProgress? HeardFrom(in Sender from, ulong run, long sentMicros)
     {
         if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
-        if (from.Old) return p;
-        p.Contact = S.Judged;
-        p.NewestSent = Math.Max(p.NewestSent, sentMicros);
+        p.RecordContact(from, S.Judged, sentMicros);
         return p;
     }
 
@@ -110,8 +110,7 @@ internal sealed partial class ZabCore
         p.Attempt = p.Match = p.Begin = p.LostBase = p.Activated = p.AckedRound = 0;
         p.Next = 1;
         p.ClearFlights();
-        p.NewestSent = p.Proven = 0;
-        Array.Clear(p.SentAtRound);
+        p.ForgetProof();
         return true;
     }
 
