@@ -1,39 +1,25 @@
 using System.Text;
 using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Memory;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Fencing;
-
-/// <summary>The part of a client's connection that <see cref="FenceWaits"/> needs.</summary>
-internal interface IFencedClient
-{
-    /// <summary>Gets a value indicating whether the session is attached and is not being closed.</summary>
-    bool IsOpen { get; }
-
-    /// <summary>Gets the negotiated session timeout.</summary>
-    int TimeoutMillis { get; }
-
-    /// <summary>Submits a request of the member in the client's session.</summary>
-    void Submit(ReadOnlySpan<byte> request);
-
-    /// <summary>Answers a command or a read. The part is that of a transaction which has the code, or -1.</summary>
-    void Answer(ClientFrame frame, long id, long version, AnswerCode code, int part);
-
-    void Refuse(ClientFrame frame, long id, AnswerCode code, string reason);
-}
 
 /// <summary>
 /// Holds the requests of one connection whose fences are not confirmed yet (primitives.md §4). For each fence it obtains the floor from
 /// the lock's partition, writes the mark, and then answers a Mark or tells the client to send its request again.
 /// </summary>
-internal sealed class FenceWaits(IFencedClient client, ISessions sessions, ICluster cluster)
+internal sealed class FenceWaits(FramedConnection client, ClientAccess access, ISessions sessions, ICluster cluster)
 {
     /// <summary>The number of requests of one connection that may wait. More are refused as busy.</summary>
     internal const int MaxWaiting = 1024;
 
     /// <summary>The longest wait for the lock's partition. It is also limited to half of the session timeout.</summary>
     internal const long MaxWaitMicros = 5_000_000;
+
+    /// <summary>The memory of a request that waits for a fence of its own with the longest name.</summary>
+    private const int RequestBytes = 3 * 1024;
 
     private readonly Dictionary<string, Confirmation> _open = [];
     private readonly Queue<Confirmation> _submitted = new();
@@ -47,9 +33,15 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
     /// <param name="answer">The bytes after the code.</param>
     public void Add(ClientFrame frame, long id, ReadOnlySpan<byte> answer)
     {
+        client.Charges.FenceBytes += RequestBytes;
+        if (!client.Charges.ChargeWaiting())
+        {
+            Refuse(frame, id, AnswerCode.Busy, ClientMemory.InputFull);
+            return;
+        }
         if (_waiting >= MaxWaiting)
         {
-            client.Refuse(frame, id, AnswerCode.Busy, "too many requests of this client wait for their fences to be confirmed");
+            Refuse(frame, id, AnswerCode.Busy, "too many requests of this client wait for their fences to be confirmed");
             return;
         }
         _waiting++;
@@ -75,15 +67,15 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
         // name may leave no mark, and would have to be confirmed again. All other requests are judged when they are sent again.
         foreach (var (frame, id, part, isMark) in Close(confirmation))
         {
-            if (code == AnswerCode.Fenced || (isMark && code == AnswerCode.Done)) client.Answer(frame, id, version, code, part);
-            else client.Refuse(frame, id, AnswerCode.Busy, "the fence had to be confirmed first. Send the request again");
+            if (code == AnswerCode.Fenced || (isMark && code == AnswerCode.Done)) Answer(frame, id, version, code, part);
+            else Refuse(frame, id, AnswerCode.Busy, "the fence had to be confirmed first. Send the request again");
         }
     }
 
     private void Begin(string key, in FenceMark fence, Request request)
     {
         // The client gives up on a request after one session timeout. It must hear before then that nothing happened.
-        long wait = Math.Min(MaxWaitMicros, client.TimeoutMillis * Instant.MicrosPerMilli / 2);
+        long wait = Math.Min(MaxWaitMicros, client.SessionTimeoutMillis * Instant.MicrosPerMilli / 2);
         var confirmation = new Confirmation(this, key, fence) { Deadline = sessions.Now.Micros + wait, AskedAt = sessions.LastZxid };
         confirmation.Requests.Add(request);
         _open.Add(key, confirmation);
@@ -122,7 +114,7 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
     {
         if (!sessions.HasRoom) RefuseAll(confirmation, AnswerCode.NoRoom, "the fence cannot be recorded because the disks are full");
         else if (sessions.RefuseForMemory(RoomNeed.Reserve) is { } full) RefuseAll(confirmation, AnswerCode.NoRoom, full);
-        else if (!sessions.WindowOpen || !client.IsOpen) RefuseAll(confirmation, AnswerCode.Busy, "the member cannot accept a write now");
+        else if (!sessions.WindowOpen || !IsOpen) RefuseAll(confirmation, AnswerCode.Busy, "the member cannot accept a write now");
         else
         {
             var w = new ByteWriter(128);
@@ -132,13 +124,44 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
                 Group = confirmation.Group,
             }.Write(w);
             _submitted.Enqueue(confirmation);
-            client.Submit(w.Written);
+            sessions.Write(client, w.Written);
         }
+    }
+
+    /// <summary>Answers a command or a read. The part is the index of the transaction part that has the code, or -1.</summary>
+    private void Answer(ClientFrame frame, long id, long version, AnswerCode code, int part)
+    {
+        if (frame == ClientFrame.Command) access.AuditPostponed(id, code, version);
+        ReleaseCharge();
+        int start = client.BeginFrame(frame == ClientFrame.Command ? MemberFrame.Answer : MemberFrame.Reply, id, version);
+        if (part >= 0)
+        {
+            client.Out.Byte((byte)AnswerCode.No);
+            client.Out.Int32(part);
+        }
+        client.Out.Byte((byte)code);
+        client.EndFrame(start);
+        client.FlushOutput();
+    }
+
+    private void Refuse(ClientFrame frame, long id, AnswerCode code, string reason)
+    {
+        if (frame == ClientFrame.Command) access.AuditPostponed(id, code, 0, reason);
+        ReleaseCharge();
+        client.BeginOutput();
+        client.RefuseFrame(frame, id, code, reason);
+        client.FlushOutput();
+    }
+
+    private void ReleaseCharge()
+    {
+        client.Charges.FenceBytes -= RequestBytes;
+        client.Charges.ChargeWaiting();
     }
 
     private void RefuseAll(Confirmation confirmation, AnswerCode code, string reason)
     {
-        foreach (var request in Close(confirmation)) client.Refuse(request.Frame, request.Id, code, reason);
+        foreach (var request in Close(confirmation)) Refuse(request.Frame, request.Id, code, reason);
     }
 
     private List<Request> Close(Confirmation confirmation)
@@ -148,14 +171,14 @@ internal sealed class FenceWaits(IFencedClient client, ISessions sessions, IClus
         return confirmation.Requests;
     }
 
-    private bool IsOpen => client.IsOpen;
+    private bool IsOpen => client.IsOpen && !client.IsEndingSession;
 
     /// <summary>Continues outside the partition's turn, so a failure must be passed to the partition's bulkhead here.</summary>
     private void Resume(Confirmation confirmation, FenceVerdict verdict)
     {
         try
         {
-            if (client.IsOpen) OnVerdict(confirmation, verdict);
+            if (IsOpen) OnVerdict(confirmation, verdict);
         }
         catch (Exception broken) when (sessions.EndsWith(broken))
         {

@@ -7,14 +7,15 @@ namespace Quorate.Typed;
 /// The member's side of the wire for typed clients (src/Quorate.Kernel/Typed): hands out a <see cref="TypedConnection"/> for each of them,
 /// and tells them of the rows that they watch.
 /// </summary>
-internal sealed partial class TypedFace : IFace, IRowWatcher
+internal sealed class TypedFace : IFace, IRowWatcher
 {
     /// <summary>Watches of connections that are gone, removed in one turn.</summary>
-    private const int RemovedATurn = 4096;
+    private const int RemovalsPerTurn = 4096;
 
     private readonly ISessions _sessions;
     private readonly List<TypedConnection> _clients = [];
     private readonly Queue<RowWatch> _leaving = new();
+    private long _addressesVersion;
 
     /// <param name="space">What is asked and watched.</param>
     /// <param name="sessions">Of the same partition.</param>
@@ -26,6 +27,7 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
         _sessions = sessions;
         Shares = shares;
         Cluster = cluster;
+        (Feed, PeerWatchers) = (new(shares), new(cluster));
         space.Watcher = this;
         space.Fences.IsLocal = cluster.HasLock;
         space.Fences.BareNames.OwnGroup = () => cluster.Fences?.GroupOf(sessions);
@@ -35,7 +37,7 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
     }
 
     public int ConnectionCount => _clients.Count;
-    public int WatchCount => Watches.Count + Follows.Count;
+    public int WatchCount => Watches.Count + Feed.Follows.Count;
 
     /// <summary>The same one for all faces of a member.</summary>
     public TypedTally Tally { get; init; } = new();
@@ -48,13 +50,16 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
     internal AccessGate Gate { get; init; } = new();
 
     /// <summary>Clients that wait for rows which transactions have in hand.</summary>
-    internal List<TypedConnection> Locked { get; } = [];
+    internal List<LockWaits> LockWaits { get; } = [];
+    internal FollowFeed Feed { get; }
+    internal RecentChanges Recent { get => Feed.Recent; init => Feed.Recent = value; }
+    internal PeerWatchers PeerWatchers { get; }
     internal RowWatches Watches { get; } = new();
     internal ByteWriter Request { get; } = new(4096);
 
     public IConnectionOwner? Accept(Connection connection)
     {
-        var client = new TypedConnection(this, connection, _sessions) { Place = _clients.Count };
+        var client = new TypedConnection(this, connection, _sessions) { ListIndex = _clients.Count };
         if (!client.Enter()) return null;
         _clients.Add(client);
         Tally.Connections++;
@@ -66,10 +71,10 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
         for (var watch = Watches.Find(change.Kind, change.Name, change.Key); watch is not null;)
         {
             var next = watch.Next;
-            watch.Client.Tell(watch, change);
+            watch.Client.Notify(watch, change);
             watch = next;
         }
-        Remember(change);
+        Feed.Add(change);
     }
 
     /// <summary>The tree's; typed clients have none of it.</summary>
@@ -80,38 +85,47 @@ internal sealed partial class TypedFace : IFace, IRowWatcher
     public void HangUpAll(string reason)
     {
         while (_clients.Count > 0) _clients[^1].HangUp(reason);
-        NoteHangUp();
+        Feed.OnAllDisconnected();
         Shares.Closings.Pump(_sessions.Now); // a member that stops does not pump its faces again
     }
 
     public void Pump(Instant now)
     {
-        if (!_sessions.IsApplying) TellWhole();
-        if (_sessions.Serving) _isHungUp = false;
-        for (int left = RemovedATurn; left > 0 && _leaving.TryDequeue(out var watch); left--) Watches.Remove(watch);
-        if (Locked.Count > 0 && _sessions.Serving)
-            foreach (var client in Locked.ToArray()) client.GoOnLocked(now.Micros);
+        if (!_sessions.IsApplying) Feed.CompleteVersion();
+        if (_sessions.Serving) Feed.OnServing();
+        for (int left = RemovalsPerTurn; left > 0 && _leaving.TryDequeue(out var watch); left--) Watches.Remove(watch);
+        if (LockWaits.Count > 0 && _sessions.Serving)
+            foreach (var waits in LockWaits.ToArray()) waits.Resume(now.Micros);
         if (Space.WasUsed) Cluster.Watch(now);
         if (Space.WasUsed && Cluster.Rules.InUse < RulesLevel.Latest) Cluster.Rules.OnApplied(Space.Level);
-        TellPeers(now);
+        if (_addressesVersion != Cluster.AddressesVersion)
+        {
+            _addressesVersion = Cluster.AddressesVersion;
+            foreach (var client in _clients.ToArray()) client.OnAddressesChanged();
+        }
+        PeerWatchers.Notify(now);
     }
 
-    public long NextWake => _leaving.Count > 0 ? 0 : Math.Min(HasPeerNews ? _tellPeersAt : Instant.Never,
-        Locked.Count > 0 ? Locked.Min(static client => client.LockedUntil) : Instant.Never);
+    public long NextWake => _leaving.Count > 0 ? 0 : Math.Min(PeerWatchers.NextWake,
+        LockWaits.Count > 0 ? LockWaits.Min(static waits => waits.Deadline) : Instant.Never);
 
     public void WindowOpened()
     {
         Shares.WindowOpened(); // a partition's own; at the root ZooKeeper's face has done so
     }
 
-    internal void Forget(TypedConnection client, IEnumerable<RowWatch> watches, IEnumerable<RowFollow> follows)
+    internal void Forget(TypedConnection client)
     {
         var last = _clients[^1];
-        _clients[client.Place] = last;
-        last.Place = client.Place;
+        _clients[client.ListIndex] = last;
+        last.ListIndex = client.ListIndex;
         _clients.RemoveAt(_clients.Count - 1);
         Tally.Connections--;
+    }
+
+    /// <summary>Queues the watches of a closed connection for removal, which is spread over several turns.</summary>
+    internal void RemoveLater(IEnumerable<RowWatch> watches)
+    {
         foreach (var watch in watches) _leaving.Enqueue(watch);
-        foreach (var follow in follows) Follows.Remove(follow);
     }
 }

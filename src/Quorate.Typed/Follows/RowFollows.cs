@@ -5,9 +5,9 @@ using Quorate.Wire;
 namespace Quorate.Typed;
 
 /// <summary>One client's wish to hear every change of some rows.</summary>
-internal sealed class RowFollow(TypedConnection client, long id, FollowedRange range)
+internal sealed class RowFollow(ConnectionFollows client, long id, FollowedRange range)
 {
-    public readonly TypedConnection Client = client;
+    public readonly ConnectionFollows Client = client;
     public readonly long Id = id;
     public FollowedRange Range = range;
 
@@ -61,7 +61,7 @@ internal sealed class RowFollows
 
     public int Count { get; private set; }
 
-    public RowFollow Add(TypedConnection client, long id, PrimitiveKind kind, ReadOnlySpan<byte> name, byte[] from, byte[] to)
+    public RowFollow Add(ConnectionFollows client, long id, PrimitiveKind kind, ReadOnlySpan<byte> name, byte[] from, byte[] to)
     {
         var follow = new RowFollow(client, id, new FollowedRange(Scope(kind, name).ToArray(), from, to));
         Resume(follow);

@@ -3,9 +3,9 @@ using Quorate.Wire;
 namespace Quorate.Typed;
 
 /// <summary>One client's watch of one row.</summary>
-internal sealed class RowWatch(TypedConnection client, long id, PrimitiveKind kind, byte[] key, int nameLength)
+internal sealed class RowWatch(ConnectionWatches client, long id, PrimitiveKind kind, byte[] key, int nameLength)
 {
-    public readonly TypedConnection Client = client;
+    public readonly ConnectionWatches Client = client;
     public readonly long Id = id;
     public readonly PrimitiveKind Kind = kind;
 
@@ -38,7 +38,7 @@ internal sealed class RowWatches
 
     public int Count { get; private set; }
 
-    public RowWatch Add(TypedConnection client, long id, PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    public RowWatch Add(ConnectionWatches client, long id, PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
         var whole = Whole(kind, name, key);
         _find.TryGetValue(whole, out var first);

@@ -1,0 +1,172 @@
+using Quorate.Primitives;
+using Quorate.Wire;
+
+namespace Quorate.Typed;
+
+/// <summary>
+/// Handles the commands of one connection: authorizes and forwards each in the turn that reads it, and answers it when it is applied.
+/// A command is refused only before it enters the member's stream (sessions.md §4.4), so a refused command never takes effect.
+/// </summary>
+internal sealed class ConnectionCommands(TypedConnection client)
+{
+    /// <summary>The number of responses that the client may leave unconfirmed. Every replica keeps them.</summary>
+    public const int MaxUnconfirmed = 1024;
+
+    private readonly UnconfirmedResponses _responses = new();
+
+    /// <summary>Numbers of the pending changes to names that the user may not read, in ascending order.</summary>
+    private Queue<long>? _writeOnly;
+
+    /// <summary>Gets the highest command number that the session has used.</summary>
+    public long LastNumber { get; private set; }
+
+    /// <summary>Reads the last number of a newly attached session, and charges the responses that it has left unconfirmed.</summary>
+    public void LoadSession()
+    {
+        var rows = client.Face.Space;
+        LastNumber = rows.LastNumberOf(client.SessionId);
+#if MUTANTS
+        if (Mutants.On(Mutant.TypedNumberUnknown)) LastNumber = 0;
+#endif
+        for (long number = 0; number < LastNumber && rows.TryFindAnswer(client.SessionId, number + 1, out number, out int bytes);)
+            _responses.Add(number, UnconfirmedResponses.RowBytes + bytes);
+    }
+
+    /// <summary>Writes the responses that a resumed session has not confirmed.</summary>
+    public void WriteUnconfirmed(long confirmed)
+    {
+        var into = client.Access.WritesUnreadNames ? new ByteWriter() : client.Out;
+        client.Face.Space.WriteUnconfirmed(client.SessionId, confirmed, into);
+        if (into != client.Out) ConditionAnswer.CopyOthers(into.Written, client.Out);
+    }
+
+    /// <returns><see langword="false"/> if the frame violates the protocol.</returns>
+    public bool Handle(ref ByteReader r)
+    {
+        var request = client.Face.Request;
+        request.Clear();
+        request.Int32(SpaceRequest.MarkerOf(client.Face.Cluster.Rules.Level));
+        long number = r.Int64(), confirmed = r.Int64();
+        if (r.Failed || client.IsEndingSession || number <= LastNumber || confirmed >= number) return false;
+        LastNumber = number;
+        _responses.Confirm(confirmed);
+        request.Int64(number);
+        request.Int64(_responses.Confirmed); // the replicas have not seen what a refused or postponed command confirmed
+        request.Bytes(r.Bytes(r.Remaining));
+        if (!SpaceRequest.TryRead(request.Written, out var command))
+        {
+            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Invalid,
+                $"a command needs a kind, a name of 1 to {SpaceRequest.MaxNameBytes} bytes and an operation");
+            return true;
+        }
+        var asked = ClientRequest.Of(command);
+        int cost = UnconfirmedResponses.CostOf(asked);
+        var denial = client.Access.Authorize(asked);
+        bool releases = denial is not null && OwnEntries.IsRemoval(asked, client.Face.Space, client.SessionId);
+        if (((releases ? null : denial) ?? CheckLimits(command, asked, request.Length, cost)) is { } refusal)
+        {
+            client.Access.AuditRefused(asked, refusal);
+            client.RefuseFrame(ClientFrame.Command, number, refusal.Code, refusal.Reason);
+            return true;
+        }
+        client.Access.AuditAccepted(asked);
+        if (releases || client.Access.WritesUnreadNames) TrackIfWriteOnly(number, asked);
+        if (command.Level >= RulesLevel.V1 && client.Access.HoldsAsReader(asked))
+            request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
+        _responses.Add(number, cost);
+        client.CountBytes(request.Length);
+        client.Sessions.Write(client, request.Written);
+        return true;
+    }
+
+    /// <summary>Checks an authorized command against the limits of this member.</summary>
+    private Refusal? CheckLimits(in SpaceRequest command, in ClientRequest asked, int bytes, int responseCost)
+    {
+        if (CheckGroupCommand(command) is { } outdated) return new(AnswerCode.Invalid, outdated);
+        int max = client.Sessions.MaxRequestBytes;
+        if (bytes > max) return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
+        if (command.Number - command.Confirmed > MaxUnconfirmed)
+            return new(AnswerCode.Busy, $"{MaxUnconfirmed} answers wait to be confirmed");
+        if (RoomRules.Check(asked, client.Sessions) is { } full) return full;
+        bool hasReserve = client.Sessions.HasReserve;
+        if (!hasReserve && AbortRecords.Check(asked, client.Face.Space, client.Sessions) is { } noRecord) return noRecord;
+        if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;
+        return client.Sessions.HasWindowFor(bytes) ? null
+            : new(AnswerCode.Busy, "this member has as many commands under way as it can hold");
+    }
+
+    /// <summary>Checks a command on partition groups against what this member knows of the others.</summary>
+    private string? CheckGroupCommand(in SpaceRequest command)
+    {
+        if (command.Kind != PrimitiveKind.Groups) return null;
+        if (command.Operation == (byte)GroupOperation.Delete) return CheckForcedDelete(new ByteReader(command.Arguments));
+        var cluster = client.Face.Cluster;
+        string? outdated = command.Operation != (byte)GroupOperation.Create ? null
+            : cluster.WhyNoGroups ?? (GroupRow.NamesLabels(command.Arguments) ? cluster.WhyNoLabels : null);
+        return outdated ?? cluster.WhyNotPossible((GroupOperation)command.Operation, new ByteReader(command.Arguments));
+    }
+
+    private string? CheckForcedDelete(ByteReader arguments)
+    {
+        string group = arguments.Text();
+        return !arguments.AtEnd && arguments.Bool() ? client.Face.Cluster.WhyNotForced(group) : null;
+    }
+
+    /// <summary>Answers an applied command, or makes it wait for a lock or a fence.</summary>
+    public void OnApplied(long zxid, ReadOnlySpan<byte> result)
+    {
+        var r = new ByteReader(result);
+        long number = r.Int64();
+        if (number == FenceConfirmation.Number)
+        {
+            client.FenceWaits.OnApplied(zxid, r.Bytes(r.Remaining));
+            return;
+        }
+        var answer = Redact(number, r.Bytes(r.Remaining));
+        if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) client.Access.AuditLater(number);
+        else client.Access.AuditOutcome((AnswerCode)answer[0], zxid);
+        if ((AnswerCode)answer[0] == AnswerCode.Locked) client.LockWaits.AddCommand(answer[1..], number);
+        else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) client.FenceWaits.Add(ClientFrame.Command, number, answer[1..]);
+        else if ((AnswerCode)answer[0] == AnswerCode.Busy)
+        {
+            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy, "the leader judged it over a state that did not come to be");
+        }
+        else if (AdmitResponse(number, answer.Length))
+        {
+            int start = client.BeginFrame(MemberFrame.Answer, number, zxid);
+            client.Out.Bytes(answer);
+            client.EndFrame(start);
+        }
+        client.FlushOutput();
+    }
+
+    private void TrackIfWriteOnly(long number, in ClientRequest request)
+    {
+        if (request.Operation!.Has(OperationTraits.HasChanges) && !client.Access.MayRead(request.Name))
+            (_writeOnly ??= new()).Enqueue(number);
+    }
+
+    /// <summary>Removes the stored entry from the response to a failed conditional change, if the user may not read it.</summary>
+    private ReadOnlySpan<byte> Redact(long number, ReadOnlySpan<byte> answer)
+    {
+        bool isWriteOnly = false;
+        while (_writeOnly is { Count: > 0 } && _writeOnly.Peek() <= number) isWriteOnly = _writeOnly.Dequeue() == number;
+        return isWriteOnly && ConditionAnswer.ShowsEntry(answer) ? answer[..ConditionAnswer.BytesBeforeEntry] : answer;
+    }
+
+    /// <summary>Charges a response that is larger than its command was charged for, or refuses one that can be produced again.</summary>
+    /// <returns><see langword="false"/> if the command was refused.</returns>
+    private bool AdmitResponse(long number, int bytes)
+    {
+        if (bytes <= LargeAnswers.KeptBytes) return true;
+        if (client.Face.Space.TryFindAnswer(client.SessionId, number, out long kept, out _) && kept == number)
+        {
+            _responses.Correct(number, UnconfirmedResponses.RowBytes + bytes);
+            return true;
+        }
+        if (client.AcceptsFrames || bytes <= LargeAnswers.UncountedBytes) return true;
+        // It changed nothing, and the client has not read the responses before it.
+        client.RefuseFrame(ClientFrame.Command, number, Refusal.SendAgain.Code, Refusal.SendAgain.Reason);
+        return false;
+    }
+}

@@ -1,0 +1,341 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using Quorate.Runtime.Frontends;
+using Quorate.Typed.Fencing;
+using Quorate.Wire;
+
+namespace Quorate.Typed;
+
+/// <summary>
+/// A typed client's connection. It runs the login, the handshake and the pings of the session (primitives.md §5), and passes every other
+/// frame to the handler for its kind. Requests are answered in any order, and none waits for another (primitives.md §7).
+/// </summary>
+internal sealed class TypedConnection(TypedFace face, Connection connection, ISessions sessions)
+    : FramedConnection(face, connection, sessions), IGatedClient
+{
+    /// <summary>The size limit of the first frame. It covers the fields of a Hello and the client's name.</summary>
+    private const int MaxHelloBytes = 1024;
+
+    /// <summary>The number of pings that may wait for the leader. A client normally sends the next when one is answered.</summary>
+    private const int MaxPings = 64;
+
+    private readonly Queue<long> _pings = new();
+    private long _confirmedInHello;
+    private ConnectionCommands _commands = null!;
+    private ConnectionReads _reads = null!;
+
+    // Most clients need none of these, so each is created on first use.
+    private LockWaits? _lockWaits;
+    private FenceWaits? _fenceWaits;
+    private ConnectionPresence? _presence;
+    private ConnectionMessages? _messages;
+
+    /// <summary>Gets or sets the index in the frontend's list of connections.</summary>
+    internal int ListIndex { get; set; }
+
+    internal ClientAccess Access { get; private set; } = null!;
+    internal LockWaits LockWaits => _lockWaits ??= new(this, _commands, _reads);
+    internal FenceWaits FenceWaits => _fenceWaits ??= new(this, Access, _sessions, Face.Cluster);
+    internal ConnectionPresence Presence => _presence ??= new(this, _connection.RemoteAddress);
+    internal ConnectionMessages Messages => _messages ??= new(this, Presence);
+
+    /// <summary>Registers the connection with the access gate.</summary>
+    /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
+    internal bool Enter()
+    {
+        if (Face.Gate.Admit(this, _connection, _shares) is not { } access) return false;
+        (Access, _commands, _reads) = (access, new(this), new(this));
+        return true;
+    }
+
+    public void Revoke()
+    {
+        BeginTurn();
+        HangUp(2, ClosingReasons.Revoked);
+    }
+
+    public override void OnClosed(Connection connection, string reason)
+    {
+        if (_stage == Stage.Open && !IsEndingSession) _shares.Closings.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
+        try
+        {
+            Leave();
+        }
+        catch (Exception broken) when (_sessions.EndsWith(broken))
+        {
+            return; // the partition has failed, and disconnects all its clients
+        }
+    }
+
+    public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        if (_stage >= Stage.Ending) return bytes.Length;
+        if (MustWait(bytes.Length)) return 0;
+        try
+        {
+            return HandleFrames(bytes);
+        }
+        catch (Exception broken) when (_sessions.EndsWith(broken))
+        {
+            return bytes.Length; // the partition has failed, and disconnects all its clients in this turn
+        }
+    }
+
+    /// <summary>Handles as many complete frames as the connection's share of the turn allows, and returns the bytes consumed.</summary>
+    private int HandleFrames(ReadOnlySpan<byte> bytes)
+    {
+        BeginTurn();
+        _reads.SendLateWatches();
+        _messages?.Resume();
+        _reads.AnswerWaiting();
+        int used = 0;
+        while (_stage < Stage.Ending && HandleNextFrame(bytes[used..], out int consumed)) used += consumed;
+        if (_stage == Stage.Handshaking && used < bytes.Length) Holding(Hold.Handshake);
+        if (Access.MustPause(bytes.Length - used)) Holding(Hold.Handshake);
+        HoldInput(bytes.Length - used);
+        _called = false;
+        Flush();
+        return _stage >= Stage.Ending ? bytes.Length : used;
+    }
+
+    /// <returns><see langword="false"/> if the next frame is incomplete or must stay unread for now.</returns>
+    private bool HandleNextFrame(ReadOnlySpan<byte> bytes, out int consumed)
+    {
+        consumed = 0;
+        if (_stage == Stage.Handshaking || Access.IsLoggingIn) return false;
+        var frame = TypedFrames.Next(bytes, out bool broken);
+        if (_stage == Stage.Fresh && bytes.Length >= 4 && BinaryPrimitives.ReadInt32LittleEndian(bytes) > MaxHelloBytes) broken = true;
+        if (broken) Reject(ClosingReasons.ForeignTyped, ": it sent " + ClientAddress.Shown(bytes));
+        if (broken || frame.IsEmpty || (_stage == Stage.Open && !MayGoOn())) return false;
+        bool isFirst = _stage == Stage.Fresh, isHandshake = (ClientFrame)frame[0] is ClientFrame.Hello or ClientFrame.Login;
+        if (isHandshake != isFirst || !Dispatch(frame, out bool waits))
+        {
+            Reject(ClosingReasons.Undecodable,
+                string.Create(CultureInfo.InvariantCulture, $": {frame.Length:N0} bytes of kind {frame[0]}"));
+            return false;
+        }
+        if (waits || _stage >= Stage.Ending) return false;
+        consumed = 4 + frame.Length;
+        _turnRequests++;
+        Face.Tally.Received++;
+        return true;
+    }
+
+    /// <returns><see langword="false"/> if the frame cannot be decoded.</returns>
+    private bool Dispatch(ReadOnlySpan<byte> frame, out bool waits)
+    {
+        waits = false;
+        var r = new ByteReader(frame);
+        var kind = (ClientFrame)r.Byte();
+        if (kind is ClientFrame.Hello or ClientFrame.Bye && !_sessions.WindowOpen && _sessions.Serving)
+        {
+            WaitForWindow();
+            waits = true;
+            return true;
+        }
+        if (_stage == Stage.Open && kind != ClientFrame.Ping) _sessions.Touch(this);
+        return kind switch
+        {
+            ClientFrame.Hello => HandleHello(ref r),
+            ClientFrame.Login => HandleLogin(ref r),
+            ClientFrame.Command => _commands.Handle(ref r),
+            ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Unwatch or ClientFrame.Follow => _reads.Handle(frame),
+            ClientFrame.Ping => HandlePing(ref r),
+            ClientFrame.Bye => HandleBye(ref r),
+            _ => false,
+        };
+    }
+
+    private bool HandleLogin(ref ByteReader r)
+    {
+        string user = r.Text(), password = r.Text();
+        if (r.Failed || !r.AtEnd || user.Length == 0 || Access.IsAuthenticated) return false;
+        Access.BeginLogin(user, password, result => OnLogin(user, result));
+        return true;
+    }
+
+    private void OnLogin(string user, LoginResult result)
+    {
+        BeginTurn();
+        if (result == LoginResult.Accepted)
+        {
+            Release(Hold.Handshake);
+            _connection.Again();
+        }
+        else if (result == LoginResult.Busy) RefuseHello(Verdict.NotServing, 2, ClosingReasons.LoginsBusy);
+        else RefuseHello(Verdict.NotAllowed, 2, ClosingReasons.WrongUser, $": {user}");
+    }
+
+    private bool HandleHello(ref ByteReader r)
+    {
+        ushort version = r.UInt16();
+        if (r.Ok && version != TypedFrames.Version)
+        {
+            RefuseHello(Verdict.OtherVersion, 2, ClosingReasons.OtherVersion, $": {version}, and this member speaks {TypedFrames.Version}");
+            return true;
+        }
+        long session = r.Int64();
+        var password = r.Bytes(16);
+        int timeout = r.Int32();
+        _confirmedInHello = r.Int64();
+        r.Sized(); // the client's name, which only helps to read a recording
+        if (r.Failed || !r.AtEnd || timeout <= 0) return false;
+        if (!_sessions.Serving) RefuseHello(Verdict.NotServing, 1, _sessions.NotServingReason);
+        else if (session == 0 && !_sessions.TakesClients) RefuseHello(Verdict.NotServing, 2, ClosingReasons.NoRoom);
+        else if (Access.Authenticate() is { } unknownUser) RefuseHello(Verdict.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
+        else if (session != 0 && !Access.MayResume(Face.Space, session)) RefuseResumption();
+        else if (UpgradePendingReason is { } why) RefuseHello(Verdict.NotYet, 2, ClosingReasons.NotYet, ": " + why);
+        else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
+            RefuseHello(Verdict.NotServing, 2, full);
+        if (_stage == Stage.Gone) return true;
+        _stage = Stage.Handshaking;
+        Access.AuditIn(Face.Cluster.Fences?.GroupOf(_sessions));
+        _timeout = _shares.Limits.Negotiate(timeout);
+        if (session == 0) _sessions.Open(this, _timeout);
+        else _sessions.Attach(this, session, password, ResumedTimeout); // a session keeps its first timeout
+        return true;
+    }
+
+    private bool IsOperator => ClientAddress.IsLocal(Address) || Access.ManagesEverything;
+
+#if MUTANTS
+    private int ResumedTimeout => Mutants.On(Mutant.TypedTimeoutOfMember) ? _timeout : 0;
+#else
+    private const int ResumedTimeout = 0;
+#endif
+
+    /// <summary>Answers the Hello with a refusal and closes the connection.</summary>
+    private void RefuseHello(Verdict verdict, int level, string reason, string detail = "")
+    {
+        int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
+        Out.Byte((byte)verdict);
+        Out.Text(reason + detail);
+        ClusterIds.Write(Out, Face.Cluster.Id);
+        EndFrame(start);
+        Refuse(level, reason, detail);
+    }
+
+    /// <summary>This refusal makes a client give up what it holds and begin a new session. The old session expires.</summary>
+    private void RefuseResumption() => RefuseHello(Verdict.WrongPassword, 2, ClosingReasons.NeedsLogin);
+
+    private string? UpgradePendingReason
+    {
+        get
+        {
+#if MUTANTS
+            if (Mutants.On(Mutant.TypedBeforeAllKnow)) return null;
+#endif
+            return Face.Space.WasUsed ? null : Face.Cluster.WhyNotYet;
+        }
+    }
+
+    /// <summary>
+    /// Answers the Hello. The state at this log position is final for everything that the client sent earlier: the session is now attached
+    /// here, so a command that has not been applied yet is stale (sessions.md §2.2).
+    /// </summary>
+    public override void OnHandshake(in HandshakeResult result)
+    {
+        if (_stage != Stage.Handshaking) return;
+        BeginTurn();
+        if (result.Verdict != HandshakeVerdict.Attached)
+        {
+            bool wrong = result.Verdict == HandshakeVerdict.WrongPassword;
+            if (wrong) RefuseHello(Verdict.WrongPassword, 1, ClosingReasons.WrongPassword);
+            else RefuseHello(Verdict.UnknownSession, 1, ClosingReasons.UnknownSession);
+            return;
+        }
+        if (!Access.MayResume(Face.Space, result.Session)) // this member's state may have been outdated at the Hello
+        {
+            RefuseResumption();
+            return;
+        }
+        _stage = Stage.Open;
+        _sessionId = result.Session;
+        _timeout = result.TimeoutMillis;
+        _commands.LoadSession();
+        int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
+        Out.Byte((byte)Verdict.Welcome);
+        Out.Text("");
+        Out.Int64(_sessionId);
+        Out.Bytes(result.Password);
+        Out.Int32(_timeout);
+        Out.Int64(result.Zxid);
+        Out.Int64(_commands.LastNumber);
+        _commands.WriteUnconfirmed(_confirmedInHello);
+        Out.Text(Face.Cluster.ClientAddresses(IsSecure));
+        ClusterIds.Write(Out, Face.Cluster.Id);
+        EndFrame(start);
+        Flush();
+        if (_hold != Hold.None) Release(Hold.Handshake);
+    }
+
+    private bool HandlePing(ref ByteReader r)
+    {
+        long id = r.Int64();
+        if (r.Failed || !r.AtEnd) return false;
+        if (_pings.Count == MaxPings)
+        {
+            RefuseFrame(ClientFrame.Ping, id, AnswerCode.Busy, "the pings before it are not answered yet");
+            return true;
+        }
+        _pings.Enqueue(id);
+        _sessions.Ping(this);
+        return true;
+    }
+
+    public override void OnKept(long token)
+    {
+        if (_stage != Stage.Open || !_pings.TryDequeue(out long id)) return;
+        BeginTurn();
+        int start = TypedFrames.Begin(Out, (byte)MemberFrame.Pong);
+        Out.Int64(id);
+        EndFrame(start);
+        Flush();
+    }
+
+    private bool HandleBye(ref ByteReader r)
+    {
+        if (IsEndingSession || !r.AtEnd) return false;
+        IsEndingSession = true;
+        _sessions.CloseSession(this);
+        return true;
+    }
+
+    /// <summary>Does nothing: reads have their own read index, so none must be answered before a command is applied.</summary>
+    public override void BeforeApply()
+    {
+    }
+
+    /// <summary>Receives the result of a command. An empty result means that the session has ended.</summary>
+    public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
+    {
+        if (_stage != Stage.Open) return;
+        BeginTurn();
+        if (result.IsEmpty)
+        {
+            WriteClosing("");
+            End();
+        }
+        else _commands.OnApplied(zxid, result);
+    }
+
+    public override void OnSynced(long token) => _reads.OnSynced(token);
+
+    internal void OnAddressesChanged() => _presence?.SendAddresses();
+
+    private protected override bool IsBehind => _messages is { IsLate: true } || _reads.HasLateChanges;
+
+    /// <summary>Defers the work to <see cref="OnBytes"/>, because rows must not be read while a version is half applied.</summary>
+    private protected override void CatchUp() => _connection.Again();
+
+    private protected override void OnLeft()
+    {
+        Access.Leave();
+        _presence?.Close();
+        _messages?.Close();
+        _lockWaits?.Clear();
+        Charges.ReleaseAll();
+        Face.Forget(this);
+        _reads.Close();
+    }
+}

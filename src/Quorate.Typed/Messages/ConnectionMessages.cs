@@ -1,0 +1,116 @@
+using System.Text;
+using Quorate.Runtime.Memory;
+using Quorate.Runtime.Messages;
+using Quorate.Wire;
+
+namespace Quorate.Typed;
+
+/// <summary>
+/// Connects one client to the member's <see cref="Messenger"/>: decodes its publications, requests, replies and subscriptions, and writes
+/// the responses. Messages do not enter the log.
+/// </summary>
+internal sealed class ConnectionMessages(FramedConnection client, ConnectionPresence presence) : IMessageLine
+{
+    private const string NotRelayed = "this member passes no messages on: ask another one";
+
+    private MessageClient? _state;
+    private int _replyStart;
+
+    /// <summary>Gets a value indicating whether messages are held back until the client has read more of its output.</summary>
+    public bool IsLate { get; private set; }
+
+    ulong IMessageLine.Peer => presence.PeerId;
+
+    bool IMessageLine.TryGetRoom()
+    {
+        if (client.AcceptsFrames) return true;
+        IsLate = true;
+        client.Shares.Backlog.Add(client);
+        return false;
+    }
+
+    ByteWriter IMessageLine.Begin(long question, AnswerCode code)
+    {
+        client.BeginOutput();
+        _replyStart = client.BeginReply(question, code);
+        return client.Out;
+    }
+
+    void IMessageLine.End()
+    {
+        client.EndFrame(_replyStart);
+        client.FlushOutput();
+    }
+
+    /// <summary>Handles a request. The reader is positioned after the primitive kind.</summary>
+    /// <returns><see langword="false"/> if the request cannot be decoded.</returns>
+    public bool Handle(long id, ref ByteReader r)
+    {
+        var name = r.Sized();
+        var operation = (MessageOperation)r.Byte();
+        if (r.Failed || name.Length is 0 or > SpaceRequest.MaxNameBytes) return false;
+        if (client.Face.Cluster.Messages is not { } messenger)
+        {
+            client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotRelayed);
+            return true;
+        }
+        _state ??= new MessageClient(this);
+        return operation is MessageOperation.Take or MessageOperation.Leave ? HandleSubscription(messenger, id, operation, name, ref r)
+            : HandleSend(messenger, id, operation, Encoding.UTF8.GetString(name), ref r);
+    }
+
+    private bool HandleSubscription(Messenger messenger, long id, MessageOperation operation, ReadOnlySpan<byte> topic, ref ByteReader r)
+    {
+        ulong number = r.UInt64();
+        if (operation == MessageOperation.Leave)
+        {
+            if (r.Failed || !r.AtEnd) return false;
+            if (_state!.Listeners.ContainsKey(number)) client.Charges.Charge(-ClientMemory.SubscriptionBytes);
+            messenger.Leave(_state, id, number);
+            return true;
+        }
+        var role = (TopicRole)r.Byte();
+        bool begins = r.Bool();
+        int max = r.Int32();
+        if (r.Failed || !r.AtEnd || !Enum.IsDefined(role)) return false;
+        bool isNew = !_state!.Listeners.ContainsKey(number) && _state.Listeners.Count < MessageClient.MostListeners;
+        if (isNew && !client.Charges.TryCharge(ClientFrame.Ask, id, MessageLimits.Kind, ClientMemory.SubscriptionBytes)) return true;
+        messenger.Take(_state, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new Taking(number, begins, max));
+        return true;
+    }
+
+    private bool HandleSend(Messenger messenger, long id, MessageOperation operation, string topic, ref ByteReader r)
+    {
+        ulong to = operation == MessageOperation.Publish ? 0 : r.UInt64();
+        int millis = operation == MessageOperation.Ask ? r.Int32() : 0;
+        var end = operation == MessageOperation.Reply ? (MessageEnd)r.Byte() : default;
+        if (r.Failed) return false;
+        var message = r.Bytes(r.Remaining);
+        switch (operation)
+        {
+            case MessageOperation.Publish: messenger.Publish(_state!, id, topic, message); break;
+            case MessageOperation.Send: messenger.Send(_state!, id, new(TopicRole.Subscriber, topic), to, 0, message); break;
+            case MessageOperation.Ask: messenger.Send(_state!, id, new(TopicRole.Answerer, topic), to, millis, message); break;
+            case MessageOperation.Reply when end is MessageEnd.Taken or MessageEnd.Failed:
+                messenger.Reply(_state!, id, to, end, message);
+                break;
+            default:
+                client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member's release does not know that message: upgrade it");
+                break;
+        }
+        return true;
+    }
+
+    /// <summary>Continues the delivery of messages that were held back.</summary>
+    public void Resume()
+    {
+        if (!IsLate) return;
+        IsLate = false;
+        client.Face.Cluster.Messages!.GoOn(_state!);
+    }
+
+    public void Close()
+    {
+        if (_state is not null) client.Face.Cluster.Messages!.Forget(_state);
+    }
+}

@@ -1,0 +1,175 @@
+using System.Globalization;
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Memory;
+using Quorate.Wire;
+
+namespace Quorate.Typed;
+
+/// <summary>
+/// Handles the Ask, Watch, Follow and Unwatch frames of one connection. A frame that needs a newer state than this member has applied
+/// waits for a read index, which all reads of one turn share (primitives.md §7).
+/// </summary>
+internal sealed class ConnectionReads(TypedConnection client)
+{
+    private readonly WaitingReads _waiting = new();
+    private long _token, _synced, _requestedInTurn = -1;
+    private ConnectionWatches? _watches;
+    private ConnectionFollows? _follows;
+
+    /// <summary>Gets a value indicating whether changes are held back until the client has read more of its output.</summary>
+    public bool HasLateChanges => _watches is { IsLate: true } || _follows is { IsLate: true };
+
+    /// <returns><see langword="false"/> if the frame cannot be decoded.</returns>
+    public bool Handle(ReadOnlySpan<byte> frame)
+    {
+        var r = new ByteReader(frame);
+        var kind = (ClientFrame)r.Byte();
+        long id = r.Int64(), zxid = kind == ClientFrame.Unwatch ? 0 : r.Int64();
+        bool newest = kind == ClientFrame.Ask && r.Bool();
+        if (r.Failed) return false;
+        if (kind != ClientFrame.Unwatch && !Authorize(kind, id, r)) return true;
+        // An Unwatch must not overtake the Watch that it ends.
+        bool waits = newest || zxid > client.Sessions.LastZxid || (kind == ClientFrame.Unwatch && !_waiting.IsEmpty);
+#if MUTANTS
+        if (Mutants.On(Mutant.TypedReadOfOldState)) waits = false;
+#endif
+        if (!waits) return Answer(frame);
+        if (_waiting.Bytes + frame.Length > client.Shares.Limits.MaxParkedBytes && !_waiting.IsEmpty && kind != ClientFrame.Unwatch)
+            client.RefuseFrame(kind, id, AnswerCode.Busy, "too many reads of this client wait already");
+        else if (client.Charges.ChargeWaiting(_waiting.GrowthFor(frame.Length)))
+        {
+            _waiting.Add(RequestReadIndex(), frame);
+            client.Charges.ReadBytes = _waiting.Capacity;
+        }
+        else if (kind == ClientFrame.Unwatch) client.HangUp(2, ClientMemory.InputFull); // an Unwatch cannot be refused
+        else client.RefuseFrame(kind, id, AnswerCode.Busy, ClientMemory.InputFull);
+        return true;
+    }
+
+    /// <summary>Authorizes an Ask, Watch or Follow frame, and sends the refusal if there is one.</summary>
+    /// <param name="frame">The kind of frame.</param>
+    /// <param name="id">The ID of the frame.</param>
+    /// <param name="r">A reader of the fields that follow those which all reads share.</param>
+    private bool Authorize(ClientFrame frame, long id, ByteReader r)
+    {
+        if (frame == ClientFrame.Follow) r.Int64();
+        var kind = (PrimitiveKind)r.Byte();
+        var name = r.Sized();
+        byte code = frame == ClientFrame.Ask ? r.Byte() : default;
+        if (r.Failed) return true; // the frame's decoder reads the same fields, and rejects it
+        var path = frame == ClientFrame.Ask ? RequestPath.Ask : RequestPath.Watch;
+        var request = new ClientRequest(path, kind, name, code, r.Bytes(r.Remaining));
+        var denial = (frame == ClientFrame.Watch ? AuthorizeWait(request) : null) ?? client.Access.Authorize(request);
+        if (denial is not { } refusal) return true;
+        client.RefuseFrame(frame, id, refusal.Code, refusal.Reason);
+        return false;
+    }
+
+    /// <summary>
+    /// Authorizes a waiting call again. A client waits by watching its own row, and gives the wait up if that watch is refused. So the
+    /// watch needs the permission of the call, which has the same code for all kinds with waiters.
+    /// </summary>
+    private Refusal? AuthorizeWait(in ClientRequest watch)
+    {
+        var join = new ClientRequest(RequestPath.Command, watch.Kind, watch.Name, (byte)LineOperation.Join, default);
+        if (join.Operation?.Has(OperationTraits.HasChanges) != false || client.Access.Authorize(join) is not { } refusal) return null;
+        var key = new ByteReader(watch.Arguments).Sized();
+        return client.Face.Space.TryGetRow(watch.Kind, watch.Name, key, out var row) && row.Owner == client.SessionId ? refusal : null;
+    }
+
+    /// <summary>Requests a read index, unless one that was requested in this turn is still outstanding.</summary>
+    private long RequestReadIndex()
+    {
+        if (_requestedInTurn == client.Shares.Turn && _token > _synced) return _token;
+        _requestedInTurn = client.Shares.Turn;
+        return _token = client.Sessions.Sync(client);
+    }
+
+    public void OnSynced(long token)
+    {
+        if (!client.IsOpen) return;
+        _synced = token;
+        client.BeginOutput();
+#if MUTANTS
+        if (!Mutants.On(Mutant.TypedReplyPassesChanges))
+#endif
+        client.Face.Feed.CompleteVersion();
+        AnswerWaiting();
+        client.FlushOutput();
+    }
+
+    /// <summary>Answers the reads whose read index has been applied, as far as the turn's budget allows. Late follows go first.</summary>
+    public void AnswerWaiting()
+    {
+        while (_follows?.SendLate() != false && client.IsOpen && !_waiting.IsEmpty && _waiting.Token <= _synced && client.MayWriteFrames())
+        {
+            client.CountRequest();
+            if (!Answer(_waiting.Frame)) client.Reject(ClosingReasons.Undecodable, "");
+            _waiting.RemoveFirst(keepsBuffer: !client.Shares.Memory.IsInputScarce);
+            client.Charges.ReadBytes = _waiting.Capacity;
+            if (_waiting.IsEmpty) client.Charges.ChargeWaiting();
+        }
+    }
+
+    /// <summary>Answers a read from the applied state.</summary>
+    /// <param name="frame">The whole frame.</param>
+    /// <param name="since">For a read that has waited for a lock, the time at which it began to wait.</param>
+    /// <param name="firstVersion">For such a read, the version that was applied when it first ran.</param>
+    /// <returns><see langword="false"/> if the frame cannot be decoded.</returns>
+    public bool Answer(ReadOnlySpan<byte> frame, long since = 0, long firstVersion = long.MaxValue)
+    {
+        var r = new ByteReader(frame);
+        var kind = (ClientFrame)r.Byte();
+        long id = r.Int64();
+        if (kind == ClientFrame.Unwatch)
+        {
+            if (r.AtEnd && _watches?.Remove(id) != true) _follows?.Remove(id);
+            return r.AtEnd;
+        }
+        long zxid = r.Int64();
+        if (zxid > client.Sessions.LastZxid)
+        {
+            // Everything that was committed when the read arrived is applied here, so the client has seen a different history.
+            client.Reject(ClosingReasons.Ahead, string.Create(CultureInfo.InvariantCulture,
+                $" (it saw zxid 0x{zxid:x}, the last one here is 0x{client.Sessions.LastZxid:x})"));
+            return true;
+        }
+        if (kind == ClientFrame.Watch) return (_watches ??= new(client)).Add(id, IsInUse(id), ref r);
+        if (kind == ClientFrame.Follow) return (_follows ??= new(client)).Add(id, IsInUse(id), ref r);
+        r.Bool();
+        var query = r;
+        var asked = (PrimitiveKind)query.Byte();
+        if (asked == PeerLine.Kind) return client.Presence.Handle(id, ref query);
+        if (asked == MessageLimits.Kind) return client.Messages.Handle(id, ref query);
+        int start = client.BeginFrame(MemberFrame.Reply, id, client.Sessions.LastZxid);
+        int code = client.Out.Length;
+        client.Face.Space.Ask(r.Bytes(r.Remaining), client.Out, firstVersion);
+        if (client.Out.Array[code] == (byte)AnswerCode.Unconfirmed)
+        {
+            byte[] unconfirmed = client.Out.Written[(code + 1)..].ToArray();
+            client.Out.Length = start;
+            client.FenceWaits.Add(ClientFrame.Ask, id, unconfirmed);
+            return true;
+        }
+        if (client.Out.Array[code] == (byte)AnswerCode.Locked)
+        {
+            byte[] key = client.Out.Written[(code + 1)..].ToArray();
+            client.Out.Length = start;
+            client.LockWaits.AddRead(key, frame, since != 0 ? since : client.Sessions.Now.Micros, firstVersion);
+            return true;
+        }
+        client.EndFrame(start);
+        return true;
+    }
+
+    public void SendLateWatches() => _watches?.SendLate();
+
+    public void Close()
+    {
+        _watches?.Close();
+        _follows?.Close();
+    }
+
+    /// <summary>Checks an ID against both watches and follows, because Unwatch ends either.</summary>
+    private bool IsInUse(long id) => _watches?.Contains(id) == true || _follows?.Contains(id) == true;
+}

@@ -1,0 +1,109 @@
+using System.Globalization;
+using Quorate.Primitives;
+using Quorate.Runtime.Memory;
+using Quorate.Wire;
+
+namespace Quorate.Typed;
+
+/// <summary>
+/// Holds the watches of one connection. The client receives the current state of each row and then every later state. A slow reader may
+/// skip intermediate states but always receives the latest one, which keeps its backlog small.
+/// </summary>
+internal sealed class ConnectionWatches(FramedConnection client)
+{
+    private const int MaxWatches = 1024 * 1024;
+
+    private readonly SortedDictionary<long, RowWatch> _watches = [];
+    private readonly Queue<RowWatch> _late = new();
+
+    public bool IsLate => _late.Count > 0;
+
+    public bool Contains(long id) => _watches.ContainsKey(id);
+
+    /// <returns><see langword="false"/> if the frame cannot be decoded.</returns>
+    public bool Add(long id, bool isIdInUse, ref ByteReader r)
+    {
+        var kind = (PrimitiveKind)r.Byte();
+        var name = r.Sized();
+        var key = r.Sized();
+        if (r.Failed || !r.AtEnd) return false;
+        if (isIdInUse)
+            client.RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid, "this client has a watch of that id");
+        else if (_watches.Count == MaxWatches)
+            client.RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid,
+                string.Create(CultureInfo.InvariantCulture, $"a client may have {MaxWatches:N0} watches"));
+        else if (client.Charges.TryCharge(ClientFrame.Watch, id, kind, CostOf(name, key)))
+        {
+            var watch = client.Face.Watches.Add(this, id, kind, name, key);
+            _watches.Add(id, watch);
+            client.Face.Tally.Watches++;
+            WriteCurrent(watch);
+        }
+        return true;
+    }
+
+    /// <returns><see langword="false"/> if there is no watch with this ID.</returns>
+    public bool Remove(long id)
+    {
+        if (!_watches.Remove(id, out var watch)) return false;
+        client.Charges.Charge(-CostOf(watch.Name, watch.Key));
+        client.Face.Watches.Remove(watch);
+        client.Face.Tally.Watches--;
+        return true;
+    }
+
+    /// <summary>Sends a change that is being applied, or marks the watch as late if the client has too much unread output.</summary>
+    public void Notify(RowWatch watch, in RowChange change)
+    {
+        if (!client.IsOpen || watch.IsLate) return;
+        client.BeginOutput();
+        if (client.AcceptsFrames)
+        {
+            Write(watch.Id, change.Version, change.IsThere, change.Version, change.Value);
+            client.FlushOutput();
+            return;
+        }
+#if MUTANTS
+        if (Mutants.On(Mutant.TypedLastStateMissed)) return;
+#endif
+        watch.IsLate = true;
+        _late.Enqueue(watch);
+        client.Shares.Backlog.Add(client);
+    }
+
+    /// <summary>Sends the current state of each late watch, as far as the turn's budget allows.</summary>
+    public void SendLate()
+    {
+        while (client.IsOpen && _late.Count > 0 && client.MayWriteFrames())
+        {
+            var watch = _late.Dequeue();
+            if (watch.IsOver) continue;
+            watch.IsLate = false;
+            client.CountRequest();
+            WriteCurrent(watch);
+        }
+    }
+
+    public void Close()
+    {
+        client.Face.Tally.Watches -= _watches.Count;
+        client.Face.RemoveLater(_watches.Values);
+    }
+
+    private void WriteCurrent(RowWatch watch)
+    {
+        bool exists = client.Face.Space.TryGetRow(watch.Kind, watch.Name, watch.Key, out var row);
+        Write(watch.Id, client.Sessions.LastZxid, exists, row.Version, row.Value);
+    }
+
+    private void Write(long id, long zxid, bool exists, long version, ReadOnlySpan<byte> value)
+    {
+        int start = client.BeginFrame(MemberFrame.Change, id, zxid);
+        client.Out.Bool(exists);
+        client.Out.Int64(version);
+        client.Out.Sized(value);
+        client.EndFrame(start);
+    }
+
+    private static long CostOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) => ClientMemory.WatchBytes + name.Length + key.Length;
+}
