@@ -124,7 +124,7 @@ public class CommandTests
         client.Command(2, 0, PrimitiveKind.Lock, "L", (byte)LineOperation.Join, w => w.Take(300_000));
         Refused(2, AnswerCode.Invalid, "bytes, and this one has 300");
         client.Join(1100, confirmed: 10);
-        Refused(1100, AnswerCode.Busy, "1024 answers wait");
+        Refused(1100, AnswerCode.Busy, "1024 responses are waiting");
         client.Join(1101, confirmed: 1100); // the numbers between were never used, and never will be
         Assert.True(client.AwaitJoined(1101).Token > 0);
         client.Command(1102, 1101, (PrimitiveKind)99, "L", 1, _ => { });

@@ -34,7 +34,7 @@ public class UpgradeTests
         stage[1].Member.Facts.OnLinkUp(new ReplicaId(2));
         stage.Street.Run(5_000);
         string line = Assert.Single(stage[1].Lines, l => l.Contains("older release", StringComparison.Ordinal));
-        Assert.Contains("Install the present release at member 2", line, StringComparison.Ordinal);
+        Assert.Contains("Upgrade member 2", line, StringComparison.Ordinal);
         stage.Connect(); // and everybody else goes on
     }
 }

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Typed;
 
-/// <summary>Why a request was not accepted. It had no effect.</summary>
+/// <summary>The code and reason with which a request was refused. The request had no effect.</summary>
 internal readonly record struct Refusal(AnswerCode Code, string Reason)
 {
     /// <summary>Gets the refusal that makes a client send its command again, without the pause that follows Busy.</summary>

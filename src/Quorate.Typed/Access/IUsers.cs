@@ -9,6 +9,7 @@ internal enum Proof : byte
     Certificate,
 }
 
+/// <summary>A user of the member, with its credentials and permissions.</summary>
 /// <param name="Name">The login name, or the common name of the certificate.</param>
 /// <param name="Proof">How the user logs in.</param>
 /// <param name="Secret">The password's hash. It differs after the password was changed.</param>
@@ -41,6 +42,7 @@ internal interface IUsers
     void Cancel(PasswordCheck check);
 }
 
+/// <summary>The outcome of a password check.</summary>
 internal enum LoginResult : byte
 {
     Accepted,

@@ -7,10 +7,10 @@ using Quorate.Wire;
 namespace Quorate.Typed;
 
 /// <summary>
-/// The catalogue of groups for the member that holds it, which asks in every turn: the rows are read when the head row has changed, and
-/// else one look-up is all. While a snapshot is restored in slices, it goes on saying what it knew, which stays true.
+/// Caches the catalog of groups from the root's rows. The member queries it in every turn, so the rows are read again only when the head
+/// row has changed. While a snapshot is restored in slices it returns the previous catalog, which remains valid.
 /// </summary>
-/// <param name="space">The root's.</param>
+/// <param name="space">The rows of the root partition.</param>
 internal sealed class CatalogueView(RowSpace space) : ICatalogue
 {
     private CatalogueHead _head = new();
@@ -23,7 +23,7 @@ internal sealed class CatalogueView(RowSpace space) : ICatalogue
     {
         get
         {
-            Look();
+            Refresh();
             return _version;
         }
     }
@@ -32,7 +32,7 @@ internal sealed class CatalogueView(RowSpace space) : ICatalogue
     {
         get
         {
-            Look();
+            Refresh();
             return _groups;
         }
     }
@@ -41,32 +41,32 @@ internal sealed class CatalogueView(RowSpace space) : ICatalogue
     {
         get
         {
-            Look();
+            Refresh();
             return _head.Next;
         }
     }
 
     public byte[]? ViewOf(int partition)
     {
-        Look();
+        Refresh();
         return _views.GetValueOrDefault(partition);
     }
 
     public bool IsGone(int partition)
     {
-        Look();
+        Refresh();
         return _head.IsGone(partition);
     }
 
     public void CollectDecided(long newest, List<Decided> into) => _unfinished.Collect(newest, into);
 
-    private void Look()
+    private void Refresh()
     {
         if (!space.TryGetRow(PrimitiveKind.Groups, GroupRow.CatalogueKey, default, out var row) || row.Version == _version) return;
         long version = row.Version;
         var head = CatalogueHead.Read(row.Value);
         var groups = CatalogueRows.All(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogueKey));
-        if (groups.Count != head.Groups) return; // the others are still to come
+        if (groups.Count != head.Groups) return; // the remaining rows have not been restored yet
         (_head, _groups, _version) = (head, groups, version);
         ReadViews();
     }

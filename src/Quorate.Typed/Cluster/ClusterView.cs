@@ -8,16 +8,16 @@ using Quorate.Wire;
 namespace Quorate.Typed;
 
 /// <summary>
-/// Which members know typed primitives (primitives.md §1). One that does not stops at the first log entry of one, and again at each start,
-/// so nobody uses them before all members of the configuration have announced them.
+/// The <see cref="ICluster"/> of the root partition. It admits typed clients only after all members have announced support for typed
+/// primitives, because an older member stops at the first such log entry, and again at each restart (primitives.md §1).
 /// </summary>
 internal sealed class ClusterView(Member member, INotes notes) : ICluster
 {
-    /// <summary>A member says what it can do as soon as it is linked. The first release is silent for longer, too.</summary>
+    /// <summary>How long a linked member may take to announce its features. The first release never announces any.</summary>
     private const long SilentMicros = 3_000_000;
 
     private readonly long[] _linkedSince = new long[256];
-    private readonly bool[] _noted = new bool[256];
+    private readonly bool[] _logged = new bool[256];
 
     public ulong Id => member.ClusterId;
 
@@ -40,8 +40,8 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
                 if (IsSelf(m.Id) || member.Facts.Has(m.Id, MemberFeatures.Typed)) continue;
                 return member.Facts.IsLinked(m.Id)
                     ? $"member {m.Id.Value} runs a release without typed primitives: upgrade it"
-                    : $"member {m.Id.Value} has not been here since this one started, and may run a release without typed primitives: " +
-                      "start it, or remove it from the cluster";
+                    : $"member {m.Id.Value} has not connected since this member started, and may run a release without typed " +
+                      "primitives: start it, or remove it from the cluster";
             }
             return null;
         }
@@ -78,31 +78,32 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
             bool lacks = !IsSelf(m.Id) && member.Facts.IsLinked(m.Id) && (!member.Facts.Has(m.Id, MemberFeatures.Typed)
                 || (hasGroups && !member.Facts.Has(m.Id, MemberFeatures.Groups))
                 || !Rules.HasAnnounced(m.Id, Rules.InUse));
-            if (!lacks) (_linkedSince[id], _noted[id]) = (0, false);
+            if (!lacks) (_linkedSince[id], _logged[id]) = (0, false);
             else if (_linkedSince[id] == 0) _linkedSince[id] = now.Micros;
-            else if (!_noted[id] && now.Micros - _linkedSince[id] > SilentMicros) Note(id);
+            else if (!_logged[id] && now.Micros - _linkedSince[id] > SilentMicros) LogOutdated(id);
         }
     }
 
-    private void Note(byte id)
+    private void LogOutdated(byte id)
     {
-        _noted[id] = true;
+        _logged[id] = true;
         bool knowsTyped = member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed);
         if (knowsTyped && Rules.InUse > RulesLevel.Initial)
         {
             notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, and this cluster follows the rules of release " +
-                "0.2.0: typed commands fail wherever that member leads or executes them. Install the present release there");
+                "0.2.0: typed commands fail wherever that member leads or executes them. Upgrade that member");
             return;
         }
         if (knowsTyped)
         {
-            notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, which knows no partition groups: it can hold " +
-                "none, and while it leads the cluster no group is made, moved or deleted. Install the present release there");
+            notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, which does not support partition " +
+                "groups: it cannot host any, and no group can be created, moved or deleted while it is the leader. " +
+                "Upgrade that member");
             return;
         }
         notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, and this cluster uses typed primitives, which that " +
-            $"release cannot read: it stops at the first one in its log, at each start. Install the present release at member {id} and " +
-            "start it again; its data directory stays as it is");
+            $"release cannot read: it stops at the first such log entry each time it starts. Upgrade member {id} and " +
+            "restart it with the same data directory");
     }
 
     private bool IsSelf(ReplicaId id) => id == member.Options.Self;

@@ -5,21 +5,21 @@ using Quorate.Wire;
 
 namespace Quorate.Typed;
 
-/// <summary>What the member behind the face knows of the others.</summary>
+/// <summary>Provides a typed frontend with what its member knows about the rest of the cluster.</summary>
 internal interface ICluster
 {
-    /// <summary>Gets the id of the cluster, or 0 before it is formed.</summary>
+    /// <summary>Gets the id of the cluster, or 0 before bootstrap.</summary>
     ulong Id { get; }
 
-    /// <summary>HOST:PORT of all members where typed clients connect, with commas; <paramref name="secure"/>: with TLS.</summary>
+    /// <summary>Returns the comma-separated client addresses of all members, with TLS if <paramref name="secure"/> is set.</summary>
     string ClientAddresses(bool secure);
 
     /// <summary>Gets a number that changes when the <see cref="ClientAddresses"/> do. Only the root reports changes.</summary>
     long AddressesVersion => 0;
 
     /// <summary>
-    /// Which member would stop at a typed primitive, or might, and what to do; null: all know them. A client is told this, and so is
-    /// the log.
+    /// Gets a message for clients and the log that names a member which may not support typed primitives, or <see langword="null"/> if all
+    /// do.
     /// </summary>
     string? WhyNotYet { get; }
 
@@ -29,13 +29,13 @@ internal interface ICluster
     /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
     FenceLookups? Fences { get; }
 
-    /// <summary>Determines whether this member knows that the lock of a fence is in the partition of this face.</summary>
+    /// <summary>Determines whether this member knows that the lock of a fence is in the partition of this frontend.</summary>
     bool HasLock(ReadOnlySpan<byte> fenceName);
 
-    /// <summary>Which member would know nothing of a partition group; null: they all do, or are away.</summary>
+    /// <summary>Gets a message that names a reachable member without support for groups, or <see langword="null"/>.</summary>
     string? WhyNoGroups => null;
 
-    /// <summary>Why a group need not be deleted by force, and what to do; null: it must be.</summary>
+    /// <summary>Explains why a group need not be deleted by force and what to do instead, or returns <see langword="null"/>.</summary>
     string? WhyNotForced(string group) => null;
 
     /// <summary>Explains why the present members cannot carry out a command on groups, or returns <see langword="null"/>.</summary>
@@ -47,15 +47,17 @@ internal interface ICluster
     /// <summary>Lists the groups, each with everything that this member knows to be wrong with it.</summary>
     IReadOnlyList<GroupRow> ListWithHealth() => [];
 
-    /// <summary>Which member might not be able to read a group that names labels, and what to do; null: all can.</summary>
+    /// <summary>Gets a message that names a member which may not support labels in groups, or <see langword="null"/>.</summary>
     string? WhyNoLabels => null;
 
-    /// <summary>Who is there, members and clients; null: nobody watches. Clients are told of it, and nothing else asks.</summary>
+    /// <summary>
+    /// Gets the presence of members and clients, or <see langword="null"/> if it is not tracked. It is only reported to clients.
+    /// </summary>
     PeerWatch? Peers => null;
 
-    /// <summary>Messages between clients; null: this member passes none on.</summary>
+    /// <summary>Gets the relay for messages between clients, or <see langword="null"/> if this member has none.</summary>
     Messenger? Messages => null;
 
-    /// <summary>Once a turn, while typed primitives are in use: the log says which members cannot follow.</summary>
+    /// <summary>Logs members whose release is too old for the cluster. Called in each turn while typed primitives are in use.</summary>
     void Watch(Instant now);
 }

@@ -5,7 +5,7 @@ using Quorate.Runtime.Membership;
 
 namespace Quorate.Typed;
 
-/// <summary>The members of a group's partition, as its clients are told of them. All of them know typed primitives.</summary>
+/// <summary>The <see cref="ICluster"/> of a group's partition. All members of such a partition support typed primitives.</summary>
 internal sealed class PartitionView(Member member, ISessions sessions, Func<ClusterConfiguration> configuration) : ICluster
 {
     public ulong Id => member.ClusterId;
@@ -33,6 +33,6 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
 
     public void Watch(Instant now)
     {
-        // The root's face does, for the whole cluster.
+        // The root's frontend does this for the whole cluster.
     }
 }

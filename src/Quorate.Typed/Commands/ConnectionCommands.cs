@@ -86,13 +86,13 @@ internal sealed class ConnectionCommands(TypedConnection client)
         int max = client.Sessions.MaxRequestBytes;
         if (bytes > max) return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
         if (command.Number - command.Confirmed > MaxUnconfirmed)
-            return new(AnswerCode.Busy, $"{MaxUnconfirmed} answers wait to be confirmed");
+            return new(AnswerCode.Busy, $"{MaxUnconfirmed} responses are waiting to be confirmed");
         if (RoomRules.Check(asked, client.Sessions) is { } full) return full;
         bool hasReserve = client.Sessions.HasReserve;
         if (!hasReserve && AbortRecords.Check(asked, client.Face.Space, client.Sessions) is { } noRecord) return noRecord;
         if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;
         return client.Sessions.HasWindowFor(bytes) ? null
-            : new(AnswerCode.Busy, "this member has as many commands under way as it can hold");
+            : new(AnswerCode.Busy, "this member has too many commands in progress");
     }
 
     /// <summary>Checks a command on partition groups against what this member knows of the others.</summary>
@@ -129,7 +129,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) client.FenceWaits.Add(ClientFrame.Command, number, answer[1..]);
         else if ((AnswerCode)answer[0] == AnswerCode.Busy)
         {
-            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy, "the leader judged it over a state that did not come to be");
+            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy, "the leader ran it on a state that was never committed");
         }
         else if (AdmitResponse(number, answer.Length))
         {

@@ -29,7 +29,7 @@ internal sealed class UnconfirmedResponses
     /// <summary>Gets the highest number that the client has confirmed on this connection.</summary>
     public long Confirmed { get; private set; }
 
-    /// <summary>Gets the most memory that the response to a command can take. The response of a user's own primitive is unknown.</summary>
+    /// <summary>Gets the most memory that the response to a command can take. The response of a custom primitive is unknown.</summary>
     public static int CostOf(in ClientRequest command)
     {
         if (command.Kind == PrimitiveKind.Session) return 0;
@@ -68,7 +68,7 @@ internal sealed class UnconfirmedResponses
         return _bytes + cost <= MemoryLimits.ResponseAllowance ? null : Refusal.SendAgain;
     }
 
-    /// <summary>Charges a kept response that its batch cannot have covered, such as that of a user's own primitive.</summary>
+    /// <summary>Charges a kept response that its batch cannot have covered, such as that of a custom primitive.</summary>
     public void Correct(long number, int bytes)
     {
         int batch = 0;

@@ -25,6 +25,7 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
     private readonly Queue<Confirmation> _submitted = new();
     private int _waiting;
 
+    /// <summary>A command or read that waits for a confirmation.</summary>
     private readonly record struct Request(ClientFrame Frame, long Id, int Part, bool IsMark);
 
     /// <summary>Takes over a request that was answered with <see cref="AnswerCode.Unconfirmed"/>.</summary>
@@ -64,7 +65,7 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
         }
 
         // A Mark is idempotent and a fenced request has no effect, so neither needs a record under its own number. The refusal of a bare
-        // name may leave no mark, and would have to be confirmed again. All other requests are judged when they are sent again.
+        // name may leave no mark, and would have to be confirmed again. All other requests are checked when they are sent again.
         foreach (var (frame, id, part, isMark) in Close(confirmation))
         {
             if (code == AnswerCode.Fenced || (isMark && code == AnswerCode.Done)) Answer(frame, id, version, code, part);
@@ -74,7 +75,7 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
 
     private void Begin(string key, in FenceMark fence, Request request)
     {
-        // The client gives up on a request after one session timeout. It must hear before then that nothing happened.
+        // The client gives up on a request after one session timeout. It must learn before then that nothing happened.
         long wait = Math.Min(MaxWaitMicros, client.SessionTimeoutMillis * Instant.MicrosPerMilli / 2);
         var confirmation = new Confirmation(this, key, fence) { Deadline = sessions.Now.Micros + wait, AskedAt = sessions.LastZxid };
         confirmation.Requests.Add(request);
@@ -186,6 +187,7 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
         }
     }
 
+    /// <summary>The confirmation of one fence, and the requests that wait for it.</summary>
     private sealed class Confirmation : FenceLookup
     {
         private readonly FenceWaits _owner;

@@ -38,10 +38,10 @@ internal sealed class ConnectionFollows(FramedConnection client)
         var to = r.Sized();
         if (r.Failed || !r.AtEnd) return false;
         if (isIdInUse)
-            client.RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid, "this client has a watch of that id");
+            client.RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid, "the ID is already used by a watch or follow");
         else if (_follows.Count == MaxFollows)
             client.RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid,
-                string.Create(CultureInfo.InvariantCulture, $"a client may follow {MaxFollows:N0} ranges"));
+                string.Create(CultureInfo.InvariantCulture, $"a client may follow at most {MaxFollows:N0} ranges"));
         else if (client.Charges.TryCharge(ClientFrame.Follow, id, kind, CostOf(name.Length, from.Length, to.Length)))
         {
             long applied = client.Sessions.LastZxid;

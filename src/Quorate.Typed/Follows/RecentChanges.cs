@@ -7,75 +7,76 @@ using Quorate.Wire;
 namespace Quorate.Typed;
 
 /// <summary>
-/// What changed lately, in all primitives: one run without a gap that ends at the applied position (primitives.md §6). Each change is kept
-/// as the frame that tells it, so that it is encoded once however many follow it. A place is a change's segment and its offset there;
-/// places only grow.
+/// Keeps the recent changes of all primitives in a partition, as a contiguous sequence that ends at the applied version (primitives.md §6).
+/// Each change is stored as its Event frame, so it is encoded once for all followers. A position consists of a segment number and an
+/// offset, and positions only grow.
 /// </summary>
 internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, int segmentBytes = 1024 * 1024)
 {
     public const long MostBytes = 64 * 1024 * 1024;
 
-    /// <summary>In a change's frame: where the id of whoever follows belongs, and whether it is the last of its version.</summary>
+    /// <summary>The offsets in a frame of the follow's ID and of the flag that marks the last change of a version.</summary>
     public const int IdAt = 5, LastAt = VersionAt + 8;
     private const int VersionAt = IdAt + 8, KeyAt = LastAt + 1;
 
-    /// <summary>In front of the frame: the length of both, and that of the primitive's kind and name, which follow.</summary>
+    /// <summary>The size of the header of an entry: its total length, and the length of the kind and name that precede the frame.</summary>
     private const int HeaderBytes = 8;
     private const int OffsetBits = 32;
 
-    /// <summary>By the hash of a primitive, or of a row: behind which place nothing of it was changed.</summary>
-    private const int LastPlaces = 64 * 1024;
+    /// <summary>The maximum size of the table that maps the hash of a primitive or row to the position of its last change.</summary>
+    private const int MaxTableSize = 64 * 1024;
 
-    /// <summary>The smallest segment that a limit leads to. A segment takes a quarter of a limit, the last places an eighth.</summary>
+    /// <summary>The minimum segment size under a limit. A segment takes a quarter of the limit, and the table an eighth.</summary>
     private const int LeastSegmentBytes = 16 * 1024;
 
     private readonly Queue<Segment> _free = new();
     private Segment[] _segments = [];
-    private long[] _lastPlaces = [];
-    private long _first, _next, _bytes, _limit = long.MaxValue, _newestPlace = -1;
+    private long[] _lastPositions = [];
+    private long _first, _next, _bytes, _limit = long.MaxValue, _newestPosition = -1;
 
+    /// <summary>A buffer of consecutive changes, which are dropped together.</summary>
     private sealed class Segment(int capacity)
     {
         public readonly ByteWriter Bytes = new(capacity);
         public long FirstVersion, LastVersion;
     }
 
-    /// <summary>Somebody follows, or did: until then nothing is kept.</summary>
+    /// <summary>Gets a value indicating whether changes are kept. That begins with the first follow.</summary>
     public bool IsOn { get; private set; }
 
-    /// <summary>Every change behind this version is here.</summary>
+    /// <summary>Gets the version after which every change is available.</summary>
     public long Since { get; private set; }
 
-    /// <summary>Behind the last change.</summary>
+    /// <summary>Gets the position after the last change.</summary>
     public long End => _next == _first ? _next << OffsetBits : ((_next - 1) << OffsetBits) + Newest.Bytes.Length;
 
     /// <summary>Gets the bytes that it holds.</summary>
-    public long Bytes => _bytes + _lastPlaces.Length * sizeof(long);
+    public long Bytes => _bytes + _lastPositions.Length * sizeof(long);
 
     private int SegmentBytes => (int)Math.Min(segmentBytes, Math.Max(LeastSegmentBytes, _limit / 4));
 
     private Segment Newest => Of(_next - 1);
 
-    /// <summary>From now on changes are kept.</summary>
+    /// <summary>Starts keeping the changes after the specified version.</summary>
     public void Begin(long version)
     {
         if (IsOn) return;
         (IsOn, Since) = (true, version);
         if (_segments.Length > 0) return;
         _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(mostBytes / segmentBytes) + 1)];
-        SizeLastPlaces();
+        ResizeTable();
     }
 
     /// <summary>A new table assumes that the newest change may have touched any row.</summary>
-    private void SizeLastPlaces()
+    private void ResizeTable()
     {
-        int places = 1 << BitOperations.Log2((ulong)Math.Clamp(_limit / 8 / sizeof(long), 1_024, LastPlaces));
-        if (places == _lastPlaces.Length) return;
-        _lastPlaces = new long[places];
-        Array.Fill(_lastPlaces, _newestPlace);
+        int size = 1 << BitOperations.Log2((ulong)Math.Clamp(_limit / 8 / sizeof(long), 1_024, MaxTableSize));
+        if (size == _lastPositions.Length) return;
+        _lastPositions = new long[size];
+        Array.Fill(_lastPositions, _newestPosition);
     }
 
-    /// <summary>The state will be another one: what is here does not lead to it.</summary>
+    /// <summary>Discards all changes, because the state is about to be replaced.</summary>
     public void Forget()
     {
         while (_first < _next) Drop();
@@ -89,7 +90,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         {
             _limit = bytes;
             _free.Clear();
-            if (_lastPlaces.Length > 0) SizeLastPlaces();
+            if (_lastPositions.Length > 0) ResizeTable();
         }
         if (_bytes <= bytes) return;
         while (_bytes > Math.Max(bytes, SegmentBytes)) Drop();
@@ -103,7 +104,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         var segment = Newest;
         segment.LastVersion = change.Version;
         var w = segment.Bytes;
-        long place = End;
+        long position = End;
         w.Int32(length);
         w.Int32(1 + change.Name.Length);
         int scope = w.Length;
@@ -118,8 +119,8 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         w.Bool(change.IsThere);
         w.Sized(change.Value);
         TypedFrames.End(w, frame);
-        LastOf(hash) = LastOf(Hash64.Of(change.Key, hash)) = _newestPlace = place;
-        return place;
+        LastOf(hash) = LastOf(Hash64.Of(change.Key, hash)) = _newestPosition = position;
+        return position;
     }
 
     private void AddSegment(int length, long version)
@@ -137,64 +138,66 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         var segment = Of(_first);
         _segments[_first++ & (_segments.Length - 1)] = null!;
         _bytes -= segment.Bytes.Capacity;
-        Since = segment.LastVersion; // of which there may be more in the next one, but no longer all
+        Since = segment.LastVersion; // the next segment may hold more of this version, but no longer all of it
         segment.Bytes.Clear();
         if (segment.Bytes.Capacity == SegmentBytes && _free.Count == 0) _free.Enqueue(segment);
     }
 
     // ---- Reading
 
-    public bool Has(long place) => place >> OffsetBits >= _first;
+    public bool Has(long position) => position >> OffsetBits >= _first;
 
-    /// <summary>The frame that tells the change at this place.</summary>
-    public ReadOnlySpan<byte> FrameAt(long place)
+    /// <summary>Returns the frame of the change at a position.</summary>
+    public ReadOnlySpan<byte> FrameAt(long position)
     {
-        var entry = EntryAt(place);
+        var entry = EntryAt(position);
         return entry[(HeaderBytes + ScopeLength(entry))..];
     }
 
     public static long VersionOf(ReadOnlySpan<byte> frame) => BinaryPrimitives.ReadInt64LittleEndian(frame[VersionAt..]);
 
-    /// <summary>Where the first change behind this version may be; <see cref="End"/> when none of these rows changed since.</summary>
+    /// <summary>
+    /// Returns the position of the first change after a version, or <see cref="End"/> if the range has not changed since.
+    /// </summary>
     public long FirstBehind(long version, FollowedRange range)
     {
         long last = LastOf(range.Hash);
         if (last < 0 || !Has(last) || VersionOf(FrameAt(last)) <= version) return End;
         long segment = _next - 1;
         while (segment > _first && Of(segment).FirstVersion > version) segment--;
-        long place = segment << OffsetBits;
-        while (place < End && VersionOf(FrameAt(place)) <= version) place = After(place);
-        return place;
+        long position = segment << OffsetBits;
+        while (position < End && VersionOf(FrameAt(position)) <= version) position = After(position);
+        return position;
     }
 
-    /// <summary>The first change of these rows from this place on, as far as it looks; <see cref="End"/>: there is none.</summary>
+    /// <summary>Returns the position of the next change in a range, that at which the search stopped, or <see cref="End"/>.</summary>
     /// <param name="range">The rows.</param>
-    /// <param name="place">Where it begins.</param>
-    /// <param name="looks">So many changes it passes at most; what is left of that.</param>
-    public long Find(FollowedRange range, long place, ref int looks)
+    /// <param name="position">The position at which the search begins.</param>
+    /// <param name="skips">The number of changes that may be skipped. It is reduced by those that were.</param>
+    public long Find(FollowedRange range, long position, ref int skips)
     {
-        for (place = Whole(place); place < End;)
+        for (position = Normalize(position); position < End;)
         {
-            long segment = place >> OffsetBits;
+            long segment = position >> OffsetBits;
             var bytes = Of(segment).Bytes.Written;
-            int at = (int)place;
-            for (; at < bytes.Length; at += BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]), looks--)
-                if (looks == 0 || IsOf(range, bytes[at..])) return (segment << OffsetBits) + at;
-            place = Whole((segment << OffsetBits) + at);
+            int at = (int)position;
+            for (; at < bytes.Length; at += BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]), skips--)
+                if (skips == 0 || IsInRange(range, bytes[at..])) return (segment << OffsetBits) + at;
+            position = Normalize((segment << OffsetBits) + at);
         }
-        return place;
+        return position;
     }
 
-    /// <summary>No other change of these rows follows in its version.</summary>
-    public bool EndsVersion(FollowedRange range, long place)
+    /// <summary>Determines whether a change is the last one of its version in a range.</summary>
+    public bool EndsVersion(FollowedRange range, long position)
     {
-        long version = VersionOf(FrameAt(place));
-        for (place = After(place); place < End && VersionOf(FrameAt(place)) == version; place = After(place))
-            if (IsOf(range, EntryAt(place))) return false;
+        long version = VersionOf(FrameAt(position));
+        for (position = After(position); position < End && VersionOf(FrameAt(position)) == version; position = After(position))
+            if (IsInRange(range, EntryAt(position))) return false;
         return true;
     }
 
-    private static bool IsOf(FollowedRange range, ReadOnlySpan<byte> entry)
+    private static bool IsInRange(FollowedRange range, ReadOnlySpan<byte> entry)
     {
         int scope = ScopeLength(entry);
         if (!entry.Slice(HeaderBytes, scope).SequenceEqual(range.Scope)) return false;
@@ -202,18 +205,18 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         return range.Holds(key.Slice(4, BinaryPrimitives.ReadInt32LittleEndian(key)));
     }
 
-    public long After(long place) => Whole(place + BinaryPrimitives.ReadInt32LittleEndian(EntryAt(place)));
+    public long After(long position) => Normalize(position + BinaryPrimitives.ReadInt32LittleEndian(EntryAt(position)));
 
-    /// <summary>Behind the last change of a segment the next one's first follows.</summary>
-    private long Whole(long place)
+    /// <summary>Converts the end of a segment to the start of the next one, if there is one.</summary>
+    private long Normalize(long position)
     {
-        long segment = place >> OffsetBits;
-        return segment < _next - 1 && (int)place == Of(segment).Bytes.Length ? (segment + 1) << OffsetBits : place;
+        long segment = position >> OffsetBits;
+        return segment < _next - 1 && (int)position == Of(segment).Bytes.Length ? (segment + 1) << OffsetBits : position;
     }
 
-    private ReadOnlySpan<byte> EntryAt(long place)
+    private ReadOnlySpan<byte> EntryAt(long position)
     {
-        var bytes = Of(place >> OffsetBits).Bytes.Written[(int)place..];
+        var bytes = Of(position >> OffsetBits).Bytes.Written[(int)position..];
         return bytes[..BinaryPrimitives.ReadInt32LittleEndian(bytes)];
     }
 
@@ -221,5 +224,5 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
 
     private Segment Of(long number) => _segments[number & (_segments.Length - 1)];
 
-    private ref long LastOf(ulong hash) => ref _lastPlaces[hash & (ulong)(_lastPlaces.Length - 1)];
+    private ref long LastOf(ulong hash) => ref _lastPositions[hash & (ulong)(_lastPositions.Length - 1)];
 }

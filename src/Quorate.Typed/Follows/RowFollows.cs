@@ -4,47 +4,47 @@ using Quorate.Wire;
 
 namespace Quorate.Typed;
 
-/// <summary>One client's wish to hear every change of some rows.</summary>
+/// <summary>A client's subscription to every change in a range of rows.</summary>
 internal sealed class RowFollow(ConnectionFollows client, long id, FollowedRange range)
 {
     public readonly ConnectionFollows Client = client;
     public readonly long Id = id;
     public FollowedRange Range = range;
 
-    /// <summary>Its place among those who follow the same; -1 while it is suspended.</summary>
+    /// <summary>The index in <see cref="FollowedRange.Follows"/>, or -1 while the follow is suspended.</summary>
     public int Place = -1;
 
-    /// <summary>While it is late: where the first change is that it was not told, among the recent ones.</summary>
+    /// <summary>While the follow is late, the position of its first unsent change in <see cref="RecentChanges"/>.</summary>
     public long Next;
 
     public bool IsOver;
 }
 
-/// <summary>Rows of one primitive that somebody follows, and who does.</summary>
+/// <summary>A range of keys in one primitive, with the follows on exactly that range.</summary>
 internal sealed class FollowedRange(byte[] scope, byte[] from, byte[] to)
 {
-    /// <summary>Kind and name of the primitive.</summary>
+    /// <summary>The kind and name of the primitive.</summary>
     public readonly byte[] Scope = scope;
     public readonly byte[] From = from, To = to;
 
     public readonly List<RowFollow> Follows = [];
 
     /// <summary>
-    /// The newest change of the version that is being applied: it is told when the next one comes, or when the version is whole, since only
-    /// then is it known to be the last.
+    /// The position of the newest change in the version that is being applied, or -1. It is held back until the next change or the end of
+    /// the version, because only then is it known whether it is the last.
     /// </summary>
     public long Held = -1;
 
-    /// <summary>It is one row.</summary>
+    /// <summary>Gets a value indicating whether the range is a single key.</summary>
     public bool IsKey { get; } = to.Length == from.Length + 1 && to[^1] == 0 && to.AsSpan().StartsWith(from);
 
-    /// <summary>As <see cref="RecentChanges"/> finds the last change: of the row, or of the whole primitive.</summary>
+    /// <summary>Gets the hash under which <see cref="RecentChanges"/> records the last change of the row or primitive.</summary>
     public ulong Hash => IsKey ? Hash64.Of(From, Hash64.Of(Scope, 0)) : Hash64.Of(Scope, 0);
 
     public bool Holds(ReadOnlySpan<byte> key) => key.SequenceCompareTo(From) >= 0 && (To.Length == 0 || key.SequenceCompareTo(To) < 0);
 }
 
-/// <summary>Who follows which rows. Those who follow the same are told together.</summary>
+/// <summary>Indexes the follows of one partition by range. Follows on equal ranges share one <see cref="FollowedRange"/>.</summary>
 internal sealed class RowFollows
 {
     private readonly Dictionary<byte[], Primitive> _primitives = new(KeyBytes.Instance);
@@ -53,6 +53,7 @@ internal sealed class RowFollows
 
     public RowFollows() => _find = _primitives.GetAlternateLookup<ReadOnlySpan<byte>>();
 
+    /// <summary>The followed keys and ranges of one primitive.</summary>
     private sealed class Primitive
     {
         public readonly Dictionary<byte[], FollowedRange> Keys = new(KeyBytes.Instance);
@@ -110,7 +111,7 @@ internal sealed class RowFollows
         if (primitive.Keys.Count + primitive.Ranges.Count == 0) _primitives.Remove(range.Scope);
     }
 
-    /// <summary>Adds all ranges in which this row is.</summary>
+    /// <summary>Adds all ranges that contain the changed row to a list.</summary>
     public void Find(in RowChange change, List<FollowedRange> into)
     {
         if (Count == 0 || !_find.TryGetValue(Scope(change.Kind, change.Name), out var primitive)) return;

@@ -275,7 +275,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         if (r.Failed || !r.AtEnd) return false;
         if (_pings.Count == MaxPings)
         {
-            RefuseFrame(ClientFrame.Ping, id, AnswerCode.Busy, "the pings before it are not answered yet");
+            RefuseFrame(ClientFrame.Ping, id, AnswerCode.Busy, "too many pings of this client are waiting for a response");
             return true;
         }
         _pings.Enqueue(id);

@@ -4,12 +4,12 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.Typed;
 
 /// <summary>
-/// The member's side of the wire for typed clients (src/Quorate.Kernel/Typed): hands out a <see cref="TypedConnection"/> for each of them,
-/// and tells them of the rows that they watch.
+/// The frontend for the typed clients of one partition. It creates a <see cref="TypedConnection"/> for each client, and passes changed rows
+/// to their watches and follows.
 /// </summary>
 internal sealed class TypedFace : IFace, IRowWatcher
 {
-    /// <summary>Watches of connections that are gone, removed in one turn.</summary>
+    /// <summary>The number of watches of closed connections that are removed in one turn.</summary>
     private const int RemovalsPerTurn = 4096;
 
     private readonly ISessions _sessions;
@@ -17,10 +17,10 @@ internal sealed class TypedFace : IFace, IRowWatcher
     private readonly Queue<RowWatch> _leaving = new();
     private long _addressesVersion;
 
-    /// <param name="space">What is asked and watched.</param>
-    /// <param name="sessions">Of the same partition.</param>
-    /// <param name="shares">What its clients share with those of ZooKeeper's face, which pumps it.</param>
-    /// <param name="cluster">The other members.</param>
+    /// <param name="space">The rows that clients read and watch.</param>
+    /// <param name="sessions">The sessions of the same partition.</param>
+    /// <param name="shares">The budgets that are shared with the ZooKeeper frontend, which polls them.</param>
+    /// <param name="cluster">What this member knows of the others.</param>
     public TypedFace(RowSpace space, ISessions sessions, ClientShares shares, ICluster cluster)
     {
         Space = space;
@@ -39,22 +39,24 @@ internal sealed class TypedFace : IFace, IRowWatcher
     public int ConnectionCount => _clients.Count;
     public int WatchCount => Watches.Count + Feed.Follows.Count;
 
-    /// <summary>The same one for all faces of a member.</summary>
+    /// <summary>Gets the counters, which all typed frontends of a member share.</summary>
     public TypedTally Tally { get; init; } = new();
 
     internal RowSpace Space { get; }
     internal ClientShares Shares { get; }
     internal ICluster Cluster { get; }
 
-    /// <summary>Shared by all faces of a member. The default has no users and no audit log.</summary>
+    /// <summary>Gets the gate that all frontends of a member share. The default has no users and no audit log.</summary>
     internal AccessGate Gate { get; init; } = new();
 
-    /// <summary>Clients that wait for rows which transactions have in hand.</summary>
+    /// <summary>Gets the connections that have requests waiting for rows which transactions have locked.</summary>
     internal List<LockWaits> LockWaits { get; } = [];
     internal FollowFeed Feed { get; }
     internal RecentChanges Recent { get => Feed.Recent; init => Feed.Recent = value; }
     internal PeerWatchers PeerWatchers { get; }
     internal RowWatches Watches { get; } = new();
+
+    /// <summary>Gets the buffer in which a connection assembles a command.</summary>
     internal ByteWriter Request { get; } = new(4096);
 
     public IConnectionOwner? Accept(Connection connection)
@@ -77,7 +79,7 @@ internal sealed class TypedFace : IFace, IRowWatcher
         Feed.Add(change);
     }
 
-    /// <summary>The tree's; typed clients have none of it.</summary>
+    /// <summary>Does nothing, because typed clients do not receive events of the ZooKeeper tree.</summary>
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
     {
     }
@@ -86,7 +88,7 @@ internal sealed class TypedFace : IFace, IRowWatcher
     {
         while (_clients.Count > 0) _clients[^1].HangUp(reason);
         Feed.OnAllDisconnected();
-        Shares.Closings.Pump(_sessions.Now); // a member that stops does not pump its faces again
+        Shares.Closings.Pump(_sessions.Now); // a member that stops does not poll its frontends again
     }
 
     public void Pump(Instant now)
@@ -111,7 +113,7 @@ internal sealed class TypedFace : IFace, IRowWatcher
 
     public void WindowOpened()
     {
-        Shares.WindowOpened(); // a partition's own; at the root ZooKeeper's face has done so
+        Shares.WindowOpened(); // needed in a group's partition; at the root the ZooKeeper frontend has already called it
     }
 
     internal void Forget(TypedConnection client)

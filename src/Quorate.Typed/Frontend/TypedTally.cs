@@ -1,14 +1,14 @@
 namespace Quorate.Typed;
 
-/// <summary>What a member's figures tell of its typed clients.</summary>
+/// <summary>Counts a member's typed connections, watches and frames for its metrics.</summary>
 internal sealed class TypedTally
 {
     public int Connections { get; set; }
 
-    /// <summary>Watches and follows.</summary>
+    /// <summary>Gets or sets the number of watches and follows.</summary>
     public int Watches { get; set; }
 
-    /// <summary>Frames read from clients, and written to them.</summary>
+    /// <summary>Gets or sets the number of frames received from clients.</summary>
     public long Received { get; set; }
 
     public long Sent { get; set; }

@@ -8,13 +8,13 @@ using Quorate.Wire;
 namespace Quorate.Typed.Gossip;
 
 /// <summary>
-/// One client of a group of protocol `gossip`: each request is answered at once, from what this member has. Only who watches waits.
+/// A client's connection to a gossip group. Every request except a watch is answered immediately from this member's replica.
 /// </summary>
 internal sealed class GossipConnection(Member member, ClientShares shares, GossipPort port, Connection own) : IConnectionOwner, IGatedClient
 {
     private const int MostUnsent = 1 << 20, MostInTurn = 256;
 
-    /// <summary>Of the largest value: a change of it must fit into a frame between members.</summary>
+    /// <summary>The size limit of a value. A change to it must fit into one frame between members.</summary>
     private const int MostBytes = 1 << 20;
 
     private const int MostWaitMillis = 60_000, MostWatches = 4_096;
@@ -49,7 +49,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
 
     public void OnConnected(Connection connection)
     {
-        // It came from there.
+        // Only outgoing connections raise this event.
     }
 
     public void OnClosed(Connection connection, string reason) => Leave();
@@ -68,7 +68,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
             if (!_isWelcome && new ByteReader(bytes[used..]).Int32() > ClientAccess.MaxLoginBytes) broken = true;
             if (frame.IsEmpty && !broken) break;
             used += 4 + frame.Length;
-            if (broken || !Take(connection, frame)) Close();
+            if (broken || !HandleFrame(connection, frame)) Close();
         }
         _unhandled = bytes.Length - used;
         if (ChargeBuffers()) Meter();
@@ -101,17 +101,17 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     internal bool Recharge() => _isMetered = ChargeBuffers();
 
     /// <summary>Answers one frame. Returns false if the connection must be closed.</summary>
-    private bool Take(Connection connection, ReadOnlySpan<byte> frame)
+    private bool HandleFrame(Connection connection, ReadOnlySpan<byte> frame)
     {
         var r = new ByteReader(frame);
         var kind = (GossipFrame)r.Byte();
         long id = r.Int64();
         if (kind == GossipFrame.Hello != !_isWelcome) return false;
-        if (kind == GossipFrame.Hello) return Greet(id, ref r);
+        if (kind == GossipFrame.Hello) return HandleHello(id, ref r);
         var primitive = (PrimitiveKind)r.Byte();
         var request = new ClientRequest(RequestPath.Gossip, primitive, r.Sized(), (byte)kind, default);
         if (request.Operation is null) return false;
-        var refusal = _access.Authorize(request) ?? WhyNot(kind, request, ref r) ?? RoomRules.Check(request, member.Sessions);
+        var refusal = _access.Authorize(request) ?? Validate(kind, request, ref r) ?? RoomRules.Check(request, member.Sessions);
         if (refusal is null && kind == GossipFrame.Watch) return Watch(id, ref r);
         if (refusal is null && kind is GossipFrame.Write or GossipFrame.Remove) _rewritten += Core!.State.Find(_key.Written).Length;
         var answer = connection.Output;
@@ -148,10 +148,10 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         shares.Memory.AddWatches((long)more * ClientMemory.FollowBytes);
     }
 
-    /// <summary>It reads slower than it is told: what it watches waits.</summary>
+    /// <summary>Gets a value indicating whether watches must wait because too much output is unread.</summary>
     internal bool IsBehind => own.Unsent > MostUnsent || shares.Backlog.IsFlooded;
 
-    /// <summary>Of a watch.</summary>
+    /// <summary>Answers a watch.</summary>
     internal void Answer(long id, Action<ByteWriter> write)
     {
         CountWatches(-1);
@@ -185,7 +185,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         return start;
     }
 
-    private bool Greet(long id, ref ByteReader r)
+    private bool HandleHello(long id, ref ByteReader r)
     {
         _group = r.Text();
         _access.AuditIn(_group);
@@ -197,8 +197,8 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
 
     private void OnLogin(long id, string user, LoginResult result)
     {
-        if (result == LoginResult.Busy) TurnAway(id, AnswerCode.Busy, ClosingReasons.LoginsBusy, "");
-        else if (result == LoginResult.Rejected) TurnAway(id, AnswerCode.NotAllowed, ClosingReasons.WrongUser, ": " + user);
+        if (result == LoginResult.Busy) RefuseHello(id, AnswerCode.Busy, ClosingReasons.LoginsBusy, "");
+        else if (result == LoginResult.Rejected) RefuseHello(id, AnswerCode.NotAllowed, ClosingReasons.WrongUser, ": " + user);
         else Welcome(id);
         if (_isGone) return;
         own.Reading = true;
@@ -209,20 +209,20 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     {
         if (_access.Authenticate() is { } detail)
         {
-            TurnAway(id, AnswerCode.NotAllowed, ClosingReasons.NoUser, detail);
+            RefuseHello(id, AnswerCode.NotAllowed, ClosingReasons.NoUser, detail);
             return;
         }
         var (code, why) = Groups?.WhyUnavailable(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
             : Core is not null ? (AnswerCode.Done, "")
             : member.Sessions.Serving
-                ? (AnswerCode.No, $"this member knows no group \"{_group}\" of protocol {GroupRow.Gossip}: \"quorate groups\" lists all")
+                ? (AnswerCode.No, $"this member knows no group \"{_group}\" of protocol {GroupRow.Gossip}: see \"quorate groups\"")
                 : (AnswerCode.Busy, $"a member that has just started does not know yet whether there is a group \"{_group}\"");
         AnswerHello(id, code, why);
         _isWelcome = code == AnswerCode.Done;
         if (!_isWelcome) Close();
     }
 
-    private void TurnAway(long id, AnswerCode code, string reason, string detail)
+    private void RefuseHello(long id, AnswerCode code, string reason, string detail)
     {
         AnswerHello(id, code, reason + detail);
         Close(2, reason, detail);
@@ -268,7 +268,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     private GossipGroups? Groups => member.Groups?.Gossip as GossipGroups;
 
     /// <summary>Reads the key of an authorized request, and checks it against the limits of a group.</summary>
-    private Refusal? WhyNot(GossipFrame frame, in ClientRequest request, ref ByteReader r)
+    private Refusal? Validate(GossipFrame frame, in ClientRequest request, ref ByteReader r)
     {
         if (!SpaceKeys.IsName(request.Name) || request.Kind == default)
             return new(AnswerCode.Invalid, $"a name has 1 to {SpaceRequest.MaxNameBytes} bytes, and no zero among them");

@@ -6,8 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Typed.Gossip;
 
 /// <summary>
-/// The groups of protocol `gossip` at one member. The host says which there are; a name with another epoch is another group. Every call
-/// into a group's replica passes through here, so that its failure closes only that group.
+/// Holds the replicas of the gossip groups at one member. The host lists the groups; the same name with another epoch is a different group.
+/// Every call into a replica passes through this class, so that a failure closes only that group.
 /// </summary>
 internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGossipGroups
 {

@@ -3,7 +3,7 @@ using Quorate.Runtime.Frontends;
 
 namespace Quorate.Typed.Gossip;
 
-/// <summary>Where clients of groups of protocol `gossip` come in. They are served always, also while the member has no quorum.</summary>
+/// <summary>The frontend for clients of gossip groups. It also serves them while the member has no quorum.</summary>
 internal sealed class GossipPort(Member member, AccessGate gate, ClientShares shares) : IFace
 {
     private readonly List<GossipWatch> _watches = [];
@@ -18,12 +18,12 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
     {
-        // The tree's.
+        // Gossip clients do not receive events of the ZooKeeper tree.
     }
 
     public void HangUpAll(string reason)
     {
-        // They need neither a leader nor a session.
+        // Gossip clients need neither a leader nor a session, so they stay connected.
     }
 
     public void Begin(GossipWatch watch)
@@ -38,7 +38,7 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
     /// <summary>Updates the memory charge of a connection in each turn, until its buffers are empty.</summary>
     public void Meter(GossipConnection client) => _metered.Add(client);
 
-    /// <summary>All other requests are answered in the turn that reads them.</summary>
+    /// <summary>Answers the watches that have changes or have timed out. All other requests are answered when they are read.</summary>
     public void Pump(Instant now)
     {
         _metered.RemoveAll(static client => !client.Recharge());
@@ -60,11 +60,11 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
 
     private GossipGroups? Groups => member.Groups?.Gossip as GossipGroups;
 
-    /// <summary>When the first of those that wait hears that nothing changed.</summary>
+    /// <summary>Gets the earliest time at which a watch must be checked again.</summary>
     public long NextWake { get; private set; } = Instant.Never;
 
     public void WindowOpened()
     {
-        // Nothing of theirs is in the log.
+        // Gossip writes do not enter the log.
     }
 }

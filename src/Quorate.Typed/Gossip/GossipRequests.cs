@@ -138,7 +138,7 @@ internal static class GossipRequests
     private static (AnswerCode, string) Invalid(string reason) => (AnswerCode.Invalid, reason);
 }
 
-/// <summary>What every request of a gossip client begins with.</summary>
+/// <summary>The fields that every request of a gossip client begins with.</summary>
 internal readonly ref struct GossipRequest
 {
     public GossipFrame Kind { get; init; }

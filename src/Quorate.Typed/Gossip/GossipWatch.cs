@@ -3,14 +3,14 @@ using Quorate.Primitives.Convergent;
 namespace Quorate.Typed.Gossip;
 
 /// <summary>
-/// A client waits for changes of one name. Each question has one answer: so a slow client hears of an entry once, as it is by then, and
-/// this member keeps nothing for it.
+/// A long poll for changes to one gossip primitive. Each request gets one response, so a slow client receives only the current state of an
+/// entry, and the member buffers nothing for it.
 /// </summary>
-/// <param name="client">Who waits.</param>
-/// <param name="id">The question's.</param>
-/// <param name="scope">What all keys of that name begin with.</param>
-/// <param name="position">Up to here it knows everything.</param>
-/// <param name="until">Monotone micros: then it hears that nothing changed, and that this member still answers.</param>
+/// <param name="client">The connection that waits.</param>
+/// <param name="id">The ID of the request.</param>
+/// <param name="scope">The prefix of all keys of the primitive.</param>
+/// <param name="position">The position up to which the client has seen all changes.</param>
+/// <param name="until">The monotonic time in microseconds at which an empty response shows that the member is still alive.</param>
 internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope, long position, long until)
 {
     private const long BehindMicros = 100_000;
@@ -20,10 +20,10 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
 
     public GossipConnection Client => client;
 
-    /// <summary>When it is to be looked at again though nothing changes.</summary>
+    /// <summary>Gets the time at which the watch must be checked again even if nothing changes.</summary>
     public long Until { get; private set; } = until;
 
-    /// <summary>False: it goes on waiting.</summary>
+    /// <summary>Answers the watch if possible. Returns false if it keeps waiting.</summary>
     public bool TryAnswer(GossipGroups groups, Instant now)
     {
         if (client.Core is not { } core)
@@ -59,15 +59,15 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
         into.Bool(isLost);
         int count = into.Length;
         into.Int32(0);
-        var told = new SortedSet<byte[]>(s_order);
+        var written = new SortedSet<byte[]>(s_order);
         for (; _position < state.Changed.End && into.Length - start < core.Limits.AnswerBytes; _position++)
         {
             var key = state.Changed[_position];
-            if (!key.StartsWith(scope) || !told.Add(key.ToArray())) continue;
+            if (!key.StartsWith(scope) || !written.Add(key.ToArray())) continue;
             into.Sized(key[scope.Length..]);
             GossipRequests.WriteSiblings(state.Find(key), core.Limits, into);
         }
-        into.PatchInt32(count, told.Count);
+        into.PatchInt32(count, written.Count);
         into.PatchInt64(start, _position);
     }
 }

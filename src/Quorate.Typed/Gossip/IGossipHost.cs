@@ -2,7 +2,7 @@ using Quorate.Primitives.Convergent;
 
 namespace Quorate.Typed.Gossip;
 
-/// <summary>What gossip groups need from their member. The simulator has an implementation of its own.</summary>
+/// <summary>Provides gossip groups with the services of their member. The simulator has its own implementation.</summary>
 internal interface IGossipHost
 {
     ReplicaId Self { get; }

@@ -8,7 +8,7 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Gossip;
 
-/// <summary>Connects gossip groups to a member's links, its catalogue and its data directory.</summary>
+/// <summary>Connects gossip groups to a member's links, its catalog and its data directory.</summary>
 internal sealed class MemberGossipHost(Member member, ICatalogue catalogue) : IGossipHost
 {
     private readonly GossipGroupFile _saved = member.Store.OpenGossipGroups();
@@ -23,8 +23,8 @@ internal sealed class MemberGossipHost(Member member, ICatalogue catalogue) : IG
     public bool IsRemoved => member.Removed;
 
     /// <summary>
-    /// A restarted member applies its log only when it has a quorum. Until its catalogue is as new as the saved list, that list says which
-    /// groups there are. A catalogue that is still older when the member serves may have been cut back, so its groups are added.
+    /// A restarted member applies its log only when it has a quorum. Until its catalog is as new as the saved list, that list says which
+    /// groups there are. A catalog that is still older when the member serves may have been cut back, so its groups are added.
     /// </summary>
     public IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups()
     {

@@ -11,7 +11,7 @@ namespace Quorate.Typed;
 /// </summary>
 internal sealed class ConnectionMessages(FramedConnection client, ConnectionPresence presence) : IMessageLine
 {
-    private const string NotRelayed = "this member passes no messages on: ask another one";
+    private const string NotRelayed = "this member does not relay messages: use another member";
 
     private MessageClient? _state;
     private int _replyStart;
@@ -95,7 +95,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
                 messenger.Reply(_state!, id, to, end, message);
                 break;
             default:
-                client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member's release does not know that message: upgrade it");
+                client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member does not support the operation: upgrade it");
                 break;
         }
         return true;

@@ -12,7 +12,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 {
     private const int MaxQueries = 64;
 
-    private const string NotTracked = "this member does not watch who is there: ask another one";
+    private const string NotTracked = "this member does not track presence: use another member";
 
     private readonly List<(long Id, ulong Table, long Version)> _queries = [];
     private uint _connectedAs;
@@ -34,13 +34,13 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
         if (client.Face.Cluster.Peers is null) client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotTracked);
         else if (operation == PeerOperation.Say) return Announce(id, ref r);
         else if (operation == PeerOperation.Watch) return WatchPeers(id, ref r);
-        else client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member's release does not know that question: upgrade it");
+        else client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member does not support the query: upgrade the member");
         return true;
     }
 
     private bool WatchAddresses(long id)
     {
-        if (_addressQuery is not null) client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "such a question is waiting already");
+        if (_addressQuery is not null) client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "an address query is already waiting");
         else if (_addressesSent == client.Face.Cluster.AddressesVersion) _addressQuery = id;
         else WriteAddresses(id);
         return true;
@@ -83,7 +83,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
         if (_queries.Count == MaxQueries)
         {
             client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid,
-                string.Create(CultureInfo.InvariantCulture, $"{MaxQueries} such questions wait already"));
+                string.Create(CultureInfo.InvariantCulture, $"{MaxQueries} presence queries are already waiting"));
             return true;
         }
         _queries.Add((id, table, version));

@@ -35,7 +35,7 @@ internal sealed class ConnectionReads(TypedConnection client)
 #endif
         if (!waits) return Answer(frame);
         if (_waiting.Bytes + frame.Length > client.Shares.Limits.MaxParkedBytes && !_waiting.IsEmpty && kind != ClientFrame.Unwatch)
-            client.RefuseFrame(kind, id, AnswerCode.Busy, "too many reads of this client wait already");
+            client.RefuseFrame(kind, id, AnswerCode.Busy, "too many reads of this client are already waiting");
         else if (client.Charges.ChargeWaiting(_waiting.GrowthFor(frame.Length)))
         {
             _waiting.Add(RequestReadIndex(), frame);

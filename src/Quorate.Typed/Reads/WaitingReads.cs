@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Quorate.Typed;
 
-/// <summary>Frames of one connection that wait until this member has applied enough, in the order in which they came.</summary>
+/// <summary>Queues the read frames of one connection that wait for a read index, in order of arrival.</summary>
 internal sealed class WaitingReads
 {
     private const int HeaderBytes = 8 + 4;
@@ -22,7 +22,7 @@ internal sealed class WaitingReads
         return needed <= Capacity ? 0 : Math.Max(needed, 2 * Capacity + 64) - Capacity;
     }
 
-    /// <summary>What the first of them waits for.</summary>
+    /// <summary>Gets the token of the read index that the first frame waits for.</summary>
     public long Token => BinaryPrimitives.ReadInt64LittleEndian(_bytes.Written[_begin..]);
 
     public ReadOnlySpan<byte> Frame => _bytes.Written.Slice(_begin + HeaderBytes, FrameLength);

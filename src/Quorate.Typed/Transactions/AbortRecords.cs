@@ -9,8 +9,8 @@ namespace Quorate.Typed;
 internal static class AbortRecords
 {
     /// <summary>
-    /// Refuses a question about a transaction that is undecided and can still be decided, because answering it stores a record. A client
-    /// that lost its session during a commit asks after that session has ended, so it is always answered.
+    /// Refuses a query for the outcome of a transaction that can still be decided, because answering it stores a record. A client that lost
+    /// its session during a commit asks after that session has ended, so it is always answered.
     /// </summary>
     public static Refusal? Check(in ClientRequest command, RowSpace space, ISessions sessions)
     {

@@ -22,6 +22,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     private readonly List<Entry> _entries = [];
     private bool _isRegistered;
 
+    /// <summary>A waiting request.</summary>
     /// <param name="Key">The full key of the row.</param>
     /// <param name="Lock">The holder of the lock, as returned by <see cref="RowSpace.LockOf"/>.</param>
     /// <param name="Since">The start of the wait, in monotonic microseconds.</param>
@@ -100,7 +101,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
 
     private void RefuseTimedOut(in Entry entry)
     {
-        const string reason = "a transaction over several partitions has this in hand, and its decision waits for members that are away";
+        const string reason = "the data is locked by a cross-partition transaction that is waiting for unavailable members";
         Refuse(entry, AnswerCode.Locked, reason);
     }
 

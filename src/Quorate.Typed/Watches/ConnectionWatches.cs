@@ -28,10 +28,10 @@ internal sealed class ConnectionWatches(FramedConnection client)
         var key = r.Sized();
         if (r.Failed || !r.AtEnd) return false;
         if (isIdInUse)
-            client.RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid, "this client has a watch of that id");
+            client.RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid, "the ID is already used by a watch or follow");
         else if (_watches.Count == MaxWatches)
             client.RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid,
-                string.Create(CultureInfo.InvariantCulture, $"a client may have {MaxWatches:N0} watches"));
+                string.Create(CultureInfo.InvariantCulture, $"a client may have at most {MaxWatches:N0} watches"));
         else if (client.Charges.TryCharge(ClientFrame.Watch, id, kind, CostOf(name, key)))
         {
             var watch = client.Face.Watches.Add(this, id, kind, name, key);

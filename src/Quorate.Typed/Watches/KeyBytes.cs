@@ -3,7 +3,7 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Typed;
 
-/// <summary>Keys of dictionaries that are bytes, and can be looked up without an array.</summary>
+/// <summary>Compares byte arrays by content, and lets a dictionary look them up by span without allocating.</summary>
 internal sealed class KeyBytes : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static readonly KeyBytes Instance = new();

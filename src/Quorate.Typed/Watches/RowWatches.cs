@@ -2,20 +2,20 @@ using Quorate.Wire;
 
 namespace Quorate.Typed;
 
-/// <summary>One client's watch of one row.</summary>
+/// <summary>A client's watch on one row.</summary>
 internal sealed class RowWatch(ConnectionWatches client, long id, PrimitiveKind kind, byte[] key, int nameLength)
 {
     public readonly ConnectionWatches Client = client;
     public readonly long Id = id;
     public readonly PrimitiveKind Kind = kind;
 
-    /// <summary>As <see cref="RowWatches"/> finds it: the kind, the name and the key within the primitive.</summary>
+    /// <summary>The key in <see cref="RowWatches"/>: the kind, the name and the key within the primitive.</summary>
     public readonly byte[] Whole = key;
 
-    /// <summary>The others of the same row.</summary>
+    /// <summary>Links to the other watches on the same row.</summary>
     public RowWatch? Next, Previous;
 
-    /// <summary>Its client reads slowly: it is told the row as it is then, and not what it was in between.</summary>
+    /// <summary>Whether a change was skipped because the client reads slowly. It later receives only the current state.</summary>
     public bool IsLate;
 
     public bool IsOver;
@@ -24,10 +24,10 @@ internal sealed class RowWatch(ConnectionWatches client, long id, PrimitiveKind 
     public ReadOnlySpan<byte> Key => Whole.AsSpan(RowWatches.HeaderBytes + nameLength);
 }
 
-/// <summary>Who watches which row.</summary>
+/// <summary>Indexes the watches of one partition by row.</summary>
 internal sealed class RowWatches
 {
-    /// <summary>The kind, and the length of the name.</summary>
+    /// <summary>The size of the kind and of the length of the name.</summary>
     public const int HeaderBytes = 1 + 4;
 
     private readonly Dictionary<byte[], RowWatch> _first = new(KeyBytes.Instance);
@@ -60,7 +60,7 @@ internal sealed class RowWatches
         else _first.Remove(watch.Whole);
     }
 
-    /// <summary>The first watch of this row; the others follow it.</summary>
+    /// <summary>Returns the first watch on a row. The others are linked to it.</summary>
     public RowWatch? Find(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
         Count > 0 && _find.TryGetValue(Whole(kind, name, key), out var first) ? first : null;
 
