@@ -1,0 +1,133 @@
+using Quorate.Primitives;
+using Quorate.Runtime.Frontends;
+
+namespace Quorate.Typed;
+
+/// <summary>
+/// The frontend for the typed clients of one partition. It creates a <see cref="TypedConnection"/> for each client, and passes changed rows
+/// to their watches and follows.
+/// </summary>
+internal sealed class TypedFace : IFace, IRowWatcher
+{
+    /// <summary>The number of watches of closed connections that are removed in one turn.</summary>
+    private const int RemovalsPerTurn = 4096;
+
+    private readonly ISessions _sessions;
+    private readonly List<TypedConnection> _clients = [];
+    private readonly Queue<RowWatch> _leaving = new();
+    private long _addressesVersion;
+
+    /// <param name="space">The rows that clients read and watch.</param>
+    /// <param name="sessions">The sessions of the same partition.</param>
+    /// <param name="shares">The budgets that are shared with the ZooKeeper frontend, which polls them.</param>
+    /// <param name="cluster">What this member knows of the others.</param>
+    public TypedFace(RowSpace space, ISessions sessions, ClientShares shares, ICluster cluster)
+    {
+        Space = space;
+        _sessions = sessions;
+        Shares = shares;
+        Cluster = cluster;
+        (Feed, PeerWatchers) = (new(shares), new(cluster));
+        space.Watcher = this;
+        space.Fences.IsLocal = cluster.HasLock;
+        space.Fences.BareNames.OwnGroup = () => cluster.Fences?.GroupOf(sessions);
+        space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
+        space.GroupChecks.WhyNot = cluster.WhyNotPossible;
+        space.GroupChecks.WithHealth = cluster.ListWithHealth;
+    }
+
+    public int ConnectionCount => _clients.Count;
+    public int WatchCount => Watches.Count + Feed.Follows.Count;
+
+    /// <summary>Gets the counters, which all typed frontends of a member share.</summary>
+    public TypedTally Tally { get; init; } = new();
+
+    internal RowSpace Space { get; }
+    internal ClientShares Shares { get; }
+    internal ICluster Cluster { get; }
+
+    /// <summary>Gets the gate that all frontends of a member share. The default has no users and no audit log.</summary>
+    internal AccessGate Gate { get; init; } = new();
+
+    /// <summary>Gets the connections that have requests waiting for rows which transactions have locked.</summary>
+    internal List<LockWaits> LockWaits { get; } = [];
+    internal FollowFeed Feed { get; }
+    internal RecentChanges Recent { get => Feed.Recent; init => Feed.Recent = value; }
+    internal PeerWatchers PeerWatchers { get; }
+    internal RowWatches Watches { get; } = new();
+
+    /// <summary>Gets the buffer in which a connection assembles a command.</summary>
+    internal ByteWriter Request { get; } = new(4096);
+
+    public IConnectionOwner? Accept(Connection connection)
+    {
+        var client = new TypedConnection(this, connection, _sessions) { ListIndex = _clients.Count };
+        if (!client.Enter()) return null;
+        _clients.Add(client);
+        Tally.Connections++;
+        return client;
+    }
+
+    public void Changed(in RowChange change)
+    {
+        for (var watch = Watches.Find(change.Kind, change.Name, change.Key); watch is not null;)
+        {
+            var next = watch.Next;
+            watch.Client.Notify(watch, change);
+            watch = next;
+        }
+        Feed.Add(change);
+    }
+
+    /// <summary>Does nothing, because typed clients do not receive events of the ZooKeeper tree.</summary>
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
+    {
+    }
+
+    public void HangUpAll(string reason)
+    {
+        while (_clients.Count > 0) _clients[^1].HangUp(reason);
+        Feed.OnAllDisconnected();
+        Shares.Closings.Pump(_sessions.Now); // a member that stops does not poll its frontends again
+    }
+
+    public void Pump(Instant now)
+    {
+        if (!_sessions.IsApplying) Feed.CompleteVersion();
+        if (_sessions.Serving) Feed.OnServing();
+        for (int left = RemovalsPerTurn; left > 0 && _leaving.TryDequeue(out var watch); left--) Watches.Remove(watch);
+        if (LockWaits.Count > 0 && _sessions.Serving)
+            foreach (var waits in LockWaits.ToArray()) waits.Resume(now.Micros);
+        if (Space.WasUsed) Cluster.Watch(now);
+        if (Space.WasUsed && Cluster.Rules.InUse < RulesLevel.Latest) Cluster.Rules.OnApplied(Space.Level);
+        if (_addressesVersion != Cluster.AddressesVersion)
+        {
+            _addressesVersion = Cluster.AddressesVersion;
+            foreach (var client in _clients.ToArray()) client.OnAddressesChanged();
+        }
+        PeerWatchers.Notify(now);
+    }
+
+    public long NextWake => _leaving.Count > 0 ? 0 : Math.Min(PeerWatchers.NextWake,
+        LockWaits.Count > 0 ? LockWaits.Min(static waits => waits.Deadline) : Instant.Never);
+
+    public void WindowOpened()
+    {
+        Shares.WindowOpened(); // needed in a group's partition; at the root the ZooKeeper frontend has already called it
+    }
+
+    internal void Forget(TypedConnection client)
+    {
+        var last = _clients[^1];
+        _clients[client.ListIndex] = last;
+        last.ListIndex = client.ListIndex;
+        _clients.RemoveAt(_clients.Count - 1);
+        Tally.Connections--;
+    }
+
+    /// <summary>Queues the watches of a closed connection for removal, which is spread over several turns.</summary>
+    internal void RemoveLater(IEnumerable<RowWatch> watches)
+    {
+        foreach (var watch in watches) _leaving.Enqueue(watch);
+    }
+}

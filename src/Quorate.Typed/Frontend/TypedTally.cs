@@ -1,0 +1,15 @@
+namespace Quorate.Typed;
+
+/// <summary>Counts a member's typed connections, watches and frames for its metrics.</summary>
+internal sealed class TypedTally
+{
+    public int Connections { get; set; }
+
+    /// <summary>Gets or sets the number of watches and follows.</summary>
+    public int Watches { get; set; }
+
+    /// <summary>Gets or sets the number of frames received from clients.</summary>
+    public long Received { get; set; }
+
+    public long Sent { get; set; }
+}
