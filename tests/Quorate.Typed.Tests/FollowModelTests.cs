@@ -38,7 +38,7 @@ public class FollowModelTests
         var writers = stage.Members.Select(m => stage.Connect(m)).ToArray();
         long[] numbers = new long[writers.Length];
         for (int i = 0; i < Keys; i += 2) writers[0].Changed(++numbers[0], "M", ($"k{i:D2}", "old"));
-        foreach (var follow in follows) client.Core.Begin(follow);
+        foreach (var follow in follows) client.Core.Follows.Begin(follow);
 
         for (int step = 0; step < 150; step++)
         {
@@ -47,15 +47,15 @@ public class FollowModelTests
             for (long left = 1 + chance.Below(chance.Chance(0.2) ? Keys : 2); left > 0; left--)
                 changes[$"k{chance.Below(Keys):D2}"] = chance.Chance(0.3) ? null : $"{step}";
             writers[writer].Change(++numbers[writer], "M", [.. changes.Select(c => (c.Key, c.Value))]);
-            if (chance.Chance(0.2)) client.Core.Ask(new Idle());
+            if (chance.Chance(0.2)) client.Core.Queries.Submit(new Idle());
             var other = follows[chance.Below(follows.Length)];
-            if (chance.Chance(0.1)) client.Core.Pause(other);
-            else if (chance.Chance(0.3)) client.Core.Resume(other);
+            if (chance.Chance(0.1)) client.Core.Follows.Pause(other);
+            else if (chance.Chance(0.3)) client.Core.Follows.Resume(other);
             if (chance.Chance(0.1)) Lag(stage, ref chance);
             stage.Street.Run(chance.Below(12));
         }
         client.Cuts = 0;
-        foreach (var follow in follows) client.Core.Resume(follow);
+        foreach (var follow in follows) client.Core.Follows.Resume(follow);
         stage.Street.Run(2_000);
         foreach (var follow in follows) Judge(seed, follow, truth);
         return (client.CutCount, follows.Sum(f => f.List));

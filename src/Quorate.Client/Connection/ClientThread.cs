@@ -105,7 +105,7 @@ internal sealed class ClientThread : ILoopClient
     /// <summary>Completes when the place is others', or no member can be asked.</summary>
     public void LeaveAndTell(Place place, TaskCompletionSource left)
     {
-        Core.Leave(place);
+        Core.Waiters.Leave(place);
         if (place.State == PlaceState.Out) left.TrySetResult();
         else _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, left));
     }
@@ -113,7 +113,7 @@ internal sealed class ClientThread : ILoopClient
     /// <summary>Completes when the row is gone, or no member can be asked.</summary>
     public void UnregisterAndTell(Registration registration, TaskCompletionSource gone)
     {
-        Core.Unregister(registration);
+        Core.Registrations.Unregister(registration);
         _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, gone));
     }
 

@@ -21,7 +21,7 @@ internal sealed class OutageGuard(PartitionClient client)
     {
         if (Interlocked.Exchange(ref _isProbing, 1) != 0) return;
         var probe = new Probe(this, rows) { IsPatient = true };
-        if (!client.TryPost(probe, at => at.Core.Ask(probe))) OnProbeEnded();
+        if (!client.TryPost(probe, at => at.Core.Queries.Submit(probe))) OnProbeEnded();
     }
 
     private void OnProbeEnded() => Volatile.Write(ref _isProbing, 0);

@@ -214,7 +214,7 @@ internal sealed class PartitionClient
     private void Find(ClientThread root, GroupRoute route, OnTheWay call)
     {
         if (route.Group is { } known && _client.Find(NumberIn(known)) is { IsOver: true }) route.Group = null; // it was deleted
-        root.Core.Find(route, call);
+        root.Core.Routes.Find(route, call);
     }
 
     private int NumberIn(GroupRow group) => In(group).Number;

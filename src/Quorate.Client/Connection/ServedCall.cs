@@ -32,12 +32,12 @@ internal sealed class ServedCall(PartitionClient client) : Greeting
 
     private void Cancel(CancellationToken cancellationToken)
     {
-        if (_served.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Forget(this));
+        if (_served.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Connects.Cancel(this));
     }
 
     private void Begin(ClientThread at)
     {
         _at = at;
-        at.Core.Await(this);
+        at.Core.Connects.Add(this);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class SessionExpiry : Greeting
         thread.Deliver(at =>
         {
             at.Core.Lose("a test expired it");
-            at.Core.Await(expiry);
+            at.Core.Connects.Add(expiry);
         });
         return expiry._done.Task.WaitAsync(cancellationToken);
     }

@@ -3,7 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Client.Core;
 
 /// <summary>Keeps a client's list of members current. It is asked again after each answer, and at each new connection.</summary>
-internal sealed class AddressQuestion(ClientCore core)
+internal sealed class AddressQuestion(QueryTracker queries, MemberSession session)
     : Question(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Addresses)
 {
     private bool _isOpen;
@@ -14,7 +14,7 @@ internal sealed class AddressQuestion(ClientCore core)
     {
         if (_isOpen) return;
         (_isOpen, IsPatient, IsLinearizable) = (true, true, false);
-        core.Ask(this);
+        queries.Submit(this);
     }
 
     protected internal override void Write(ByteWriter into)
@@ -27,7 +27,7 @@ internal sealed class AddressQuestion(ClientCore core)
     {
         _isOpen = false;
         if (code != AnswerCode.Done) return;
-        core.LearnAddresses(rest.Text());
+        session.LearnAddresses(rest.Text());
         Ask();
     }
 

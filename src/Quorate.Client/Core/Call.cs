@@ -30,6 +30,14 @@ internal abstract class Call
 
     /// <summary>Nobody who could answer was reached; nothing happened, and nothing will.</summary>
     protected internal abstract void OnUnavailable(string reason);
+
+    /// <summary>Encodes the reason for a refusal as the payload of a response.</summary>
+    internal static ByteReader EncodeRefusal(string reason)
+    {
+        var text = new ByteWriter();
+        text.Text(reason);
+        return new ByteReader(text.Written);
+    }
 }
 
 /// <summary>Waits until a member serves this client.</summary>

@@ -3,198 +3,274 @@ using Quorate.Wire;
 namespace Quorate.Client.Core;
 
 /// <summary>
-/// A client of Quorate's typed primitives: pumped, seeded, without a thread. It finds a member that serves, keeps one session over all of
-/// them, and says by its own clock when that is lost. Each turn of its owner is <see cref="BeginTurn"/>, then the network's callbacks, then
-/// <see cref="Pump"/>.
-/// This part: its surface, and its connection. Others: .Session, .Commands, .Lines, .Questions.
+/// The deterministic client of one partition. It connects the session to the classes that track each kind of call: it passes received
+/// frames to them and decides in which order they send and fail. In each turn its owner calls <see cref="BeginTurn"/>, delivers the
+/// network's callbacks, and then calls <see cref="Pump"/>.
 /// </summary>
-internal sealed partial class ClientCore : IConnectionOwner
+internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 {
-    private enum Stage : byte
-    {
-        /// <summary>Waits for the time to dial.</summary>
-        Away,
-        Dialling,
-
-        /// <summary>Hello was said.</summary>
-        Greeting,
-        Serving,
-
-        /// <summary>Bye was said.</summary>
-        Parting,
-        Over,
-    }
-
-    private readonly INetwork _network;
-    private readonly ClientSettings _settings;
-    private readonly INotes _notes;
-    private readonly ServerList _servers;
+    private readonly SessionChannel _channel;
+    private readonly MemberDialer _dialer;
+    private readonly MemberSession _session;
+    private readonly CallTimeouts _timeouts;
+    private readonly PendingReads _reads = new();
     private readonly AddressQuestion? _addresses;
-    private Prng _prng;
-    private Stage _stage;
-    private Connection? _connection;
-    private int _failures;
-    private long _dialAt, _giveUpAt = Instant.Never, _closeBy = Instant.Never;
-    private Instant _now;
+    private long _backoffUntil;
+    private int _busyRefusals;
 
-    public ClientCore(INetwork network, ClientSettings settings, INotes notes)
+    public ClientCore(INetwork network, ClientSettings settings, INotes log)
     {
-        _network = network;
-        _settings = settings;
-        _notes = notes;
         if (settings.Servers.Count == 0) throw new ArgumentException("a client needs at least one address", nameof(settings));
-        _prng = new Prng(settings.Seed);
-        _servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count));
-        if (settings.WatchesAddresses) _addresses = new AddressQuestion(this);
-        (_identity, _generation) = (settings.Identity, settings.Identity.Generation);
-        _timeoutMicros = settings.SessionTimeoutMillis * Instant.MicrosPerMilli;
-        _presence = settings.Presence;
+        _channel = new SessionChannel(settings.Identity);
+        _dialer = new MemberDialer(network, settings);
+        _timeouts = new CallTimeouts(_channel, settings.SessionTimeoutMicros);
+        Commands = new CommandWindow(_channel, _timeouts);
+        Queries = new QueryTracker(_channel, _timeouts, _reads);
+        Waiters = new WaiterTracker(_channel, _timeouts, _reads, Commands, settings.Name);
+        Follows = new FollowTracker(_channel, _timeouts, _reads, _dialer, log);
+        Registrations = new RegistrationTracker(_channel, _timeouts, Commands);
+        Routes = new GroupResolver(_channel, Queries, settings.SessionTimeoutMicros);
+        Connects = new ConnectCalls(_channel, _timeouts);
+        Presence = new PresenceReporter(_channel, _reads, settings);
+        _session = new MemberSession(this, _channel, _dialer, Commands, settings, log);
+        if (settings.WatchesAddresses) _addresses = new AddressQuestion(Queries, _session);
     }
 
-    /// <summary>Monotone microseconds at which <see cref="Pump"/> must be called at the latest.</summary>
+    public CommandWindow Commands { get; }
+    public QueryTracker Queries { get; }
+    public WaiterTracker Waiters { get; }
+    public FollowTracker Follows { get; }
+    public RegistrationTracker Registrations { get; }
+    public GroupResolver Routes { get; }
+    public ConnectCalls Connects { get; }
+    public PresenceReporter Presence { get; }
+
+    /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Pump"/> must be called again.</summary>
     public long NextWake { get; private set; }
 
-    /// <summary>A member serves this client now.</summary>
-    public bool IsServed => _stage == Stage.Serving;
+    public bool IsServed => _channel.IsServed;
+    public bool IsClosed => _channel.IsClosed;
+    public bool IsOver => _channel.Phase == SessionPhase.Stopped;
+    public long Zxid => _channel.Zxid;
+    public string Server => _dialer.Server;
+    public ServerList Servers => _dialer.Servers;
+    public long Session => _session.Id;
+    public long LostAt => _session.LostAt;
+    public string Trouble => _session.LastError;
+    public string Denied => _session.LoginError;
+    public bool IsDeleted => _session.IsDeleted;
+    public bool IsReplaced => _session.IsReplaced;
 
-    /// <summary><see cref="Close"/> was called.</summary>
-    public bool IsClosed => _closing;
+    /// <inheritdoc cref="MemberSession.Lose"/>
+    public void Lose(string reason) => _session.Lose(reason);
 
-    /// <summary>It was closed, and the members know it or cannot be reached.</summary>
-    public bool IsOver => _stage == Stage.Over;
+    /// <inheritdoc cref="MemberSession.CheckConnection"/>
+    public void CheckConnection() => _session.CheckConnection();
 
-    /// <summary>Where it is connected, or tried last.</summary>
-    public string Server { get; private set; } = "";
-
-    /// <summary>Why no member serves it; empty while one does.</summary>
-    public string Trouble { get; private set; } = "";
-
-    /// <summary>A turn begins: what is lost by now is lost before anything that arrived is read.</summary>
+    /// <summary>Starts a turn. A session that has timed out is lost here, before any received bytes are read.</summary>
     public void BeginTurn(Instant now)
     {
-        _now = now;
-        EndIfReplaced();
-        if (now.Micros >= LostAt) Lose("no member with a quorum answered for the session timeout");
+        _channel.Now = now.Micros;
+        _session.CheckValidity();
     }
 
-    /// <summary>Does what is due. Returns <see cref="NextWake"/>.</summary>
+    /// <summary>Performs all work that is due, and returns <see cref="NextWake"/>.</summary>
     public long Pump(Instant now)
     {
         BeginTurn(now);
-        if (_closeBy <= now.Micros) End();
-        if (_stage == Stage.Away && _dialAt <= now.Micros) Dial();
-        if (_giveUpAt <= now.Micros) HangUp(_stage == Stage.Serving ? "it does not answer" : "it did not answer in time");
-        EndCalls();
-        if (_stage == Stage.Serving)
+        _session.Poll(this);
+        Waiters.Expire();
+        while (_timeouts.FirstExpired is { } call) Fail(call, Trouble);
+        Routes.Poll(Trouble);
+        if (IsServed)
         {
-            if (_pingAt <= now.Micros) Ping();
-            MakeDelayed();
-            SendDue();
+            _session.PingIfDue();
+            Registrations.RetryDelayed();
+            SendRequests();
         }
-        return NextWake = Wake();
+        return NextWake = ComputeNextWake();
     }
 
     /// <summary>
-    /// Gives back at once whatever is held, and ends the session. What waits ends with <see cref="PlaceEnd.Closed"/>. No new calls after
-    /// it. Members that are away get a moment to come back; without them the session's time-out ends it.
+    /// Releases everything that is held, fails all pending and future calls, and ends the session. If no member can be reached within a
+    /// short time, the session is left to expire.
     /// </summary>
     public void Close()
     {
-        if (_closing) return;
-        _closing = true;
-        EndAllCalls();
-        EndRegistrations();
-        EndCommands();
-        if (_session == 0) End();
-        else if (_stage == Stage.Serving) SayBye();
-        _closeBy = _now.Micros + Patience;
+        if (IsClosed) return;
+        _channel.IsClosed = true;
+        FailReads("");
+        Waiters.Close();
+        Registrations.Close();
+        Commands.Close();
+        _session.Close();
     }
 
     void IConnectionOwner.OnConnected(Connection connection)
     {
-        if (connection == _connection) SayHello();
+        if (connection == _channel.Connection) _session.SendHello();
     }
 
     int IConnectionOwner.OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         int used = 0;
-        while (connection == _connection)
+        while (connection == _channel.Connection)
         {
             var frame = TypedFrames.Next(bytes[used..], out bool broken);
-            if (broken) HangUp(ClientLimits.NotQuorate);
+            if (broken) _session.Disconnect(ClientLimits.NotQuorate);
             if (frame.IsEmpty) break;
             used += 4 + frame.Length;
-            if (!Hear(frame)) HangUp("it sent a frame that this client cannot read: is one of the two much older?");
+            if (!Receive(frame)) _session.Disconnect("it sent a frame that this client cannot read: is one of the two much older?");
         }
-        return connection == _connection ? used : bytes.Length;
+        return connection == _channel.Connection ? used : bytes.Length;
     }
 
     void IConnectionOwner.OnClosed(Connection connection, string reason)
     {
-        if (connection != _connection) return;
-        _connection = null;
-        Gone(reason);
+        if (connection != _channel.Connection) return;
+        _channel.Connection = null;
+        _session.Disconnect(reason);
     }
 
-    private void Dial()
+    void ISessionOwner.OnDialing()
     {
-        _dialAt = Instant.Never;
-        _stage = Stage.Dialling;
-        DropAbandoned();
-        if (_settings.Root is { } root) _servers.Add(root.All);
-        Server = _servers.Next();
-        // A slow cluster gets more time with each round in vain, or nobody would ever be let in.
-        _giveUpAt = _now.Micros + Patience * Math.Min(1 + _failures / _servers.Count, 6);
-        _connection = _network.Connect(Server, this);
+        _reads.Clear(); // every read is queued again for the next connection
+        Commands.DropAbandoned();
     }
 
-    /// <summary>What a member gets to answer: a silent one is left in time for two others before the session is lost.</summary>
-    private long Patience => Math.Max(_timeoutMicros / 6, ClientLimits.LeastPatienceMicros);
-
-    private void HangUp(string reason)
+    void ISessionOwner.OnServing()
     {
-        var connection = _connection;
-        _connection = null;
-        connection?.Abort();
-        Gone(reason);
+        Presence.OnConnected();
+        _reads.Clear(); // a new connection has no queries, watches or follows
+        Waiters.RequeueWatches();
+        Queries.Requeue();
+        Follows.Requeue();
+        _addresses?.Ask();
+        Connects.CompleteAll();
     }
 
-    /// <summary>The connection is over. The next server is tried at once; after a whole round in vain a pause, which doubles.</summary>
-    private void Gone(string reason)
+    void ISessionOwner.OnConnectionLost(string reason) => Queries.FailUnrepeatable(reason);
+
+    void ISessionOwner.OnSessionLost()
     {
-        bool served = _stage == Stage.Serving, parted = _stage == Stage.Parting && _byeHeard;
-        Trouble = $"{Server}: {reason}";
-        _giveUpAt = _pingAt = Instant.Never;
-        if (served) _silentSince = _now.Micros;
-        if (served) EndBroken(Trouble);
-        if (served) _notes.Note(NoteKind.ClientDisconnected, 1, $"lost the connection to {Trouble}; the next member is tried");
-        if (parted) ForgetSession();
-        if (_closing && _session == 0)
+        Waiters.OnSessionLost();
+        Registrations.OnSessionLost();
+    }
+
+    void ISessionOwner.OnLoginRefused(string reason)
+    {
+        FailReads(reason);
+        Waiters.FailWaiting(reason);
+        Registrations.FailPending(reason);
+        while (_timeouts.First is { } call) Fail(call, reason);
+        Commands.OnLoginRefused(reason);
+    }
+
+    /// <summary>Handles a frame. Like all methods that parse frames, it returns false if the frame is malformed or unexpected.</summary>
+    private bool Receive(ReadOnlySpan<byte> frame)
+    {
+        var r = new ByteReader(frame);
+        var kind = (MemberFrame)r.Byte();
+        if (kind == MemberFrame.Closing) return _session.ReceiveClosing(ref r);
+#if MUTANTS
+        if (IsServed && Mutants.On(Mutant.LostCountsFromAnyAnswer)) _session.ConfirmNow();
+#endif
+        if (_channel.Phase == SessionPhase.Handshake) return kind == MemberFrame.Welcome && _session.ReceiveWelcome(ref r);
+        if (_channel.Phase == SessionPhase.Ending) return true; // sent before the member received Bye
+        return kind switch
         {
-            End();
-            return;
+            MemberFrame.Answer => ReceiveAnswer(ref r),
+            MemberFrame.Reply => ReceiveReply(ref r),
+            MemberFrame.Change => Waiters.ReceiveChange(ref r),
+            MemberFrame.Refused => ReceiveRefusal(ref r),
+            MemberFrame.Pong => _session.ReceivePong(ref r),
+            MemberFrame.Following => Follows.ReceiveFollowing(ref r),
+            MemberFrame.Event => Follows.ReceiveEvent(ref r),
+            _ => false,
+        };
+    }
+
+    private bool ReceiveAnswer(ref ByteReader r)
+    {
+        long number = r.Int64(), zxid = r.Int64();
+        var code = (AnswerCode)r.Byte();
+        if (r.Failed) return false;
+        _channel.Observe(zxid);
+        _busyRefusals = _dialer.Failures = 0; // the member works, so a reconnect needs no backoff
+        Commands.OnAnswer(number, zxid, code, ref r);
+        return true;
+    }
+
+    private bool ReceiveReply(ref ByteReader r)
+    {
+        long id = r.Int64(), zxid = r.Int64();
+        var code = (AnswerCode)r.Byte();
+        if (r.Failed) return false;
+        if (zxid > 0) _channel.Observe(Follows.LastReplyVersion = zxid); // otherwise the reply does not depend on the log
+        return Queries.TryComplete(id, code, ref r) || Follows.ReceivePage(id, zxid, code, ref r);
+    }
+
+    private bool ReceiveRefusal(ref ByteReader r)
+    {
+        var frame = (ClientFrame)r.Byte();
+        long id = r.Int64();
+        var code = (AnswerCode)r.Byte();
+        string reason = r.Text();
+        if (r.Failed) return false;
+        if (code == AnswerCode.Busy) BackOff();
+        if (frame == ClientFrame.Command) Commands.OnRefused(id, code, reason);
+        if (frame is not (ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Follow)) return true;
+        if (code == AnswerCode.Busy) _reads.Enqueue(id);
+        else if (!Queries.TryRefuse(id, code, reason) && !Waiters.TryRefuseWatch(id, code, reason)) Follows.OnRefused(id, code, reason);
+        return true;
+    }
+
+    /// <summary>Delays all requests because the member is overloaded. The delay doubles with each consecutive refusal.</summary>
+    private void BackOff() =>
+        _backoffUntil = _channel.Now + _dialer.Jitter(Math.Min(ClientLimits.LongestPauseMicros, 10_000L << Math.Min(_busyRefusals++, 10)));
+
+    private void SendRequests()
+    {
+        if (_backoffUntil > _channel.Now) return;
+        while (_reads.Count > 0 && _channel.HasCapacity)
+        {
+            long id = _reads.Dequeue();
+            if (!Queries.TrySend(id) && !Waiters.TrySendWatch(id)) Follows.Send(id);
         }
-        _stage = Stage.Away;
-        _failures = parted ? 0 : _failures + 1; // a member that greets and hangs up, again and again, is no member that serves
-        if (IsRoot) _identity.OnAttemptFailed();
-        _dialAt = _now.Micros + _servers.PauseAfter(_failures, ref _prng);
+        Commands.SendQueued();
     }
 
-    private void End()
+    private long ComputeNextWake()
     {
-        _connection?.Abort();
-        _connection = null;
-        _stage = Stage.Over;
-        _dialAt = _giveUpAt = _pingAt = _closeBy = Instant.Never;
-        _session = 0;
+        if (IsOver) return Instant.Never;
+        long wake = Math.Min(Math.Min(_session.NextWake, Waiters.NextWake), Math.Min(Routes.NextWake, _timeouts.NextWake));
+        return IsServed ? Math.Min(wake, Math.Min(Registrations.RetryAt, NextSend())) : wake;
     }
 
-    private long Wake()
+    private long NextSend()
     {
-        if (_stage == Stage.Over) return Instant.Never;
-        long wake = Math.Min(Math.Min(LostAt, _giveUpAt), Math.Min(_closeBy, NextEnd()));
-        if (_stage == Stage.Away) wake = Math.Min(wake, _dialAt);
-        if (_stage == Stage.Serving) wake = Math.Min(Math.Min(wake, _makeAgainAt), Math.Min(_pingAt, NextSend()));
-        return wake;
+        if (_reads.Count == 0 && !Commands.CanSend) return Commands.IdleAt;
+        return _channel.HasCapacity ? Math.Max(_backoffUntil, _channel.Now) : _channel.Now + ClientLimits.FullMicros;
+    }
+
+    private void Fail(Call call, string reason)
+    {
+        switch (call)
+        {
+            case Command command: Commands.Fail(command, reason); break;
+            case Place waiter: Waiters.Fail(waiter, reason); break;
+            case Registration registration: Registrations.Fail(registration, reason); break;
+            case Question query: Queries.Fail(query, reason); break;
+            case Follow follow: Follows.Fail(follow, reason); break;
+            default: Connects.Fail((Greeting)call, reason); break;
+        }
+    }
+
+    private void FailReads(string reason)
+    {
+        Routes.FailAll(reason);
+        Queries.FailAll(reason);
+        Connects.FailAll(reason);
+        Follows.FailAll(reason);
     }
 }

@@ -31,6 +31,8 @@ internal sealed class ClientSettings
 
     public int SessionTimeoutMillis { get; init; } = 10_000;
 
+    public long SessionTimeoutMicros => SessionTimeoutMillis * Instant.MicrosPerMilli;
+
     /// <summary>The partition that it speaks to; 0: the root.</summary>
     public int Partition { get; init; }
 

@@ -33,28 +33,14 @@ internal abstract class GossipCall(GossipFrame kind, byte[] arguments)
 /// Keeps one connection to a member that serves a gossip group, and continues at another member when it breaks. There is no session, and
 /// it connects only while calls wait. It is driven like <see cref="ClientCore"/>, over the same network, addresses and cluster identity.
 /// </summary>
-internal sealed class GossipCore : IConnectionOwner
+internal sealed class GossipCore(INetwork network, ClientSettings settings, string group) : IConnectionOwner
 {
     private const long ConnectMicros = 2_000_000;
-    private readonly INetwork _network;
-    private readonly ClientSettings _settings;
-    private readonly string _group;
-    private readonly ServerList _servers;
-    private readonly long _timeoutMicros;
+    private readonly MemberDialer _dialer = new(network, settings);
     private readonly SortedDictionary<long, GossipCall> _unsent = [], _sent = [];
-    private Prng _prng;
     private Connection? _connection;
-    private long _now, _id, _dialAt, _greetedBy;
-    private int _failures;
+    private long _now, _id, _handshakeDeadline;
     private ulong _cluster;
-    private string _server = "";
-
-    public GossipCore(INetwork network, ClientSettings settings, string group)
-    {
-        (_network, _settings, _group, _prng) = (network, settings, group, new Prng(settings.Seed));
-        _servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count));
-        _timeoutMicros = settings.SessionTimeoutMillis * Instant.MicrosPerMilli;
-    }
 
     public long NextWake { get; private set; } = Instant.Never;
     public bool IsServed { get; private set; }
@@ -64,16 +50,16 @@ internal sealed class GossipCore : IConnectionOwner
     public string Trouble { get; private set; } = "no answer";
 
     /// <summary>Gets the time after which a member that does not answer is left.</summary>
-    private long AnswerMicros => _timeoutMicros / 3;
+    private long ResponseTimeout => settings.SessionTimeoutMicros / 3;
 
-    private long GiveUpAt => _connection is null ? Instant.Never : !IsServed ? _greetedBy
-        : _sent.Count > 0 ? _sent.First().Value.SentAt + AnswerMicros : Instant.Never;
+    private long ResponseDeadline => _connection is null ? Instant.Never : !IsServed ? _handshakeDeadline
+        : _sent.Count > 0 ? _sent.First().Value.SentAt + ResponseTimeout : Instant.Never;
 
     public void BeginTurn(Instant now) => _now = now.Micros;
 
     public void Ask(GossipCall call)
     {
-        (call.Id, call.Until) = (++_id, call.IsPatient ? Instant.Never : _now + _timeoutMicros);
+        (call.Id, call.Until) = (++_id, call.IsPatient ? Instant.Never : _now + settings.SessionTimeoutMicros);
         if (IsClosed) call.OnUnavailable("");
         else _unsent.Add(call.Id, call);
     }
@@ -84,20 +70,20 @@ internal sealed class GossipCore : IConnectionOwner
     public void Pump(Instant now)
     {
         BeginTurn(now);
-        if (IsServed && _settings.Identity.IsOther(_cluster)) HangUp("the cluster was replaced");
-        if (GiveUpAt <= _now) HangUp("it does not answer");
-        if (!IsServed) EndLate();
-        if (_connection is null && _unsent.Count > 0 && _dialAt <= _now) Dial();
+        if (IsServed && settings.Identity.IsOther(_cluster)) Disconnect("the cluster was replaced");
+        if (ResponseDeadline <= _now) Disconnect("it does not answer");
+        if (!IsServed) FailExpired();
+        if (_connection is null && _unsent.Count > 0 && _dialer.DialAt <= _now) Dial();
         while (IsServed && _unsent.Count > 0 && _connection!.Unsent < ClientLimits.AheadBytes) Send(_unsent.First().Value);
         long next = _unsent.Count == 0 ? Instant.Never : IsServed ? _now + ClientLimits.FullMicros
-            : Math.Min(_unsent.Values.Min(static call => call.Until), _connection is null ? _dialAt : Instant.Never);
-        NextWake = Math.Min(next, GiveUpAt);
+            : Math.Min(_unsent.Values.Min(static call => call.Until), _connection is null ? _dialer.DialAt : Instant.Never);
+        NextWake = Math.Min(next, ResponseDeadline);
     }
 
     public void Close()
     {
         IsClosed = true;
-        HangUp("the client was disposed");
+        Disconnect("the client was disposed");
         foreach (var call in TakeAll(_unsent)) call.OnUnavailable("");
     }
 
@@ -108,12 +94,12 @@ internal sealed class GossipCore : IConnectionOwner
         w.Bytes(GossipWire.Word);
         int frame = TypedFrames.Begin(w, (byte)GossipFrame.Hello);
         w.Int64(0);
-        w.Text(_group);
-        w.Text(_settings.User);
-        w.Text(_settings.Password);
+        w.Text(group);
+        w.Text(settings.User);
+        w.Text(settings.Password);
         TypedFrames.End(w, frame);
         connection.Flush();
-        _greetedBy = _now + AnswerMicros;
+        _handshakeDeadline = _now + ResponseTimeout;
     }
 
     int IConnectionOwner.OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
@@ -122,7 +108,7 @@ internal sealed class GossipCore : IConnectionOwner
         while (connection == _connection)
         {
             var frame = TypedFrames.Next(bytes[used..], out bool broken);
-            if (broken) HangUp(ClientLimits.NotQuorate);
+            if (broken) Disconnect(ClientLimits.NotQuorate);
             if (frame.IsEmpty) break;
             used += sizeof(int) + frame.Length;
             Receive(new ByteReader(frame[1..]));
@@ -132,7 +118,7 @@ internal sealed class GossipCore : IConnectionOwner
 
     void IConnectionOwner.OnClosed(Connection connection, string reason)
     {
-        if (connection == _connection) HangUp(reason);
+        if (connection == _connection) Disconnect(reason);
     }
 
     private static GossipCall[] TakeAll(SortedDictionary<long, GossipCall> calls)
@@ -145,9 +131,9 @@ internal sealed class GossipCore : IConnectionOwner
     /// <summary>The first attempt goes to an address that the user gave. Later ones also use those that the root has learned.</summary>
     private void Dial()
     {
-        if (_failures > 0 && _settings.Root is { } root) _servers.Add(root.All);
-        (_server, _greetedBy) = (_servers.Next(), _now + ConnectMicros);
-        _connection = _network.Connect(_server, this);
+        if (_dialer.Failures > 0) _dialer.AddRootAddresses();
+        _handshakeDeadline = _now + ConnectMicros;
+        _connection = _dialer.Dial(this);
     }
 
     private void Send(GossipCall call)
@@ -167,34 +153,34 @@ internal sealed class GossipCore : IConnectionOwner
     {
         long id = r.Int64();
         var code = (AnswerCode)r.Byte();
-        if (!IsServed) ReceiveGreeting(code, r);
+        if (!IsServed) ReceiveHandshake(code, r);
         else if (code == AnswerCode.Busy)
         {
             // The request had no effect, and the member closes the connection.
             if (_sent.Remove(id, out var refused)) _unsent.Add(id, refused);
-            HangUp(r.Text());
+            Disconnect(r.Text());
         }
         else if (_sent.Remove(id, out var call))
         {
-            _failures = 0;
+            _dialer.Failures = 0;
             call.OnReply(code, ref r);
         }
     }
 
-    private void ReceiveGreeting(AnswerCode code, ByteReader r)
+    private void ReceiveHandshake(AnswerCode code, ByteReader r)
     {
         var refusal = r;
         string reason = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
-        var identity = _settings.Identity;
+        var identity = settings.Identity;
 
         // Without a quorum the root cannot learn the cluster. The first member that serves this group then decides.
-        if (identity.IsOther(cluster)) HangUp(identity.Describe(cluster));
-        else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster) HangUp("it belongs to another cluster");
+        if (identity.IsOther(cluster)) Disconnect(identity.Describe(cluster));
+        else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster) Disconnect("it belongs to another cluster");
         else if (code == AnswerCode.Done) (IsServed, _cluster) = (true, cluster);
         else
         {
-            HangUp(reason);
+            Disconnect(reason);
             if (code == AnswerCode.Busy) return;
             foreach (var call in TakeAll(_unsent))
             {
@@ -204,11 +190,11 @@ internal sealed class GossipCore : IConnectionOwner
         }
     }
 
-    private void HangUp(string reason)
+    private void Disconnect(string reason)
     {
         _connection?.Abort();
-        (_connection, IsServed, Trouble) = (null, false, $"{_server}: {reason}");
-        _dialAt = _now + _servers.PauseAfter(++_failures, ref _prng);
+        (_connection, IsServed, Trouble) = (null, false, $"{_dialer.Server}: {reason}");
+        _dialer.ScheduleRetry(_now, failed: true);
         foreach (var call in TakeAll(_sent))
         {
             if (call.MayRepeat) _unsent.Add(call.Id, call);
@@ -216,7 +202,7 @@ internal sealed class GossipCore : IConnectionOwner
         }
     }
 
-    private void EndLate()
+    private void FailExpired()
     {
         foreach (var call in _unsent.Values.Where(call => call.Until <= _now).ToArray())
         {

@@ -76,8 +76,8 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
     public long TakenAfter { get; init; }
 
     /// <summary>
-    /// The grant was heard of so late that little of its time may be left: that must begin anew first. <see cref="ClientCore.Limit"/> then
-    /// says so.
+    /// Gets whether the grant arrived so late that its time must be renewed first. The caller reports the renewal with
+    /// <see cref="WaiterTracker.Limit"/>.
     /// </summary>
     public bool IsLate { get; internal set; }
 
@@ -135,6 +135,6 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
     /// <summary>It was held. From now on others may get it.</summary>
     protected internal abstract void OnLost();
 
-    /// <summary>After <see cref="ClientCore.Leave"/>: others can have it.</summary>
+    /// <summary>After <see cref="WaiterTracker.Leave"/>: others can have it.</summary>
     protected internal virtual void OnLeft() { }
 }

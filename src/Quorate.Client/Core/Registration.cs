@@ -44,6 +44,6 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     /// <summary>The members do not take it, and it is over.</summary>
     protected internal abstract void OnRefused(AnswerCode code, string reason);
 
-    /// <summary>After <see cref="ClientCore.Unregister"/>, or the end of the client: it is over.</summary>
+    /// <summary>After <see cref="RegistrationTracker.Unregister"/>, or the end of the client: it is over.</summary>
     protected internal abstract void OnGone();
 }

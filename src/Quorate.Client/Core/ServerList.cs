@@ -15,14 +15,6 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
 
     public string Next() => All[_at = (_at + 1) % Count];
 
-    /// <summary>Gets the microseconds to wait before the next attempt: none within a round, and twice as many after each round.</summary>
-    public long PauseAfter(int failures, ref Prng prng)
-    {
-        long pause = failures == 0 || failures % Count != 0 ? 0
-            : Math.Min(ClientLimits.LongestPauseMicros, 25_000L << Math.Min(failures / Count, 10));
-        return pause / 2 + prng.Below(pause / 2 + 1);
-    }
-
     /// <summary>Adds the addresses that a member reported, with commas between them.</summary>
     /// <param name="addresses">The report.</param>
     /// <param name="member">Where that member was reached. A loopback address of another machine may be another cluster's here.</param>

@@ -89,7 +89,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     /// <summary>On the partition's thread. It may be cancelled already.</summary>
     protected virtual void Begin(ClientThread at)
     {
-        if (_granted is { Task.IsCompleted: false }) at.Core.Enter(this);
+        if (_granted is { Task.IsCompleted: false }) at.Core.Waiters.Enter(this);
     }
 
     /// <summary>Whether it may wait for a lost partition to begin again. A place that takes over a grant may not.</summary>
@@ -119,17 +119,17 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
 
     private void Cancel(CancellationToken cancellationToken)
     {
-        if (_granted?.TrySetCanceled(cancellationToken) == true) client.End(this, at => at.Core.Leave(this));
+        if (_granted?.TrySetCanceled(cancellationToken) == true) client.End(this, at => at.Core.Waiters.Leave(this));
     }
 
     /// <summary>Ends the wait because the grant of its view's fence is over. Called on any thread.</summary>
     protected virtual void OnFenceEnded()
     {
-        if (_granted?.TrySetException(View!.FenceLost()) == true) client.End(this, at => at.Core.Leave(this));
+        if (_granted?.TrySetException(View!.FenceLost()) == true) client.End(this, at => at.Core.Waiters.Leave(this));
     }
 
-    /// <summary>As <see cref="ClientCore.Withdraw"/>. A place that has not begun yet is refused when it begins.</summary>
-    protected void Withdraw() => _at?.TryPost(at => at.Core.Withdraw(this));
+    /// <summary>As <see cref="WaiterTracker.Withdraw"/>. A place that has not begun yet is refused when it begins.</summary>
+    protected void Withdraw() => _at?.TryPost(at => at.Core.Waiters.Withdraw(this));
 
     /// <summary>Completes when others can have it, or no member can be asked. Only the first call gives it back.</summary>
     public Task GiveBack()
@@ -139,15 +139,15 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         return _left.Task;
     }
 
-    /// <summary>As <see cref="ClientCore.Limit"/>.</summary>
-    public void Limit(long begun) => _at!.TryPost(at => at.Core.Limit(this, begun));
+    /// <summary>As <see cref="WaiterTracker.Limit"/>.</summary>
+    public void Limit(long begun) => _at!.TryPost(at => at.Core.Waiters.Limit(this, begun));
 
     /// <summary>The members know already that it is not held any more.</summary>
     public void Drop()
     {
         TryEnd();
         _left.TrySetResult();
-        _at!.TryPost(at => at.Core.Drop(this));
+        _at!.TryPost(at => at.Core.Waiters.Drop(this));
     }
 
     /// <summary>
@@ -166,7 +166,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         void Release()
         {
             limit.Dispose();
-            _at!.TryPost(at => at.Core.Leave(this));
+            _at!.TryPost(at => at.Core.Waiters.Leave(this));
         }
     }
 
@@ -183,7 +183,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         // It crossed with the caller's giving up, whose own leaving is on its way.
         GC.SuppressFinalize(grant);
         TryEnd();
-        _at.Core.Leave(this);
+        _at.Core.Waiters.Leave(this);
     }
 
     protected internal override void OnEnded(PlaceEnd end, string reason)

@@ -50,11 +50,11 @@ internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind
     private void Ask(ClientThread at)
     {
         _at = at;
-        if (!_answer.Task.IsCompleted) at.Core.Ask(this);
+        if (!_answer.Task.IsCompleted) at.Core.Queries.Submit(this);
     }
 
     private void Cancel(CancellationToken cancellationToken)
     {
-        if (_answer.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Forget(this));
+        if (_answer.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Queries.Cancel(this));
     }
 }

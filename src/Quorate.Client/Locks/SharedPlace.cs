@@ -6,7 +6,7 @@ namespace Quorate.Client;
 internal sealed class SharedPlace(PartitionClient client, HeldPlace writer) : HeldPlace(client, PrimitiveKind.ReaderWriterLock, writer.Text)
 {
     /// <summary>Cancelled or not: what the writer held is this place's now, to be given back.</summary>
-    protected override void Begin(ClientThread at) => at.Core.Share(writer, this);
+    protected override void Begin(ClientThread at) => at.Core.Waiters.Share(writer, this);
 
     protected override bool MayBeginAgain => false;
 

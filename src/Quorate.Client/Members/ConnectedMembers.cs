@@ -39,7 +39,7 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
         if (text.Length > byte.MaxValue)
             throw new ArgumentException($"the labels have {text.Length} characters, and {byte.MaxValue} are the most", nameof(labels));
         client.Thread.TryPost(at =>
-            at.Core.Presence = (at.Core.Presence ?? ConnectedClient.NewPresence()) with { Labels = text, Load = (byte)load });
+            at.Core.Presence.Update((at.Core.Presence.Current ?? ConnectedClient.NewPresence()) with { Labels = text, Load = (byte)load }));
     }
 
     /// <summary>What changed for whoever has heard of the known ones. Another member has another table, and tells of everybody.</summary>
@@ -122,11 +122,11 @@ internal sealed class PeersQuestion(ConnectedClient client, ulong table, long ve
 
     private void Ask(ClientThread at)
     {
-        if (!_answer.Task.IsCompleted) at.Core.Ask(this);
+        if (!_answer.Task.IsCompleted) at.Core.Queries.Submit(this);
     }
 
     private void Cancel(CancellationToken cancellationToken)
     {
-        if (_answer.TrySetCanceled(cancellationToken)) client.Thread.TryPost(at => at.Core.Forget(this));
+        if (_answer.TrySetCanceled(cancellationToken)) client.Thread.TryPost(at => at.Core.Queries.Cancel(this));
     }
 }

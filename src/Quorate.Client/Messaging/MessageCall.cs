@@ -83,12 +83,12 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     private void Begin(ClientThread at)
     {
         if (Window is { } window) window.Add(at, this);
-        else if (!IsOver) at.Core.Ask(this);
+        else if (!IsOver) at.Core.Queries.Submit(this);
     }
 
     private void Forget(ClientThread at)
     {
-        at.Core.Forget(this);
+        at.Core.Queries.Cancel(this);
         Window?.Ended(this);
     }
 }
@@ -141,7 +141,7 @@ internal sealed class MessageWindow(int mostBytes, int most)
             if (next.IsOver) continue; // its caller gave up
             _open.Add(next);
             _bytes += next.Bytes;
-            _at!.Core.Ask(next);
+            _at!.Core.Queries.Submit(next);
         }
     }
 }

@@ -39,7 +39,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     public void Dispose()
     {
         _call?.Cancel(new CancellationToken(true));
-        client.Thread.TryPost(at => at.Core.Ask(new Farewell(topic, _number)));
+        client.Thread.TryPost(at => at.Core.Queries.Submit(new Farewell(topic, _number)));
     }
 
     private Task<byte[]> Ask(bool begins, CancellationToken cancellationToken)

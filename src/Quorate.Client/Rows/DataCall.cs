@@ -140,14 +140,14 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private void Do(ClientThread at)
     {
         At = at;
-        at.Core.Do(_write);
+        at.Core.Commands.Submit(_write);
         EndIfFenceOver(at);
     }
 
     private void Ask(ClientThread at)
     {
         At = at;
-        if (Volatile.Read(ref _isSettled) == 0) at.Core.Ask(_read);
+        if (Volatile.Read(ref _isSettled) == 0) at.Core.Queries.Submit(_read);
         EndIfFenceOver(at);
     }
 
@@ -222,7 +222,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         var timeout = Timeout!.Value;
         if (_rows.FailsFast) _client.Guard.OnTimeout(_rows);
         var unanswered = _client.TimedOut(_rows.ToString(), timeout);
-        _client.End(_isReading ? _read : _write, at => at.Core.Forget(_read));
+        _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
         if (At is not { } thread) Throw(unanswered);
         else thread.Deliver(at =>
         {
@@ -238,7 +238,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private void Abandon(Exception reason)
     {
         if (!TrySettle()) return;
-        _client.End(_isReading ? _read : _write, at => at.Core.Forget(_read));
+        _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
         Throw(reason);
     }
 

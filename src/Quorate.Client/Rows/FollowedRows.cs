@@ -63,7 +63,7 @@ internal sealed class FollowedRows : IDisposable
             if (TryTake(out var news, out bool wasPaused))
             {
                 _limited?.ThrowIfReplaced();
-                if (wasPaused) Post(at => at.Core.Resume(_hearing));
+                if (wasPaused) Post(at => at.Core.Follows.Resume(_hearing));
                 if (_fenced is { } view) await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
                 return _read;
             }
@@ -75,7 +75,7 @@ internal sealed class FollowedRows : IDisposable
     {
         _isDisposed = true;
         _fenceEnding.Dispose();
-        _client.End(_hearing, at => at.Core.Pause(_hearing));
+        _client.End(_hearing, at => at.Core.Follows.Pause(_hearing));
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -99,7 +99,7 @@ internal sealed class FollowedRows : IDisposable
     private void Begin(ClientThread at)
     {
         _at = at;
-        if (!_isDisposed) at.Core.Begin(_hearing);
+        if (!_isDisposed) at.Core.Follows.Begin(_hearing);
     }
 
     /// <summary>A follow waits for a lost partition only if it was never answered. In a replaced cluster it always begins again.</summary>
@@ -131,7 +131,7 @@ internal sealed class FollowedRows : IDisposable
             _isPaused |= isFull;
             _news.TrySetResult();
         }
-        if (isFull) _at!.Core.Pause(_hearing);
+        if (isFull) _at!.Core.Follows.Pause(_hearing);
     }
 
     /// <summary>On the client's thread.</summary>

@@ -103,7 +103,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     {
         _at = at;
         Interlocked.MemoryBarrier();
-        if (IsWanted) at.Core.Register(this);
+        if (IsWanted) at.Core.Registrations.Register(this);
     }
 
     private static void Write(ByteWriter into, in DataChange change)
@@ -114,6 +114,6 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     private void Cancel(CancellationToken cancellationToken)
     {
-        if (_made.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Unregister(this));
+        if (_made.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Registrations.Unregister(this));
     }
 }

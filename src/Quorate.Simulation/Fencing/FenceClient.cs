@@ -39,7 +39,7 @@ internal sealed class FenceClient : ClientTurns, INotes
     public Grant Acquire(SimLock wanted, int partition)
     {
         var grant = new Grant(this, wanted, partition) { IsPatient = true };
-        Post(partition, core => core.Enter(grant));
+        Post(partition, core => core.Waiters.Enter(grant));
         return grant;
     }
 
@@ -56,14 +56,14 @@ internal sealed class FenceClient : ClientTurns, INotes
         byte[] arguments = ArgumentsOf(use, new FenceMark { Kind = fence.Kind, Name = name, Token = token });
         Post(partition, core =>
         {
-            if (use == FenceUse.Read) core.Ask(new FencedRead(arguments, done));
-            else core.Do(new FencedCommand(use, arguments, done));
+            if (use == FenceUse.Read) core.Queries.Submit(new FencedRead(arguments, done));
+            else core.Commands.Submit(new FencedCommand(use, arguments, done));
         });
     }
 
     /// <summary>Sends one command of a transaction that spans partitions, and passes the code and the fields of its answer on.</summary>
     public void Send(int partition, TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode, byte[]> done) =>
-        Post(partition, core => core.Do(new TransactionCommand(operation, arguments, done) { IsPatient = true }));
+        Post(partition, core => core.Commands.Submit(new TransactionCommand(operation, arguments, done) { IsPatient = true }));
 
     public void Note(NoteKind kind, int level, string text)
     {
@@ -142,7 +142,7 @@ internal sealed class FenceClient : ClientTurns, INotes
         public void Release()
         {
             IsOver = true;
-            client.Post(partition, core => core.Leave(this));
+            client.Post(partition, core => core.Waiters.Leave(this));
         }
 
         protected internal override void OnGranted() => client.Note(NoteKind.ClientWork, 1, $"holds {wanted} with token 0x{Token:x}");

@@ -81,7 +81,7 @@ internal sealed class BankUser : INotes
     private void Read(int account)
     {
         long known = _bank.Known;
-        _cores[account].Ask(new AskedQuestion(PrimitiveKind.Map, Bank.Name, (byte)DataOperation.Get, w =>
+        _cores[account].Queries.Submit(new AskedQuestion(PrimitiveKind.Map, Bank.Name, (byte)DataOperation.Get, w =>
         {
             default(FenceMark).Write(w);
             w.Sized([]);
@@ -246,10 +246,11 @@ internal sealed class BankUser : INotes
     }
 
     private void Do(int account, TransactionOperation operation, Action<ByteWriter> arguments, Told told) =>
-        _cores[account].Do(new AskedCommand(PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation, arguments, told)
-        {
-            IsPatient = true,
-        });
+        _cores[account].Commands.Submit(
+            new AskedCommand(PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation, arguments, told)
+            {
+                IsPatient = true,
+            });
 
     private sealed class Turns(BankUser user, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
     {

@@ -137,7 +137,7 @@ internal sealed class BusyUsers
             _open++;
             if (!_additions.TryPop(out var addition)) addition = new Addition(this);
             addition.Begin(counter);
-            _core.Do(addition);
+            _core.Commands.Submit(addition);
         }
 
         private void Read(int counter)
@@ -145,7 +145,7 @@ internal sealed class BusyUsers
             _open++;
             if (!_looks.TryPop(out var look)) look = new Look(this);
             look.Begin(counter);
-            _core.Ask(look);
+            _core.Queries.Submit(look);
         }
 
         private void Over(int counter, bool writes, long called, bool isKnown, long seen)

@@ -96,7 +96,7 @@ internal sealed class FleetingUsers
             if (_wanted is null or { State: PlaceState.Out })
             {
                 _wanted = new Wanted(this, core, _at) { Until = Instant.Never, IsPatient = true };
-                core.Enter(_wanted);
+                core.Waiters.Enter(_wanted);
             }
             else if (_wanted.State == PlaceState.Held) _wanted.GiveBack();
         }
@@ -133,7 +133,7 @@ internal sealed class FleetingUsers
             public void GiveBack()
             {
                 Forget();
-                core.Leave(this);
+                core.Waiters.Leave(this);
             }
 
             protected internal override void OnGranted()

@@ -69,7 +69,7 @@ internal sealed class GroupFounder : INotes
     private void Say(GroupOperation operation, Action<ByteWriter> arguments)
     {
         Open++;
-        _core.Do(new Word(this, operation, arguments) { IsPatient = true });
+        _core.Commands.Submit(new Word(this, operation, arguments) { IsPatient = true });
         Wake();
     }
 

@@ -89,7 +89,7 @@ internal sealed class Neighbour : INotes
             _turns.WakeAt(_restsUntil);
             return;
         }
-        for (; _open < AtOnce; _open++) _core.Do(new Setting(this, _next++));
+        for (; _open < AtOnce; _open++) _core.Commands.Submit(new Setting(this, _next++));
     }
 
     private void Over(long since, bool isDone)

@@ -181,7 +181,7 @@ internal sealed class DataUser : ITypedUser
         if (isLinearizable) _world.Data.Asked(asked);
         _waits = true;
         ActsAt = Instant.Never;
-        _client.Core.Ask(new WantedLook(_world, _client, this, asked, isLinearizable) { IsPatient = IsPatient });
+        _client.Core.Queries.Submit(new WantedLook(_world, _client, this, asked, isLinearizable) { IsPatient = IsPatient });
     }
 
     private void Send(Command command)
@@ -189,7 +189,7 @@ internal sealed class DataUser : ITypedUser
         _waits = true;
         ActsAt = Instant.Never;
         command.IsPatient = IsPatient;
-        _client.Core.Do(command);
+        _client.Core.Commands.Submit(command);
     }
 
     private bool IsPatient => _finishing || _prng.Chance(0.5);

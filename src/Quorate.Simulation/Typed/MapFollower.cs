@@ -29,7 +29,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
         {
             _isPaused = false;
             _follow = new Following(this, client.Core.Zxid) { IsPatient = _finishing || _prng.Chance(0.7) };
-            client.Core.Begin(_follow);
+            client.Core.Follows.Begin(_follow);
         }
         else if (_isPaused || (!_finishing && _prng.Chance(0.3))) Turn(_follow);
     }
@@ -62,15 +62,15 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
 
     private void Stop(Follow follow)
     {
-        client.Core.Pause(follow);
+        client.Core.Follows.Pause(follow);
         _follow = null;
     }
 
     private void Turn(Follow follow)
     {
         _isPaused = !_isPaused;
-        if (_isPaused) client.Core.Pause(follow);
-        else client.Core.Resume(follow);
+        if (_isPaused) client.Core.Follows.Pause(follow);
+        else client.Core.Follows.Resume(follow);
     }
 
     private sealed class Following(MapFollower user, long seen) : Follow(PrimitiveKind.Map, DataRows.Map, [], [])

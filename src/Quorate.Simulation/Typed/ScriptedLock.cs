@@ -15,7 +15,7 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
     public void GiveBack()
     {
         Forget();
-        client.Core.Leave(this);
+        client.Core.Waiters.Leave(this);
     }
 
     public void Forget()

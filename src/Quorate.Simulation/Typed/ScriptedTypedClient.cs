@@ -72,7 +72,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, INotes
                 break;
             case "who":
                 _asking++;
-                Core.Ask(new ScriptedQuestion(this, words.Next("a lock")));
+                Core.Queries.Submit(new ScriptedQuestion(this, words.Next("a lock")));
                 _turns.WakeAt(Now + 1);
                 if (waits) Await(() => _asking > 0, "waits for an answer");
                 break;
@@ -152,7 +152,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, INotes
             throw new ScenarioException($"{Name} is in the line of {name}");
         _ = _world.NumberOfLine(name);
         var wanted = _locks[name] = new ScriptedLock(this, name) { Until = until, IsPatient = true };
-        Core.Enter(wanted);
+        Core.Waiters.Enter(wanted);
         _turns.WakeAt(Now + 1);
     }
 

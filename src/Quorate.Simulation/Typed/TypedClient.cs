@@ -125,14 +125,14 @@ internal sealed class TypedClient : IServedClient, INotes
     {
         _places.Add(wanted);
         _world.Sights.Joins++;
-        Core.Enter(wanted);
+        Core.Waiters.Enter(wanted);
     }
 
     /// <summary>A writer becomes a reader.</summary>
     public void Share(Place writer, Place reader)
     {
         _places.Add(reader);
-        Core.Share(writer, reader);
+        Core.Waiters.Share(writer, reader);
     }
 
     private void AddWorkers()

@@ -27,7 +27,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     {
         Forget();
         client.Say($"leaves line {line}: {State}");
-        client.Core.Leave(this);
+        client.Core.Waiters.Leave(this);
     }
 
     public void Vanish() => Forget();

@@ -45,7 +45,7 @@ public class FollowCoreTests
     {
         var follow = new HeardRows();
         stage.Serve();
-        stage.Core.Begin(follow);
+        stage.Core.Follows.Begin(follow);
         stage.Pump();
         return (follow, stage.Expect(ClientFrame.Follow));
     }
@@ -123,11 +123,11 @@ public class FollowCoreTests
         var (follow, sent) = Begin(stage);
         Following(stage, sent.Id, 110, goesOn: false);
         Page(stage, stage.Expect(ClientFrame.Ask).Id, 110, hasMore: false);
-        stage.Core.Pause(follow);
+        stage.Core.Follows.Pause(follow);
         Assert.Equal(sent.Id, stage.Expect(ClientFrame.Unwatch).Id);
         Event(stage, sent.Id, 120, "a", "on its way");
         Assert.Equal(["whole 110"], follow.Heard);
-        stage.Core.Resume(follow);
+        stage.Core.Follows.Resume(follow);
         stage.Pump();
         var again = stage.Expect(ClientFrame.Follow);
         Assert.NotEqual(sent.Id, again.Id);
@@ -143,7 +143,7 @@ public class FollowCoreTests
         var stage = new Stage();
         stage.Serve();
         var follow = new HeardRows { IsListed = isListed };
-        stage.Core.Begin(follow);
+        stage.Core.Follows.Begin(follow);
         stage.Pump();
         Following(stage, stage.Expect(ClientFrame.Follow).Id, 110, goesOn: false);
         if (isListed) Page(stage, stage.Expect(ClientFrame.Ask).Id, 110, hasMore: false);

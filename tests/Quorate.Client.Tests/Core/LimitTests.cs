@@ -26,7 +26,7 @@ public class LimitTests
         var stage = new Stage();
         stage.Serve();
         var place = Place();
-        stage.Core.Enter(place);
+        stage.Core.Waiters.Enter(place);
         stage.Pump();
         stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(5));
         Assert.False(place.IsLate);
@@ -43,7 +43,7 @@ public class LimitTests
         var stage = new Stage();
         stage.Serve();
         var place = Place();
-        stage.Core.Enter(place);
+        stage.Core.Waiters.Enter(place);
         stage.Pump();
         stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(0));
         long watch = stage.Expect(ClientFrame.Watch).Id;
@@ -52,7 +52,7 @@ public class LimitTests
         Assert.True(place.IsLate);
         long begun = stage.Now;
         Live(stage, 4 * Stage.Second); // the members take a while to let the time begin anew
-        stage.Core.Limit(place, begun);
+        stage.Core.Waiters.Limit(place, begun);
         Live(stage, 8 * Stage.Second - 1);
         Assert.Equal(["granted 6"], place.Heard);
         Live(stage, 1);

@@ -9,7 +9,7 @@ public class LineTests
     private static (HeardPlace Place, Sent Join) Enter(Stage stage, HeardPlace? place = null)
     {
         place ??= new HeardPlace();
-        stage.Core.Enter(place);
+        stage.Core.Waiters.Enter(place);
         stage.Pump();
         var join = stage.Expect(ClientFrame.Command);
         Assert.Equal(LineOperation.Join, join.Operation);
@@ -18,7 +18,7 @@ public class LineTests
 
     private static Sent Leave(Stage stage, Place place)
     {
-        stage.Core.Leave(place);
+        stage.Core.Waiters.Leave(place);
         stage.Pump();
         var leave = Assert.Single(stage.Read(), s => s.Kind == ClientFrame.Command);
         Assert.Equal(LineOperation.Leave, leave.Operation);
@@ -64,8 +64,8 @@ public class LineTests
     {
         var stage = new Stage();
         var place = new HeardPlace();
-        stage.Core.Enter(place);
-        stage.Core.Leave(place);
+        stage.Core.Waiters.Enter(place);
+        stage.Core.Waiters.Leave(place);
         stage.Serve();
         stage.ExpectNothing();
         Assert.Equal(PlaceState.Out, place.State);
@@ -124,7 +124,7 @@ public class LineTests
         var (third, three) = Enter(stage, new HeardPlace("3"));
         stage.Break();
         var late = new HeardPlace("4");
-        stage.Core.Enter(late);
+        stage.Core.Waiters.Enter(late);
         // One took effect, two was passed over, three never arrived.
         stage.Serve(last: two.Id, (one.Id, Stage.Joined(0)));
         var sent = stage.Read();
@@ -178,7 +178,7 @@ public class LineTests
         var (place, join) = Enter(stage);
         stage.Answer(join.Id, Stage.Joined(30));
         stage.Break();
-        stage.Core.Leave(place);
+        stage.Core.Waiters.Leave(place);
         stage.Serve(last: join.Id);
         var leave = stage.Expect(ClientFrame.Command);
         stage.RefuseFrame(ClientFrame.Command, leave.Id, AnswerCode.Busy, "too much is under way");
@@ -198,8 +198,8 @@ public class LineTests
         stage.Break("connection refused");
         var place = new HeardPlace();
         var patient = new HeardPlace { IsPatient = true };
-        stage.Core.Enter(place);
-        stage.Core.Enter(patient);
+        stage.Core.Waiters.Enter(place);
+        stage.Core.Waiters.Enter(patient);
         long began = stage.Now;
         while (stage.Now < began + 9 * Stage.Second - 1)
         {
@@ -237,7 +237,7 @@ public class LineTests
     {
         var stage = new Stage();
         stage.Serve();
-        for (int i = 0; i < 1500; i++) stage.Core.Enter(new HeardPlace($"{i}"));
+        for (int i = 0; i < 1500; i++) stage.Core.Waiters.Enter(new HeardPlace($"{i}"));
         stage.Pump();
         var sent = stage.Read();
         Assert.Equal(ClientLimits.OpenCommands, sent.Count);

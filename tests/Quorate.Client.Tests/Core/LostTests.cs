@@ -11,7 +11,7 @@ public class LostTests
     {
         stage.Serve();
         var place = new HeardPlace();
-        stage.Core.Enter(place);
+        stage.Core.Waiters.Enter(place);
         stage.Pump();
         stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(50));
         Assert.Equal(["granted 50"], place.Heard);
@@ -48,7 +48,7 @@ public class LostTests
         var place = Hold(stage);
         stage.Run(2 * Second);
         var other = new HeardPlace("other");
-        stage.Core.Enter(other);
+        stage.Core.Waiters.Enter(other);
         stage.Pump();
         stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(51));
         Assert.Equal(began + Timeout, stage.Core.LostAt);
@@ -97,7 +97,7 @@ public class LostTests
         Assert.Equal(["granted 50", "lost"], place.Heard);
 
         var waits = new HeardPlace("next");
-        stage.Core.Enter(waits);
+        stage.Core.Waiters.Enter(waits);
         stage.Pump();
         stage.Accept();
         var hello = stage.Expect(ClientFrame.Hello).Fields();

@@ -12,13 +12,13 @@ public class OnceTests
         var stage = new Stage();
         stage.Serve();
         Said once = new(isOnce: true), other = new(isOnce: false), unsent = new(isOnce: true);
-        stage.Core.Ask(once);
-        stage.Core.Ask(other);
+        stage.Core.Queries.Submit(once);
+        stage.Core.Queries.Submit(other);
         stage.Pump();
         Assert.Equal(2, stage.Read().Count);
         stage.Break();
         Assert.Equal(["broken"], once.Heard);
-        stage.Core.Ask(unsent); // nobody has heard of it yet
+        stage.Core.Queries.Submit(unsent); // nobody has heard of it yet
         stage.Serve();
         Assert.Equal([other.Id, unsent.Id], stage.Read().Select(static sent => sent.Id));
         Assert.Empty(other.Heard.Concat(unsent.Heard));

@@ -9,7 +9,7 @@ public class RegistrationTests
     private static (HeardRow Row, Sent Making) Register(Stage stage)
     {
         var row = new HeardRow { IsPatient = true };
-        stage.Core.Register(row);
+        stage.Core.Registrations.Register(row);
         stage.Pump();
         return (row, ExpectMaking(stage));
     }
@@ -45,7 +45,7 @@ public class RegistrationTests
         stage.Serve();
         var (row, making) = Register(stage);
         stage.Answer(making.Id, AnswerCode.Done);
-        stage.Core.Unregister(row);
+        stage.Core.Registrations.Unregister(row);
         stage.Pump();
         var removal = stage.Expect(ClientFrame.Command);
         stage.RefuseFrame(ClientFrame.Command, removal.Id, AnswerCode.Locked, "its decision waits");
@@ -62,8 +62,8 @@ public class RegistrationTests
         stage.Answer(making.Id, AnswerCode.Done);
         stage.Break();
         var fresh = new HeardRow { IsPatient = true };
-        stage.Core.Register(fresh);
-        stage.Core.Unregister(old);
+        stage.Core.Registrations.Register(fresh);
+        stage.Core.Registrations.Unregister(old);
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
         stage.Refuse(Verdict.NotAllowed, "no such user");
@@ -81,8 +81,8 @@ public class RegistrationTests
         stage.Serve();
         var (row, making) = Register(stage);
         stage.Answer(making.Id, AnswerCode.Done);
-        stage.Core.Unregister(row);
-        stage.Core.Unregister(row);
+        stage.Core.Registrations.Unregister(row);
+        stage.Core.Registrations.Unregister(row);
         stage.Pump();
         var removing = stage.Expect(ClientFrame.Command);
         Assert.Equal(101, removing.Arguments().Int64());
@@ -96,7 +96,7 @@ public class RegistrationTests
         var stage = new Stage();
         stage.Serve();
         var (row, making) = Register(stage);
-        stage.Core.Unregister(row);
+        stage.Core.Registrations.Unregister(row);
         stage.ExpectNothing();
         stage.Answer(making.Id, AnswerCode.Done);
         stage.Answer(stage.Expect(ClientFrame.Command).Id, AnswerCode.Done);
@@ -112,7 +112,7 @@ public class RegistrationTests
         stage.Break();
         stage.Serve(last: making.Id, (making.Id, [(byte)AnswerCode.Done]));
         Assert.Equal(["made"], row.Heard);
-        stage.Core.Unregister(row); // it is there, so it must be removed
+        stage.Core.Registrations.Unregister(row); // it is there, so it must be removed
         stage.Pump();
         Assert.Equal(Stage.AnswerVersion, stage.Expect(ClientFrame.Command).Arguments().Int64());
     }

@@ -12,11 +12,11 @@ public class SharingTests
     public SharingTests()
     {
         _stage.Serve();
-        _stage.Core.Enter(_writer);
+        _stage.Core.Waiters.Enter(_writer);
         _stage.Pump();
         _join = _stage.Expect(ClientFrame.Command).Id;
         _stage.Answer(_join, Stage.Joined(5));
-        _stage.Core.Share(_writer, _reader);
+        _stage.Core.Waiters.Share(_writer, _reader);
         _stage.Pump();
     }
 
@@ -29,8 +29,8 @@ public class SharingTests
         _stage.Answer(share.Id, AnswerCode.Done);
         Assert.Equal(["granted 5"], _writer.Heard);
         Assert.Equal(["granted 5"], _reader.Heard);
-        _stage.Core.Leave(_writer); // it is in no line
-        _stage.Core.Leave(_reader);
+        _stage.Core.Waiters.Leave(_writer); // it is in no line
+        _stage.Core.Waiters.Leave(_reader);
         _stage.Pump();
         var leave = _stage.Expect(ClientFrame.Command);
         Assert.Equal((LineOperation.Leave, _join), (leave.Operation, leave.Arguments().Int64()));

@@ -11,7 +11,7 @@ public class WriteTests
     private static (HeardWrite Write, Sent Sent) Do(Stage stage, bool isPatient = true)
     {
         var write = new HeardWrite { IsPatient = isPatient };
-        stage.Core.Do(write);
+        stage.Core.Commands.Submit(write);
         stage.Pump();
         return (write, stage.Expect(ClientFrame.Command));
     }
@@ -46,7 +46,7 @@ public class WriteTests
         var (sent, _) = Do(stage);
         stage.Break();
         var unsent = new HeardWrite { IsPatient = true };
-        stage.Core.Do(unsent);
+        stage.Core.Commands.Submit(unsent);
         EndSession(stage);
         Assert.Equal(["unknown: the session ended before the answer came"], sent.Heard);
         Assert.Empty(unsent.Heard);
@@ -89,7 +89,7 @@ public class WriteTests
         var (sent, command) = Do(stage, isPatient: false);
         stage.Break("it burns");
         var unsent = new HeardWrite();
-        stage.Core.Do(unsent);
+        stage.Core.Commands.Submit(unsent);
         stage.Run(10 * Second);
         Assert.StartsWith("unknown: a:1: ", Assert.Single(sent.Heard), StringComparison.Ordinal);
         Assert.StartsWith("unavailable: a:1: ", Assert.Single(unsent.Heard), StringComparison.Ordinal);
@@ -126,10 +126,10 @@ public class WriteTests
         var (sent, _) = Do(stage);
         stage.Break();
         var unsent = new HeardWrite();
-        stage.Core.Do(unsent);
+        stage.Core.Commands.Submit(unsent);
         stage.Core.Close();
         var after = new HeardWrite();
-        stage.Core.Do(after);
+        stage.Core.Commands.Submit(after);
         Assert.Equal(["unknown: the client was disposed before the answer came"], sent.Heard);
         Assert.Equal(["unavailable: "], unsent.Heard);
         Assert.Equal(["unavailable: "], after.Heard);

@@ -31,14 +31,14 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         if (now.Micros < ActsAt) return;
         ActsAt = client.Core.IsClosed ? Instant.Never : now.Micros + 1_000 + _prng.Below(200_000);
         if (client.Core.IsClosed) return;
-        foreach (var take in _later) client.Core.Ask(take);
+        foreach (var take in _later) client.Core.Queries.Submit(take);
         _later.Clear();
-        if (!_listens) client.Core.Ask(new Take(this, TopicRole.Subscriber, now.Micros));
-        if (!_answers) client.Core.Ask(new Take(this, TopicRole.Answerer, now.Micros));
+        if (!_listens) client.Core.Queries.Submit(new Take(this, TopicRole.Subscriber, now.Micros));
+        if (!_answers) client.Core.Queries.Submit(new Take(this, TopicRole.Answerer, now.Micros));
         _listens = _answers = true;
         if (Done) return; // it goes on answering the others
-        if (_open < MostOpen) client.Core.Ask(new Publish(this, ++_published));
-        if (_open < MostOpen && (_finishing || _prng.Chance(0.3))) client.Core.Ask(new Asking(this, world.NextValue()));
+        if (_open < MostOpen) client.Core.Queries.Submit(new Publish(this, ++_published));
+        if (_open < MostOpen && (_finishing || _prng.Chance(0.3))) client.Core.Queries.Submit(new Asking(this, world.NextValue()));
     }
 
     public void Finish()
@@ -68,7 +68,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         {
             long question = value.Int64();
             world.Messages.Seen(question);
-            client.Core.Ask(new Reply(this, ticket, -question));
+            client.Core.Queries.Submit(new Reply(this, ticket, -question));
             return;
         }
         var publisher = ((int)value.Int64(), value.Int64());
@@ -180,7 +180,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     private void GoOn(Take next)
     {
         if (!_finishing && _prng.Chance(0.1)) _later.Add(next);
-        else client.Core.Ask(next);
+        else client.Core.Queries.Submit(next);
     }
 
     private ServedWorld World => world;

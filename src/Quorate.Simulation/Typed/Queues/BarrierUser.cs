@@ -29,7 +29,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
     protected override void LosePatience()
     {
         if (_arrival is not { } arrival) return;
-        Client.Core.Leave(arrival);
+        Client.Core.Waiters.Leave(arrival);
         End(arrival);
     }
 
@@ -52,7 +52,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
             if (user._arrival != this) return;
             user._arrival = null;
             user.Work.Barrier.WentOn(Token, called, user.World.NextOrder());
-            user.Client.Core.Leave(this);
+            user.Client.Core.Waiters.Leave(this);
             user.Over();
         }
 

@@ -32,7 +32,7 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
     protected override void LosePatience()
     {
         if (_waiting is not { } waiting) return;
-        Client.Core.Pause(waiting);
+        Client.Core.Follows.Pause(waiting);
         End(waiting, isZero: false);
     }
 
@@ -57,7 +57,7 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
     {
         _waiting = new Waiting(this, Client.Core.Zxid) { IsPatient = IsPatient };
         Wait(patience);
-        Client.Core.Begin(_waiting);
+        Client.Core.Follows.Begin(_waiting);
     }
 
     private void End(Waiting waiting, bool isZero)
@@ -86,7 +86,7 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
             if (version < seen) throw new BreachException("WaitersHearZero", $"who has seen 0x{seen:x} waits from 0x{version:x} on");
             user.Work.Countdown.Heard(_begun, version, isZero);
             if (!isZero) return;
-            user.Client.Core.Pause(this);
+            user.Client.Core.Follows.Pause(this);
             user.Work.Sights.Counted++;
             user.End(this, isZero: true);
         }

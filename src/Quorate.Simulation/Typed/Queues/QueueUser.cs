@@ -85,7 +85,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         if (_room is { } room)
         {
             _room = null;
-            Client.Core.Leave(room); // it may have been added
+            Client.Core.Waiters.Leave(room); // it may have been added
             Over();
         }
         if (_item is not { } item) return;
@@ -131,7 +131,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         {
             Work.Items.Completed(item.Value, item.Token);
             item.Forget();
-            Client.Core.Drop(item);
+            Client.Core.Waiters.Drop(item);
             return;
         }
         if (outcome == Outcome.Answered) Work.Items.Refused(item.Value, item.Holding!);

@@ -29,13 +29,13 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         {
             (_isPaused, _hasMissed) = (false, true); // from now on
             _follow = new Listening(this) { IsListed = false, IsPatient = _finishing || _prng.Chance(0.7) };
-            client.Core.Begin(_follow);
+            client.Core.Follows.Begin(_follow);
         }
         else if (_isPaused || (!_finishing && _prng.Chance(0.3)))
         {
             _isPaused = !_isPaused;
-            if (_isPaused) client.Core.Pause(_follow);
-            else client.Core.Resume(_follow);
+            if (_isPaused) client.Core.Follows.Pause(_follow);
+            else client.Core.Follows.Resume(_follow);
         }
     }
 

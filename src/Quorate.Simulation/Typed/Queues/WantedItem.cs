@@ -18,7 +18,7 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
     {
         _hasFailed = hasFailed;
         Forget();
-        client.Core.Leave(this);
+        client.Core.Waiters.Leave(this);
     }
 
     public void Forget()
@@ -97,8 +97,8 @@ internal sealed class WantedRoom(ServedWorld world, TypedClient client, QueueUse
     protected internal override void OnGranted()
     {
         world.Work.Items.Added(value);
-        if (_hasWaited) client.Core.Leave(this); // its row goes
-        else client.Core.Drop(this);
+        if (_hasWaited) client.Core.Waiters.Leave(this); // its row goes
+        else client.Core.Waiters.Drop(this);
         user.Over(this);
     }
 

@@ -87,14 +87,14 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     {
         Wait();
         var command = new AskedCommand(kind, name, operation, arguments, AndThink(told)) { IsPatient = IsPatient };
-        client.Core.Do(command);
+        client.Core.Commands.Submit(command);
         return command;
     }
 
     protected void Look(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
     {
         Wait();
-        client.Core.Ask(new AskedQuestion(kind, name, operation, arguments, AndThink(told)) { IsPatient = IsPatient });
+        client.Core.Queries.Submit(new AskedQuestion(kind, name, operation, arguments, AndThink(told)) { IsPatient = IsPatient });
     }
 
     protected bool IsPatient => IsFinishing || _prng.Chance(0.5);

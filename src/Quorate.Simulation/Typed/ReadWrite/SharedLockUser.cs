@@ -37,7 +37,7 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
             return;
         }
         place.Forget();
-        Client.Core.Leave(place);
+        Client.Core.Waiters.Leave(place);
         End(place);
     }
 

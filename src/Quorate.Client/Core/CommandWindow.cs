@@ -1,0 +1,223 @@
+using Quorate.Wire;
+
+namespace Quorate.Client.Core;
+
+/// <summary>
+/// Sends commands so that each takes effect at most once (primitives.md §5). A command gets its number when it is first sent. After a
+/// reconnect nothing is sent until the member's Welcome has reported the last number that took effect, and only commands with higher
+/// numbers are sent again.
+/// </summary>
+internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeouts)
+{
+    private readonly Command?[] _inFlight = new Command?[ClientLimits.OpenCommands];
+    private readonly Queue<Command> _unsent = [];
+    private long _firstInFlight = 1, _nextNumber = 1;
+
+    /// <summary>The value of <see cref="AnsweredThrough"/> that was last sent to a member.</summary>
+    private long _acknowledged;
+
+    /// <summary>Gets the number up to which all answers have been received.</summary>
+    public long AnsweredThrough => _firstInFlight - 1;
+
+    /// <summary>Gets whether a command is queued and the window has a free slot for it.</summary>
+    public bool CanSend => _unsent.Count > 0 && _nextNumber - _firstInFlight < ClientLimits.OpenCommands;
+
+    /// <summary>Gets the time at which the client counts as idle and acknowledges its last answers.</summary>
+    public long IdleAt { get; private set; } = Instant.Never;
+
+    /// <summary>
+    /// Submits a caller's command. It ends with its answer, with <see cref="Call.OnUnavailable"/> if it will never take effect, or with
+    /// <see cref="Command.OnOutcomeUnknown"/>.
+    /// </summary>
+    public void Submit(Command command)
+    {
+        command.Number = 0;
+        if (channel.IsClosed)
+        {
+            command.OnUnavailable("");
+            return;
+        }
+        timeouts.Start(command);
+        _unsent.Enqueue(command); // its fence was held when it was called, so it goes ahead of that grant's release
+    }
+
+    /// <summary>Queues a command without starting a timeout, or refuses it if its fence has ended.</summary>
+    public void Enqueue(Command command)
+    {
+        if (command.IsFenceOver) Refuse(command, AnswerCode.Fenced, "");
+        else _unsent.Enqueue(command);
+    }
+
+    /// <summary>Drops the commands that were canceled while queued, so that they do not accumulate during an outage.</summary>
+    public void DropAbandoned()
+    {
+        for (int left = _unsent.Count; left > 0; left--)
+            if (_unsent.Dequeue() is { IsWanted: true } command) _unsent.Enqueue(command);
+    }
+
+    public void SendQueued()
+    {
+        while (CanSend && channel.HasCapacity)
+        {
+            var command = _unsent.Dequeue();
+            if (!command.IsWanted) continue;
+            if (channel.IsOutdated(command))
+            {
+                Fail(command, "");
+                continue;
+            }
+            command.Number = _nextNumber++;
+            Slot(command.Number) = command;
+            Write(command);
+        }
+        if (IdleAt > channel.Now) return;
+        IdleAt = Instant.Never;
+        if (AnsweredThrough - _acknowledged > ClientLimits.QuietAnswers) Enqueue(new Acknowledgment());
+    }
+
+    public void OnAnswer(long number, long zxid, AnswerCode code, ref ByteReader rest)
+    {
+        if (Take(number) is { } command) Complete(command, zxid, code, ref rest);
+    }
+
+    public void OnRefused(long number, AnswerCode code, string reason)
+    {
+        if (Take(number) is not { IsWanted: true } command) return;
+        if (code == AnswerCode.Busy || (code == AnswerCode.Locked && reason.Length == 0)) Renumber(command);
+        else Refuse(command, code, reason);
+    }
+
+    /// <summary>
+    /// Reads the answers in a Welcome and queues or resends the remaining commands. Those can no longer take effect through an older
+    /// connection, because the members reject it. If the session is being ended, they are sent in the next one.
+    /// </summary>
+    /// <returns><see langword="false"/> if the frame is malformed.</returns>
+    public bool Reconcile(ByteReader r, long lastApplied, bool sessionContinues)
+    {
+        for (int left = r.Count(20); left > 0 && r.Ok; left--)
+        {
+            long number = r.Int64(), zxid = r.Int64();
+            var answer = new ByteReader(r.Sized());
+            var code = (AnswerCode)answer.Byte();
+            bool hasAnswer = answer.Ok;
+            Mutants.Swap(Mutant.UnansweredSentAnew, ref hasAnswer, false);
+            if (hasAnswer) OnAnswer(number, zxid, code, ref answer);
+        }
+        if (r.Failed) return false;
+        Mutants.Swap(Mutant.UnansweredSentAnew, ref lastApplied, long.MaxValue);
+        for (long number = _firstInFlight; number < _nextNumber; number++)
+        {
+            if (Slot(number) is not { } command) continue;
+            if (number > lastApplied && sessionContinues && command is { IsWanted: true, IsFenceOver: false }) Write(command);
+            else if (Take(number) is { IsWanted: true }) Renumber(command); // it has no answer, so it never took effect
+        }
+
+        // Refuse the commands whose fences ended while they waited for a connection.
+        for (int left = _unsent.Count; left > 0; left--)
+            if (_unsent.Dequeue() is { IsWanted: true } command) Enqueue(command);
+        return true;
+    }
+
+    /// <summary>Ends a command without an answer. Its outcome is unknown if it has been sent.</summary>
+    public void Fail(Command command, string reason)
+    {
+        timeouts.Stop(command);
+        if (command.Number == 0) command.OnUnavailable(reason);
+        else command.OnOutcomeUnknown(reason);
+    }
+
+    /// <summary>Fails the commands in flight, whose outcome can no longer be determined, and restarts the numbering.</summary>
+    public void OnSessionEnded()
+    {
+        FailInFlight("the session ended before the answer came");
+        (_firstInFlight, _nextNumber, _acknowledged, IdleAt) = (1, 1, 0, Instant.Never);
+    }
+
+    public void OnLoginRefused(string reason)
+    {
+        for (long number = _firstInFlight; number < _nextNumber; number++)
+            if (Slot(number) is { IsWanted: true, OutlastsRefusedLogin: false } sent) Fail(sent, reason);
+        for (int left = _unsent.Count; left > 0; left--)
+        {
+            var command = _unsent.Dequeue();
+            if (command is { IsWanted: true, OutlastsRefusedLogin: true }) _unsent.Enqueue(command);
+            else if (command.IsWanted) Fail(command, reason);
+        }
+    }
+
+    public void Close()
+    {
+        FailInFlight("the client was disposed before the answer came");
+        foreach (var command in _unsent)
+            if (command.IsWanted) Fail(command, "");
+        _unsent.Clear();
+    }
+
+    private void FailInFlight(string reason)
+    {
+        for (long number = _firstInFlight; number < _nextNumber; number++)
+            if (Take(number) is { IsWanted: true } command) Fail(command, reason);
+    }
+
+    /// <summary>Queues a command that is known to have had no effect. It will get a new number.</summary>
+    private void Renumber(Command command)
+    {
+        command.Number = 0;
+        Enqueue(command);
+    }
+
+    private void Complete(Command command, long version, AnswerCode code, ref ByteReader rest)
+    {
+        timeouts.Stop(command);
+        command.Version = version;
+        command.OnAnswer(code, ref rest);
+    }
+
+    private void Refuse(Command command, AnswerCode code, string reason)
+    {
+        var rest = Call.EncodeRefusal(reason);
+        Complete(command, 0, code, ref rest);
+    }
+
+    private void Write(Command command)
+    {
+        _acknowledged = AnsweredThrough;
+        IdleAt = channel.Now + ClientLimits.QuietMicros;
+        var w = channel.Begin(ClientFrame.Command, out int frame);
+        w.Int64(command.Number);
+        w.Int64(_acknowledged);
+        w.Byte((byte)command.Kind);
+        w.Sized(command.Name);
+        w.Byte(command.Operation);
+        command.Write(w);
+        if (w.Length - frame - sizeof(int) is > TypedFrames.MaxBytes and var bytes)
+        {
+            // A member would close the connection, and the retries of this command would block all later ones.
+            w.Length = frame;
+            Take(command.Number);
+            Refuse(command, AnswerCode.Invalid, $"the request has {bytes} bytes, and a member accepts at most {TypedFrames.MaxBytes}");
+            return;
+        }
+        channel.Send(w, frame);
+    }
+
+    private ref Command? Slot(long number) => ref _inFlight[number & (ClientLimits.OpenCommands - 1)];
+
+    /// <summary>Removes a command from the window. Returns null if no command with that number is in flight.</summary>
+    private Command? Take(long number)
+    {
+        if (number < _firstInFlight || number >= _nextNumber) return null;
+        var command = Slot(number);
+        Slot(number) = null;
+        while (_firstInFlight < _nextNumber && Slot(_firstInFlight) is null) _firstInFlight++;
+        return command;
+    }
+
+    /// <summary>An empty command that acknowledges the answers received, so that members need not keep them for an idle client.</summary>
+    private sealed class Acknowledgment() : Command(PrimitiveKind.Session, [], 0)
+    {
+        internal override bool IsWanted => true;
+
+        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) { }
+    }
+}

@@ -1,0 +1,45 @@
+namespace Quorate.Client.Core;
+
+/// <summary>Holds the calls that wait until a member serves the client.</summary>
+internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts)
+{
+    private readonly List<Greeting> _calls = [];
+
+    public void Add(Greeting call)
+    {
+        if (channel.IsServed) call.OnServed();
+        else if (channel.IsClosed) call.OnUnavailable("");
+        else
+        {
+            _calls.Add(call);
+            timeouts.Start(call);
+        }
+    }
+
+    /// <summary>Ends a call without a callback.</summary>
+    public void Cancel(Greeting call)
+    {
+        if (_calls.Remove(call)) timeouts.Stop(call);
+    }
+
+    public void CompleteAll()
+    {
+        foreach (var call in _calls)
+        {
+            timeouts.Stop(call);
+            call.OnServed();
+        }
+        _calls.Clear();
+    }
+
+    public void Fail(Greeting call, string reason)
+    {
+        Cancel(call);
+        call.OnUnavailable(reason);
+    }
+
+    public void FailAll(string reason)
+    {
+        foreach (var call in _calls.ToArray()) Fail(call, reason);
+    }
+}

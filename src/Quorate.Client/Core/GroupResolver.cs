@@ -1,0 +1,118 @@
+using System.Text;
+using Quorate.Wire;
+
+namespace Quorate.Client.Core;
+
+/// <summary>
+/// Looks up the partitions of groups for the calls that wait for them. Only the root partition has this information (partitions.md §1).
+/// </summary>
+internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries, long timeoutMicros)
+{
+    private readonly List<GroupRoute> _routes = [];
+
+    public long NextWake
+    {
+        get
+        {
+            long next = Instant.Never;
+            foreach (var route in _routes) next = Math.Min(next, Math.Min(route.AskAt, route.NextEnd));
+            return next;
+        }
+    }
+
+    /// <summary>Resolves a group, and then calls <see cref="RoutedCall.OnFound"/> or <see cref="Call.OnUnavailable"/>.</summary>
+    public void Find(GroupRoute route, RoutedCall call)
+    {
+        if (channel.IsClosed)
+        {
+            call.OnEnded();
+            call.Call.OnUnavailable("");
+            return;
+        }
+        if (route.Group is { } known && !call.IsHeldUp(known))
+        {
+            call.OnFound(known);
+            return;
+        }
+        if (!call.Call.IsPatient) call.Until = channel.Now + timeoutMicros;
+        route.Add(call);
+        if (_routes.Contains(route)) return;
+        route.Trouble = null;
+        _routes.Add(route);
+        SendQuery(route);
+    }
+
+    private void SendQuery(GroupRoute route)
+    {
+        route.AskAt = Instant.Never;
+        queries.Submit(new RouteQuery(this, route) { IsPatient = true });
+    }
+
+    /// <summary>Fails the calls that have timed out, and repeats the queries that are due.</summary>
+    /// <param name="connectionError">Why no member serves the client, or an empty string.</param>
+    public void Poll(string connectionError)
+    {
+        for (int i = _routes.Count - 1; i >= 0; i--)
+        {
+            var route = _routes[i];
+            route.EndLate(channel.Now, connectionError);
+            if (route.AskAt > channel.Now) continue;
+            if (route.HasCalls) SendQuery(route);
+            else _routes.RemoveAt(i); // no call waits for it
+        }
+    }
+
+    public void FailAll(string reason)
+    {
+        var routes = _routes.ToArray();
+        _routes.Clear();
+        foreach (var route in routes) route.EndAll(RouteEnd.Silent, reason);
+    }
+
+    private void OnRouteReply(GroupRoute route, AnswerCode code, ref ByteReader r)
+    {
+        if (!_routes.Contains(route)) return;
+        if (code == AnswerCode.Busy)
+        {
+            route.AskAt = channel.Now + ClientLimits.RoutePauseMicros;
+            return;
+        }
+        if (code != AnswerCode.Done)
+        {
+            Fail(route, code == AnswerCode.NotAllowed ? RouteEnd.NotAllowed : RouteEnd.Refused, r.Text());
+            return;
+        }
+        int count = r.Count(1);
+        var group = count > 0 ? GroupRow.Decode(r.Sized()) : null;
+        if (r.Failed || (count > 0 && group is null)) Fail(route, RouteEnd.Refused, "the answer cannot be read");
+        else if (group is null) Fail(route, RouteEnd.Missing, "");
+        else if (group.Protocol == GroupRow.Gossip) Fail(route, RouteEnd.Gossip, "");
+        else if (group.State == GroupState.Leaving) Fail(route, RouteEnd.Leaving, group.Trouble);
+        else if (group.State == GroupState.Listed && group.Partitions.Count > 0 && route.GoOn(group)) _routes.Remove(route);
+        else
+        {
+            route.Trouble = group.Trouble;
+            route.AskAt = channel.Now + ClientLimits.RoutePauseMicros;
+        }
+    }
+
+    private void Fail(GroupRoute route, RouteEnd end, string reason)
+    {
+        _routes.Remove(route);
+        route.EndAll(end, reason);
+    }
+
+    /// <summary>Reads a group's row in the catalog.</summary>
+    private sealed class RouteQuery(GroupResolver resolver, GroupRoute route)
+        : Question(PrimitiveKind.Groups, Encoding.UTF8.GetBytes(GroupRow.CatalogueName), (byte)GroupOperation.Read)
+    {
+        protected internal override void Write(ByteWriter into) => into.Text(route.Name);
+
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => resolver.OnRouteReply(route, code, ref rest);
+
+        protected internal override void OnUnavailable(string reason)
+        {
+            if (resolver._routes.Contains(route)) resolver.Fail(route, RouteEnd.Silent, reason);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+namespace Quorate.Client.Core;
+
+/// <summary>Connects to the members in turn. After a whole round of failed attempts it backs off, twice as long after each round.</summary>
+internal sealed class MemberDialer
+{
+    private readonly INetwork _network;
+    private readonly ServerList? _root;
+    private Prng _prng;
+
+    public MemberDialer(INetwork network, ClientSettings settings)
+    {
+        (_network, _root, _prng) = (network, settings.Root, new Prng(settings.Seed));
+        Servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count));
+    }
+
+    public ServerList Servers { get; }
+
+    /// <summary>Gets the address of the current connection, or of the last attempt.</summary>
+    public string Server { get; private set; } = "";
+
+    /// <summary>Gets or sets the number of connections that have failed since a member last answered a request.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>Gets the monotonic time, in microseconds, at which the next attempt is due.</summary>
+    public long DialAt { get; private set; }
+
+    /// <summary>Adds the addresses that the root partition's client has learned.</summary>
+    public void AddRootAddresses()
+    {
+        if (_root is not null) Servers.Add(_root.All);
+    }
+
+    public Connection Dial(IConnectionOwner owner) => _network.Connect(Server = Servers.Next(), owner);
+
+    /// <summary>Schedules the next attempt after a connection has ended, on purpose or by a failure.</summary>
+    public void ScheduleRetry(long now, bool failed)
+    {
+        Failures = failed ? Failures + 1 : 0;
+        long pause = Failures == 0 || Failures % Servers.Count != 0 ? 0
+            : Math.Min(ClientLimits.LongestPauseMicros, 25_000L << Math.Min(Failures / Servers.Count, 10));
+        DialAt = now + Jitter(pause);
+    }
+
+    public void RetryImmediately(long now) => (Failures, DialAt) = (0, now);
+
+    /// <summary>Returns a random delay between half of <paramref name="pause"/> and all of it.</summary>
+    public long Jitter(long pause) => pause / 2 + _prng.Below(pause / 2 + 1);
+}

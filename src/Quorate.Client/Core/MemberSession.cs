@@ -1,0 +1,419 @@
+using Quorate.Wire;
+
+namespace Quorate.Client.Core;
+
+/// <summary>Receives the events of a <see cref="MemberSession"/> that affect pending calls.</summary>
+internal interface ISessionOwner
+{
+    void OnDialing();
+
+    /// <summary>Called after a successful handshake, when the outcome of all earlier commands is known.</summary>
+    void OnServing();
+
+    /// <summary>Called when a connection on which a member served has ended.</summary>
+    void OnConnectionLost(string reason);
+
+    void OnSessionLost();
+
+    void OnLoginRefused(string reason);
+
+    /// <summary>Closes the client, because its partition no longer exists.</summary>
+    void Close();
+}
+
+/// <summary>
+/// The state machine of a session and its connection. It finds a member that serves, keeps one session across all members, and decides by
+/// the client's own clock when that session is lost (primitives.md §5). It also keeps the client on one cluster (primitives.md §13).
+/// </summary>
+internal sealed class MemberSession(
+    ISessionOwner owner, SessionChannel channel, MemberDialer dialer, CommandWindow commands, ClientSettings settings, INotes log)
+{
+    /// <summary>A recovered cluster continues far more than this above every version of its predecessor.</summary>
+    private const long RecoveryJump = 1L << 44;
+
+    private readonly ClusterIdentity _identity = settings.Identity;
+
+    /// <summary>The generation of the cluster in which this object was created. Only the root's client outlasts it.</summary>
+    private readonly int _generation = settings.Identity.Generation;
+
+    private long _timeoutMicros = settings.SessionTimeoutMicros;
+    private ulong _passwordLow, _passwordHigh;
+    private bool _isLost, _isEndConfirmed, _isPingPending;
+
+    /// <summary>The time at which the last answered ping or Hello was sent. The leader heard of the session after that.</summary>
+    private long _confirmedAt;
+
+    private long _helloSentAt, _pingSentAt, _pingNumber;
+    private long _pingAt = Instant.Never, _responseDeadline = Instant.Never, _closeDeadline = Instant.Never;
+
+    /// <summary>Gets the session id, or 0 if there is no session.</summary>
+    public long Id { get; private set; }
+
+    /// <summary>
+    /// Gets the time from which other clients may acquire what this session holds: one timeout after the last answered ping was sent. It
+    /// never decreases during a session, and is <see cref="Instant.Never"/> if there is no session or it is already lost.
+    /// </summary>
+    public long LostAt => Id == 0 || _isLost ? Instant.Never : _confirmedAt + _timeoutMicros;
+
+    /// <summary>Gets why no member serves the client, or an empty string while one does.</summary>
+    public string LastError { get; private set; } = "";
+
+    /// <summary>Gets why the login was refused, or an empty string. The client keeps trying, because an operator may fix it.</summary>
+    public string LoginError { get; private set; } = "";
+
+    /// <summary>Gets whether the client has closed itself because the partition's group was deleted.</summary>
+    public bool IsDeleted { get; private set; }
+
+    /// <summary>Gets whether a partition's client has ended because its cluster was replaced. It counts as deleted, too.</summary>
+    public bool IsReplaced { get; private set; }
+
+    public long NextWake => Math.Min(Math.Min(LostAt, _responseDeadline), Math.Min(_closeDeadline,
+        channel.Phase == SessionPhase.Disconnected ? dialer.DialAt : channel.IsServed ? _pingAt : Instant.Never));
+
+    private bool IsRoot => settings.Partition == 0;
+
+    /// <summary>Gets how long a member may take to respond. This leaves time to try two others before the session is lost.</summary>
+    private long ResponseTimeout => Math.Max(_timeoutMicros / 6, ClientLimits.LeastPatienceMicros);
+
+    /// <summary>
+    /// Loses the session if it has timed out. A partition's client also ends if the cluster was replaced, because its partition number
+    /// may mean something else in the new cluster.
+    /// </summary>
+    public void CheckValidity()
+    {
+        if (!IsRoot && !channel.IsClosed && _generation != _identity.Generation)
+        {
+            IsReplaced = true;
+            CloseAsDeleted("the cluster was replaced");
+        }
+        if (channel.Now >= LostAt) Lose("no member with a quorum answered for the session timeout");
+    }
+
+    /// <summary>Connects if an attempt is due, and gives up on a member that has not responded in time.</summary>
+    public void Poll(IConnectionOwner receiver)
+    {
+        if (_closeDeadline <= channel.Now) Stop();
+        if (channel.Phase == SessionPhase.Disconnected && dialer.DialAt <= channel.Now) Dial(receiver);
+        if (_responseDeadline <= channel.Now) Disconnect(channel.IsServed ? "it does not answer" : "it did not answer in time");
+    }
+
+    /// <summary>
+    /// Treats the session as lost, whatever its state at the members. The client attaches it once more, only to end it, because its locks
+    /// would otherwise stay held. The next session starts after that.
+    /// </summary>
+    public void Lose(string reason)
+    {
+        if (Id == 0 || _isLost) return;
+        _isLost = true;
+        string error = LastError.Length > 0 ? $" ({LastError})" : "";
+        log.Note(NoteKind.ClientLost, 2, $"the session is lost, and with it what it held: {reason}{error}");
+        if (channel.IsServed) Disconnect(reason);
+        owner.OnSessionLost();
+    }
+
+    /// <summary>Ends the session of a closed client. Without a connection it keeps trying for one response timeout.</summary>
+    public void Close()
+    {
+        if (Id == 0) Stop();
+        else if (channel.IsServed) SendBye();
+        _closeDeadline = channel.Now + ResponseTimeout;
+    }
+
+    /// <summary>Aborts the connection, if it is still open, and schedules the next attempt.</summary>
+    public void Disconnect(string reason)
+    {
+        var connection = channel.Connection;
+        channel.Connection = null;
+        connection?.Abort();
+        bool wasServed = channel.IsServed, hasEnded = channel.Phase == SessionPhase.Ending && _isEndConfirmed;
+        LastError = $"{dialer.Server}: {reason}";
+        _responseDeadline = _pingAt = Instant.Never;
+        if (wasServed)
+        {
+            channel.UnservedSince = channel.Now;
+            owner.OnConnectionLost(LastError);
+            log.Note(NoteKind.ClientDisconnected, 1, $"lost the connection to {LastError}; the next member is tried");
+        }
+        if (hasEnded) ClearSession();
+        if (channel.IsClosed && Id == 0)
+        {
+            Stop();
+            return;
+        }
+        channel.Phase = SessionPhase.Disconnected;
+        if (IsRoot) _identity.OnAttemptFailed();
+        dialer.ScheduleRetry(channel.Now, failed: !hasEnded); // also after a handshake: a member may accept and disconnect repeatedly
+    }
+
+    public void SendHello()
+    {
+        channel.Phase = SessionPhase.Handshake;
+        _helloSentAt = channel.Now;
+        var w = channel.Connection!.Output;
+        w.Bytes(IsRoot ? TypedFrames.Word : TypedFrames.PartitionWord);
+        if (!IsRoot) w.Int32(settings.Partition);
+        if (settings.User.Length > 0)
+        {
+            channel.Begin(ClientFrame.Login, out int login);
+            w.Text(settings.User);
+            w.Text(settings.Password);
+            TypedFrames.End(w, login);
+        }
+        channel.Begin(ClientFrame.Hello, out int frame);
+        w.UInt16(TypedFrames.Version);
+        w.Int64(Id);
+        w.UInt64(_passwordLow);
+        w.UInt64(_passwordHigh);
+        w.Int32(settings.SessionTimeoutMillis);
+        w.Int64(commands.AnsweredThrough);
+        w.Text(settings.Name);
+        channel.Send(w, frame);
+    }
+
+    public bool ReceiveWelcome(ref ByteReader r)
+    {
+        var result = (Verdict)r.Byte();
+        string reason = r.Text();
+        if (result != Verdict.Welcome)
+        {
+            ulong refusing = ClusterIds.Read(ref r);
+            if (r.Ok && !TryLeaveOtherCluster(refusing, result)) OnHandshakeRefused(result, reason);
+            return r.Ok;
+        }
+        long session = r.Int64();
+        ulong low = r.UInt64(), high = r.UInt64();
+        long timeout = r.Int32() * Instant.MicrosPerMilli;
+        long zxid = r.Int64(), lastApplied = r.Int64();
+        var answers = r;
+        for (int left = r.Count(20); left > 0 && r.Ok; left--)
+        {
+            r.Bytes(2 * sizeof(long));
+            r.Sized();
+        }
+        string addresses = r.Text();
+        ulong cluster = ClusterIds.Read(ref r);
+        if (r.Failed || timeout <= 0 || session == 0) return false;
+        if (TryLeaveOtherCluster(cluster, result, zxid, addresses)) return true;
+        if (Id != 0 && session != Id) return false;
+        if (zxid < channel.Zxid) OnStateWentBack(cluster);
+        (Id, _passwordLow, _passwordHigh, _timeoutMicros) = (session, low, high, timeout);
+        channel.Observe(zxid);
+        bool ends = _isLost || channel.IsClosed;
+        Mutants.Swap(Mutant.LostSessionKept, ref ends, channel.IsClosed);
+        if (ends)
+        {
+            if (!commands.Reconcile(answers, lastApplied, sessionContinues: false)) return false;
+            SendBye();
+            return true;
+        }
+        LearnAddresses(addresses, cluster);
+        return BeginServing(answers, lastApplied);
+    }
+
+    public bool ReceiveClosing(ref ByteReader r)
+    {
+        string reason = r.Text();
+        _isEndConfirmed = reason.Length == 0; // with a reason the session continues, even if the client has sent Bye
+        Disconnect(reason);
+        return true;
+    }
+
+    /// <summary>Pings now instead of at the next interval, so that an unresponsive member is detected sooner.</summary>
+    public void CheckConnection()
+    {
+        if (channel.IsServed) Ping();
+    }
+
+    public void PingIfDue()
+    {
+        if (_pingAt <= channel.Now) Ping();
+    }
+
+    public bool ReceivePong(ref ByteReader r)
+    {
+        if (r.Int64() != _pingNumber || !_isPingPending) return r.Ok;
+        _isPingPending = false;
+        dialer.Failures = 0;
+        _confirmedAt = _pingSentAt;
+        (_pingAt, _responseDeadline) = (_pingSentAt + _timeoutMicros / 3, Instant.Never);
+        return true;
+    }
+#if MUTANTS
+
+    public void ConfirmNow() => _confirmedAt = channel.Now;
+#endif
+
+    /// <summary>Adds the comma-separated addresses that the connected member has reported.</summary>
+    public void LearnAddresses(string addresses, ulong cluster = 0)
+    {
+        var usable = dialer.Servers.Learn(addresses, dialer.Server);
+        if (!IsRoot) return;
+        _identity.Learn(cluster, addresses, [.. usable, dialer.Server]);
+        _identity.OnAnswered(dialer.Server); // the list may name this member for the first time
+    }
+
+    private void Dial(IConnectionOwner receiver)
+    {
+        channel.Phase = SessionPhase.Dialing;
+        owner.OnDialing();
+        dialer.AddRootAddresses();
+        // The timeout grows with each failed round. Otherwise the client could never connect to a slow cluster.
+        _responseDeadline = channel.Now + ResponseTimeout * Math.Min(1 + dialer.Failures / dialer.Servers.Count, 6);
+        channel.Connection = dialer.Dial(receiver);
+    }
+
+    private bool BeginServing(ByteReader answers, long lastApplied)
+    {
+        // Hello confirms the session as a ping does: the leader processed it after it was sent.
+        _confirmedAt = Math.Max(_confirmedAt, _helloSentAt);
+        channel.Phase = SessionPhase.Serving;
+        channel.UnservedSince = _responseDeadline = Instant.Never;
+        _isPingPending = false;
+        _pingAt = _confirmedAt + _timeoutMicros / 3;
+        LastError = LoginError = "";
+        if (!commands.Reconcile(answers, lastApplied, sessionContinues: true)) return false;
+        long millis = _timeoutMicros / Instant.MicrosPerMilli;
+        log.Note(NoteKind.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, time-out {millis} ms");
+        owner.OnServing();
+        return true;
+    }
+
+    private void OnHandshakeRefused(Verdict result, string reason)
+    {
+        if (result is Verdict.UnknownSession or Verdict.WrongPassword)
+        {
+            // The session has expired, or an operator has closed it.
+            Lose(reason.Length > 0 ? reason : "the members do not know the session any more");
+            ClearSession();
+            Disconnect("the session is over");
+            dialer.RetryImmediately(channel.Now);
+            return;
+        }
+        if (result == Verdict.Deleted)
+        {
+            CloseAsDeleted("its group was deleted, or forgotten by its members");
+            return;
+        }
+        if (result == Verdict.NotAllowed && reason != LoginError)
+            log.Note(NoteKind.ClientDisconnected, 2, $"{dialer.Server} refuses the login: {reason}");
+        LoginError = result == Verdict.NotAllowed ? reason : "";
+        Disconnect(reason.Length > 0 ? reason : result switch
+        {
+            Verdict.OtherVersion => $"it does not speak version {TypedFrames.Version} of the protocol: upgrade the older of the two",
+            Verdict.NotYet => "some member of the cluster runs a release without typed primitives: upgrade all of them",
+            _ => "it does not serve now",
+        });
+        if (LoginError.Length > 0) owner.OnLoginRefused(LoginError);
+    }
+
+    private void Ping()
+    {
+        if (_isPingPending) return;
+        (_isPingPending, _pingSentAt, _pingNumber) = (true, channel.Now, _pingNumber + 1);
+        (_pingAt, _responseDeadline) = (Instant.Never, channel.Now + ResponseTimeout);
+        var w = channel.Begin(ClientFrame.Ping, out int frame);
+        w.Int64(_pingNumber);
+        channel.Send(w, frame);
+    }
+
+    private void SendBye()
+    {
+        channel.Phase = SessionPhase.Ending;
+        _isEndConfirmed = false;
+        _pingAt = Instant.Never;
+        _responseDeadline = channel.Now + ResponseTimeout;
+        channel.Send(channel.Begin(ClientFrame.Bye, out int frame), frame);
+    }
+
+    /// <summary>Discards a session that the members have ended or no longer know.</summary>
+    private void ClearSession()
+    {
+        Id = 0;
+        _passwordLow = _passwordHigh = 0;
+        _isLost = false;
+        _confirmedAt = 0;
+        commands.OnSessionEnded();
+    }
+
+    private void CloseAsDeleted(string reason)
+    {
+        IsDeleted = true;
+        Lose(reason);
+        ClearSession();
+        owner.Close();
+    }
+
+    private void Stop()
+    {
+        channel.Connection?.Abort();
+        channel.Connection = null;
+        channel.Phase = SessionPhase.Stopped;
+        _responseDeadline = _pingAt = _closeDeadline = Instant.Never;
+        Id = 0;
+    }
+
+    /// <summary>Disconnects if the member belongs to another cluster, whose handshake result says nothing about this session.</summary>
+    /// <param name="cluster">The id that the member has reported, or 0.</param>
+    /// <param name="result">Its response to Hello.</param>
+    /// <param name="zxid">The version in its Welcome.</param>
+    /// <param name="addresses">The addresses in its Welcome.</param>
+    private bool TryLeaveOtherCluster(ulong cluster, Verdict result, long zxid = 0, string addresses = "")
+    {
+        bool hasSession = LostAt != Instant.Never;
+        if (!_identity.IsOther(cluster) && !IsOtherWithoutId(cluster, result, addresses, hasSession))
+        {
+            if (IsRoot) _identity.OnAnswered(dialer.Server);
+            return false;
+        }
+        string reason = _identity.Describe(cluster);
+        if (result == Verdict.Welcome) CloseOtherSession();
+        if (IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster)) log.Note(NoteKind.ClientOtherCluster, 3, _identity.Mismatch);
+        bool isCandidate = IsRoot && result != Verdict.NotServing && _identity.MayBeReplacedAt(dialer.Server, dialer.Servers.Count);
+        bool isReplaced = isCandidate && (_identity.HasMostAddressesReplaced
+            || (!hasSession && (zxid - channel.Zxid >= RecoveryJump || _identity.AreAllOther(settings.Servers))));
+        if (isReplaced) Replace(cluster, $"cluster {ClusterIds.Format(_identity.Id)} was replaced by cluster {ClusterIds.Format(cluster)}");
+
+        // Only a Welcome shows whether the other cluster was recovered, and only a Hello without a session gets one.
+        bool startsOver = isReplaced || (isCandidate && !hasSession && Id != 0);
+        if (startsOver) ClearSession();
+        Disconnect(reason);
+        if (startsOver) dialer.RetryImmediately(channel.Now);
+        return true;
+    }
+
+    /// <summary>
+    /// Checks a member of an earlier release, which reports no id. Even at a known address, it belongs to the client's cluster only if it
+    /// resumes the session or lists one of the cluster's members. Until then it cannot end a session that may still be valid.
+    /// </summary>
+    private bool IsOtherWithoutId(ulong cluster, Verdict result, string addresses, bool hasSession) =>
+        cluster == 0 && _identity.Id != 0 && result switch
+        {
+            Verdict.Welcome => Id == 0 && !_identity.SharesMember(addresses),
+            Verdict.UnknownSession or Verdict.WrongPassword or Verdict.Deleted => hasSession,
+            _ => false,
+        };
+
+    private void CloseOtherSession()
+    {
+        channel.Send(channel.Begin(ClientFrame.Bye, out int frame), frame);
+        channel.Connection!.Close();
+        channel.Connection = null;
+    }
+
+    /// <summary>Handles a member that has accepted the client at a lower version than the client has seen.</summary>
+    private void OnStateWentBack(ulong cluster)
+    {
+        if (IsRoot) Replace(cluster, "the cluster has an earlier state than this client has seen, so it was wiped or restored");
+        else if (Id == 0) channel.ResetHistory();
+    }
+
+    private void Replace(ulong cluster, string what)
+    {
+        log.Note(NoteKind.ClientOtherCluster, 3, $"{what}, as {dialer.Server} shows. The client continues there: it loses what it held, "
+            + "and reloads what it follows. Writes that were acknowledged before may be gone");
+        Lose("the cluster was replaced");
+        _identity.Replace(cluster);
+        channel.ResetHistory();
+        settings.OnReplaced?.Invoke();
+    }
+}

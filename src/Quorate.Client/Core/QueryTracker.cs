@@ -1,0 +1,101 @@
+using Quorate.Wire;
+
+namespace Quorate.Client.Core;
+
+/// <summary>Tracks the queries that have no reply yet, and sends them again after a reconnect.</summary>
+internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts, PendingReads reads)
+{
+    private readonly Dictionary<long, Question> _byId = [];
+    private readonly LinkedList<Question> _inOrder = new();
+
+    /// <summary>Submits a query. It ends with <see cref="Question.OnReply"/> or <see cref="Call.OnUnavailable"/>.</summary>
+    public void Submit(Question query)
+    {
+        if (channel.IsClosed)
+        {
+            query.OnUnavailable("");
+            return;
+        }
+        (query.Id, query.IsSent) = (reads.EnqueueNew(), false);
+        _byId.Add(query.Id, query);
+        _inOrder.AddLast(query.Asked ??= new LinkedListNode<Question>(query));
+        timeouts.Start(query);
+    }
+
+    /// <summary>Ends a query without a callback.</summary>
+    public void Cancel(Question query)
+    {
+        if (!_byId.TryGetValue(query.Id, out var known) || known != query) return; // it may belong to another partition
+        _byId.Remove(query.Id);
+        _inOrder.Remove(query.Asked!);
+        timeouts.Stop(query);
+    }
+
+    public void Requeue()
+    {
+        foreach (var query in _inOrder) reads.Enqueue(query.Id);
+    }
+
+    /// <summary>Sends a query, or fails it if it is outdated. Returns false if the id is not that of a pending query.</summary>
+    public bool TrySend(long id)
+    {
+        if (!_byId.TryGetValue(id, out var query)) return false;
+        if (channel.IsOutdated(query)) Fail(query, "");
+        else Write(query);
+        return true;
+    }
+
+    public bool TryComplete(long id, AnswerCode code, ref ByteReader rest)
+    {
+        if (!_byId.Remove(id, out var query)) return false;
+        _inOrder.Remove(query.Asked!);
+        timeouts.Stop(query);
+        query.OnReply(code, ref rest);
+        return true;
+    }
+
+    public bool TryRefuse(long id, AnswerCode code, string reason)
+    {
+        var rest = Call.EncodeRefusal(reason);
+        return TryComplete(id, code, ref rest);
+    }
+
+    public void Fail(Question query, string reason)
+    {
+        Cancel(query);
+        query.OnUnavailable(reason);
+    }
+
+    public void FailAll(string reason)
+    {
+        foreach (var query in _inOrder.ToArray()) Fail(query, reason);
+    }
+
+    /// <summary>Ends the queries that were sent on a lost connection and must not be sent twice.</summary>
+    public void FailUnrepeatable(string reason)
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.MessageSaidTwice)) return;
+#endif
+        Question[] broken = [.. _inOrder.Where(static q => q.IsOnce && q.IsSent)];
+        foreach (var query in broken)
+        {
+            Cancel(query);
+            query.OnBroken(reason);
+        }
+    }
+
+    private void Write(Question query)
+    {
+        var w = channel.Begin(ClientFrame.Ask, out int frame);
+        w.Int64(query.Id);
+        w.Int64(query.IsOfLog ? channel.Zxid : 0);
+        w.Bool(query.IsLinearizable);
+        w.Byte((byte)query.Kind);
+        w.Sized(query.Name);
+        w.Byte(query.Operation);
+        query.Write(w);
+        query.IsSent = true;
+        channel.Send(w, frame);
+    }
+}

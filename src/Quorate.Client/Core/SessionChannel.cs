@@ -1,0 +1,81 @@
+using Quorate.Wire;
+
+namespace Quorate.Client.Core;
+
+/// <summary>The states of the connection that carries a session.</summary>
+internal enum SessionPhase : byte
+{
+    /// <summary>Waiting for the time of the next connection attempt.</summary>
+    Disconnected,
+    Dialing,
+
+    /// <summary>Hello was sent.</summary>
+    Handshake,
+    Serving,
+
+    /// <summary>Bye was sent.</summary>
+    Ending,
+
+    /// <summary>The client is closed, and the members have ended its session or cannot be reached.</summary>
+    Stopped,
+}
+
+/// <summary>
+/// The view of the session that requests need: the time, the current connection, and the newest version seen. Only
+/// <see cref="ClientCore"/> and <see cref="MemberSession"/> set its properties. All times are monotonic microseconds.
+/// </summary>
+internal sealed class SessionChannel(ClusterIdentity identity)
+{
+    /// <summary>Gets or sets the time at which the current turn started.</summary>
+    public long Now { get; set; }
+
+    public Connection? Connection { get; set; }
+    public SessionPhase Phase { get; set; }
+
+    /// <summary>Gets or sets whether <see cref="ClientCore.Close"/> was called.</summary>
+    public bool IsClosed { get; set; }
+
+    /// <summary>Gets or sets the time since which no member has served the client, or <see cref="Instant.Never"/>.</summary>
+    public long UnservedSince { get; set; }
+
+    /// <summary>Gets the newest version that the client has seen.</summary>
+    public long Zxid { get; private set; }
+
+    /// <summary>Gets a token for the sequence of versions seen so far. Versions of different histories cannot be compared.</summary>
+    public object History { get; private set; } = new();
+
+    public bool IsServed => Phase == SessionPhase.Serving;
+
+    /// <summary>Gets whether the connection's send buffer accepts more requests.</summary>
+    public bool HasCapacity => Connection!.Unsent < ClientLimits.AheadBytes;
+
+    public void Observe(long zxid) => Zxid = Math.Max(Zxid, zxid);
+
+    public void ResetHistory() => (Zxid, History) = (0, new object());
+
+    /// <summary>Determines whether a call depends on the data of a cluster that has been replaced.</summary>
+    public bool IsOutdated(Call call) => call.Generation != 0 && call.Generation != identity.Generation;
+
+    /// <summary>Starts a frame. The caller writes the fields and then calls <see cref="Send"/>.</summary>
+    public ByteWriter Begin(ClientFrame kind, out int frame)
+    {
+        var w = Connection!.Output;
+        frame = TypedFrames.Begin(w, (byte)kind);
+        return w;
+    }
+
+    public void Send(ByteWriter w, int frame)
+    {
+        TypedFrames.End(w, frame);
+        Connection!.Flush();
+    }
+
+    /// <summary>Cancels a watch or a follow. Both end with their connection, so nothing is sent while no member serves.</summary>
+    public void SendUnwatch(long id)
+    {
+        if (!IsServed) return;
+        var w = Begin(ClientFrame.Unwatch, out int frame);
+        w.Int64(id);
+        Send(w, frame);
+    }
+}
