@@ -2,7 +2,9 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
-/// <summary>Keeps a client's list of members current. It is asked again after each answer, and at each new connection.</summary>
+/// <summary>
+/// Keeps the client's list of member addresses current. The query is repeated after each reply and on each new connection.
+/// </summary>
 internal sealed class AddressQuestion(QueryTracker queries, MemberSession session)
     : Question(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Addresses)
 {
@@ -17,12 +19,9 @@ internal sealed class AddressQuestion(QueryTracker queries, MemberSession sessio
         queries.Submit(this);
     }
 
-    protected internal override void Write(ByteWriter into)
-    {
-        // It has no arguments.
-    }
-
-    /// <summary>An older member refuses the question. Its Welcome is then the only source, until the next connection.</summary>
+    /// <summary>
+    /// Handles the reply. An older member refuses the query, so its Welcome is the only source until the next connection.
+    /// </summary>
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
         _isOpen = false;

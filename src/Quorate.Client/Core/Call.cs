@@ -2,12 +2,12 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
-/// <summary>Something that a caller waits for. Callbacks come inside the core's turns, and may make new calls.</summary>
+/// <summary>An operation that a caller waits for. Its callbacks run inside the core's turns and may start new calls.</summary>
 internal abstract class Call
 {
     /// <summary>
-    /// Goes on however long no member answers, since its caller can cancel it. Else it ends with <see cref="OnUnavailable"/> when nobody
-    /// answered for a session's time-out.
+    /// Gets or sets whether the call outlasts any outage, because its caller can cancel it. Otherwise it ends with
+    /// <see cref="OnUnavailable"/> when no member has responded for one session timeout.
     /// </summary>
     public bool IsPatient { get; set; }
 
@@ -17,18 +17,16 @@ internal abstract class Call
     /// </summary>
     public int Generation { get; set; }
 
-    /// <summary>When it was made, monotone microseconds.</summary>
+    /// <summary>Gets or sets when the call started, in monotonic microseconds.</summary>
     internal long Begun { get; set; }
 
-    /// <summary>
-    /// Its place among those that wait for an answer and are not patient. Kept, for calls that are used again.
-    /// </summary>
+    /// <summary>Gets or sets the node in <see cref="CallTimeouts"/>. It is kept, so that a pooled call allocates it only once.</summary>
     internal LinkedListNode<Call>? Impatient { get; set; }
 
     /// <summary>Gets whether the call is fenced by a grant that is known to be over. Such a command is not sent again.</summary>
     protected internal virtual bool IsFenceOver => false;
 
-    /// <summary>Nobody who could answer was reached; nothing happened, and nothing will.</summary>
+    /// <summary>Reports that no member could be reached. The call had no effect and never will.</summary>
     protected internal abstract void OnUnavailable(string reason);
 
     /// <summary>Encodes the reason for a refusal as the payload of a response.</summary>
@@ -40,13 +38,13 @@ internal abstract class Call
     }
 }
 
-/// <summary>Waits until a member serves this client.</summary>
+/// <summary>A call that completes when a member serves the client.</summary>
 internal abstract class Greeting : Call
 {
     protected internal abstract void OnServed();
 }
 
-/// <summary>A read.</summary>
+/// <summary>A read request.</summary>
 internal abstract class Question(PrimitiveKind kind, byte[] name, byte operation) : Call
 {
     public PrimitiveKind Kind { get; protected set; } = kind;
@@ -54,52 +52,53 @@ internal abstract class Question(PrimitiveKind kind, byte[] name, byte operation
     public byte Operation { get; protected set; } = operation;
 
     /// <summary>
-    /// Its answer shows all that was acknowledged to anybody before. Else it is what the connected member has, and never older than what
-    /// this client has seen.
+    /// Gets whether the reply reflects every write that was acknowledged before the query. Otherwise it reflects the state of the connected
+    /// member, which is never older than what this client has seen.
     /// </summary>
     public bool IsLinearizable { get; protected set; } = true;
 
-    /// <summary>It waits for no position of the log, so that several stay in the order in which they were asked.</summary>
+    /// <summary>
+    /// Gets whether the member must first apply the newest version that the client has seen. Queries that do not wait for that stay in the
+    /// order in which they were sent.
+    /// </summary>
     protected internal virtual bool IsOfLog => true;
 
-    /// <summary>
-    /// Nobody may be asked twice: when the connection breaks before the answer it ends with <see cref="OnBroken"/>.
-    /// </summary>
+    /// <summary>Gets whether the query must not be repeated. It then ends with <see cref="OnBroken"/> if its connection is lost.</summary>
     protected internal virtual bool IsOnce => false;
 
     protected internal virtual void OnBroken(string reason) { }
 
-    /// <summary>A member has it, or may have it.</summary>
+    /// <summary>Gets or sets whether a member may have received the query.</summary>
     internal bool IsSent { get; set; }
 
     internal long Id { get; set; }
 
-    /// <summary>Its place among the questions that are open.</summary>
+    /// <summary>Gets or sets the node in the list of pending queries.</summary>
     internal LinkedListNode<Question>? Asked { get; set; }
 
-    /// <summary>Its arguments, behind the operation.</summary>
+    /// <summary>Writes the arguments, which follow the operation code.</summary>
     protected internal virtual void Write(ByteWriter into) { }
 
     protected internal abstract void OnReply(AnswerCode code, ref ByteReader rest);
 }
 
-/// <summary>A write: the core numbers it, and sends it until it is known to have taken effect, once.</summary>
+/// <summary>A write request. <see cref="CommandWindow"/> numbers it and retries it so that it takes effect at most once.</summary>
 internal abstract class Command(PrimitiveKind kind, byte[] name, byte operation) : Call
 {
     public PrimitiveKind Kind { get; protected set; } = kind;
     public byte[] Name { get; protected set; } = name;
     public byte Operation { get; protected set; } = operation;
 
-    /// <summary>0: it was not sent, or is known not to have taken effect, and gets a new number.</summary>
+    /// <summary>Gets or sets the sequence number. It is 0 if the command was not sent or is known to have had no effect.</summary>
     internal long Number { get; set; }
 
     /// <summary>
-    /// The version at which it took effect, once it is answered. A <see cref="MemberFrame.Welcome"/> does not tell versions: below 0 it was
-    /// at or before the version without the sign.
+    /// Gets or sets the version at which the command took effect. A <see cref="MemberFrame.Welcome"/> does not report exact versions: a
+    /// negative value means at or before its absolute value.
     /// </summary>
     internal long Version { get; set; }
 
-    /// <summary>False when its caller has no use for it any more; it is not sent then, or not sent again.</summary>
+    /// <summary>Gets whether the caller still needs the command. If not, it is neither sent nor resent.</summary>
     internal abstract bool IsWanted { get; }
 
     /// <summary>Gets whether no caller would repeat this command, so that it stays queued while the members refuse the login.</summary>
@@ -111,6 +110,6 @@ internal abstract class Command(PrimitiveKind kind, byte[] name, byte operation)
 
     protected internal override void OnUnavailable(string reason) { }
 
-    /// <summary>It was sent, and nobody can say any more whether it took effect.</summary>
+    /// <summary>Reports that the command was sent and that the client cannot determine whether it took effect.</summary>
     protected internal virtual void OnOutcomeUnknown(string reason) { }
 }

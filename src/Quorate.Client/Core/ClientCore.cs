@@ -9,6 +9,8 @@ namespace Quorate.Client.Core;
 /// </summary>
 internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 {
+    private const string UnreadableFrame = "the member sent a frame that this client cannot read; check that their versions are compatible";
+
     private readonly SessionChannel _channel;
     private readonly MemberDialer _dialer;
     private readonly MemberSession _session;
@@ -20,7 +22,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     public ClientCore(INetwork network, ClientSettings settings, INotes log)
     {
-        if (settings.Servers.Count == 0) throw new ArgumentException("a client needs at least one address", nameof(settings));
+        if (settings.Servers.Count == 0) throw new ArgumentException("At least one server address is required.", nameof(settings));
         _channel = new SessionChannel(settings.Identity);
         _dialer = new MemberDialer(network, settings);
         _timeouts = new CallTimeouts(_channel, settings.SessionTimeoutMicros);
@@ -120,7 +122,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             if (broken) _session.Disconnect(ClientLimits.NotQuorate);
             if (frame.IsEmpty) break;
             used += 4 + frame.Length;
-            if (!Receive(frame)) _session.Disconnect("it sent a frame that this client cannot read: is one of the two much older?");
+            if (!Receive(frame)) _session.Disconnect(UnreadableFrame);
         }
         return connection == _channel.Connection ? used : bytes.Length;
     }

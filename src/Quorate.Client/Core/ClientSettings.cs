@@ -1,15 +1,17 @@
 namespace Quorate.Client.Core;
 
-/// <summary>What a <see cref="ClientCore"/> is told once.</summary>
+/// <summary>The fixed configuration of a <see cref="ClientCore"/> or <see cref="GossipCore"/>.</summary>
 internal sealed class ClientSettings
 {
-    /// <summary>HOST:PORT each. Members tell of others where they can be found, and those are tried too.</summary>
+    /// <summary>Gets the initial addresses, as HOST:PORT. The client also tries the addresses that members report.</summary>
     public required IReadOnlyList<string> Servers { get; init; }
 
-    /// <summary>Whether the client asks its member to report each change of the members' addresses.</summary>
+    /// <summary>Gets whether the client asks its member to report each change of the members' addresses.</summary>
     public bool WatchesAddresses { get; init; }
 
-    /// <summary>For a partition's client, the list of the root's client. A partition can move to a member that was added later.</summary>
+    /// <summary>
+    /// Gets the addresses of the root's client, for a partition's client. A partition can move to a member that was added later.
+    /// </summary>
     public ServerList? Root { get; init; }
 
     /// <summary>Gets the identity that all cores of one client share. By default the core has its own.</summary>
@@ -18,63 +20,63 @@ internal sealed class ClientSettings
     /// <summary>Gets an action that the root's core calls after its cluster was replaced.</summary>
     public Action? OnReplaced { get; init; }
 
-    /// <summary>What operators and other clients see of this one.</summary>
+    /// <summary>Gets the name under which operators and other clients see this client.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>Said to every member before the greeting; empty: nobody.</summary>
+    /// <summary>Gets the user name that is sent before each handshake, or an empty string for no login.</summary>
     public string User { get; init; } = "";
 
     public string Password { get; init; } = "";
 
-    /// <summary>What everybody may know who asks who is there; null: the members tell of this client to nobody.</summary>
+    /// <summary>Gets the initial presence information, or null if the members should not list this client.</summary>
     public Presence? Presence { get; init; }
 
     public int SessionTimeoutMillis { get; init; } = 10_000;
 
     public long SessionTimeoutMicros => SessionTimeoutMillis * Instant.MicrosPerMilli;
 
-    /// <summary>The partition that it speaks to; 0: the root.</summary>
+    /// <summary>Gets the partition to connect to. The root partition is 0.</summary>
     public int Partition { get; init; }
 
-    /// <summary>Chooses the first server, and the random part of pauses.</summary>
+    /// <summary>Gets the seed that determines the first server and the jitter of retries.</summary>
     public ulong Seed { get; init; } = 1;
 }
 
-/// <summary>What a client says of itself beside its name.</summary>
-/// <param name="Id">Drawn by chance when it started; above 255.</param>
-/// <param name="Version">Of its software.</param>
-/// <param name="Labels">zone=a, and others.</param>
-/// <param name="Load">0 to 255.</param>
+/// <summary>The information that a client publishes about itself, in addition to its name.</summary>
+/// <param name="Id">A random number above 255, chosen when the client starts.</param>
+/// <param name="Version">The version of its software.</param>
+/// <param name="Labels">Its labels, such as zone=a.</param>
+/// <param name="Load">Its load, from 0 to 255.</param>
 internal sealed record Presence(ulong Id, string Version, string Labels = "", byte Load = 0);
 
-/// <summary>Bounds of one client.</summary>
+/// <summary>The limits and intervals of a client.</summary>
 internal static class ClientLimits
 {
-    /// <summary>Why a connection is closed whose first bytes are not a frame.</summary>
-    public const string NotQuorate = "it does not speak Quorate's protocol, so the port may belong to another service";
+    /// <summary>The reason for closing a connection whose first bytes are not a frame.</summary>
+    public const string NotQuorate = "the server does not use the Quorate protocol, so the port may belong to another service";
 
-    /// <summary>Commands whose answers are open or not confirmed yet; the next ones wait (primitives.md §5).</summary>
+    /// <summary>The maximum number of commands that are unanswered or unacknowledged. Later ones wait (primitives.md §5).</summary>
     public const int OpenCommands = 1024;
 
-    /// <summary>Addresses that members may add to those that the client was given.</summary>
+    /// <summary>The maximum number of addresses that members may add to the configured ones.</summary>
     public const int LearnedServers = 32;
 
-    /// <summary>Bytes that may lie unsent before more watches, questions and commands are written.</summary>
+    /// <summary>The number of unsent bytes at which the client stops writing requests.</summary>
     public const int AheadBytes = 256 * 1024;
 
-    /// <summary>After so long it looks again whether a member has read on.</summary>
+    /// <summary>The interval at which a full send buffer is checked again.</summary>
     public const long FullMicros = 5_000;
 
-    /// <summary>A client that has been quiet for so long confirms its last answers, when they are more than these.</summary>
+    /// <summary>After this idle time the client acknowledges its last answers, if there are more than <see cref="QuietAnswers"/>.</summary>
     public const long QuietMicros = 1_000_000;
     public const int QuietAnswers = 16;
 
-    /// <summary>The shortest time that a member gets to answer a greeting or a ping.</summary>
+    /// <summary>The minimum time that a member gets to respond to a handshake or a ping.</summary>
     public const long LeastPatienceMicros = 500_000;
 
-    /// <summary>So long a group that is being made is left in peace before it is asked for again.</summary>
+    /// <summary>The interval at which a group that is being created is looked up again.</summary>
     public const long RoutePauseMicros = 100_000;
 
-    /// <summary>The longest pause after a round in which no server answered, and after a member was busy.</summary>
+    /// <summary>The maximum backoff after a round of failed connection attempts, or after a member was busy.</summary>
     public const long LongestPauseMicros = 1_000_000;
 }

@@ -49,7 +49,7 @@ internal sealed class ClusterIdentity
     public string Describe(ulong other) => $"it belongs to {(other == 0 ? "another cluster" : $"cluster {ClusterIds.Format(other)}")}, "
         + $"and this client uses cluster {ClusterIds.Format(Id)}";
 
-    /// <summary>Records that a member of the client's cluster has answered a greeting, even if with a refusal.</summary>
+    /// <summary>Records that a member of the client's cluster has responded to a handshake, even if with a refusal.</summary>
     public void OnAnswered(string server)
     {
         _failedAttempts = 0;

@@ -129,7 +129,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     /// <summary>Fails the commands in flight, whose outcome can no longer be determined, and restarts the numbering.</summary>
     public void OnSessionEnded()
     {
-        FailInFlight("the session ended before the answer came");
+        FailInFlight("the session ended before a response was received");
         (_firstInFlight, _nextNumber, _acknowledged, IdleAt) = (1, 1, 0, Instant.Never);
     }
 
@@ -147,7 +147,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
 
     public void Close()
     {
-        FailInFlight("the client was disposed before the answer came");
+        FailInFlight("the client was disposed before a response was received");
         foreach (var command in _unsent)
             if (command.IsWanted) Fail(command, "");
         _unsent.Clear();
@@ -195,7 +195,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
             // A member would close the connection, and the retries of this command would block all later ones.
             w.Length = frame;
             Take(command.Number);
-            Refuse(command, AnswerCode.Invalid, $"the request has {bytes} bytes, and a member accepts at most {TypedFrames.MaxBytes}");
+            Refuse(command, AnswerCode.Invalid, $"the request has {bytes} bytes, but a member accepts at most {TypedFrames.MaxBytes}");
             return;
         }
         channel.Send(w, frame);

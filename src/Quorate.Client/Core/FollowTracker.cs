@@ -167,8 +167,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     /// <summary>Logs that intermediate changes were missed, which callers are not otherwise told.</summary>
     private void LogGap(Follow follow) => log.Note(NoteKind.ClientMissed, 1,
-        $"{dialer.Server} does not remember all that became of the {follow.Kind} \"{Encoding.UTF8.GetString(follow.Name)}\" since this "
-        + "client heard of it last: who follows it goes on from what is there now");
+        $"{dialer.Server} no longer has all changes to the {follow.Kind} \"{Encoding.UTF8.GetString(follow.Name)}\" since this "
+        + "client's last update; following resumes from the current state, and intermediate changes are skipped");
 
     private void RequestPage(Follow follow)
     {

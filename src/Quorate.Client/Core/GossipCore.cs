@@ -13,7 +13,7 @@ internal abstract class GossipCall(GossipFrame kind, byte[] arguments)
 
     internal long Id { get; set; }
 
-    /// <summary>Gets or sets the monotonic microseconds at which the call ends if no member serves. Never: its caller ends it.</summary>
+    /// <summary>Gets or sets when the call fails if no member serves, in monotonic microseconds, or <see cref="Instant.Never"/>.</summary>
     internal long Until { get; set; }
 
     internal long SentAt { get; set; }
@@ -47,9 +47,9 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     public bool IsClosed { get; private set; }
 
     /// <summary>Gets why the last connection or attempt ended.</summary>
-    public string Trouble { get; private set; } = "no answer";
+    public string Trouble { get; private set; } = "no response";
 
-    /// <summary>Gets the time after which a member that does not answer is left.</summary>
+    /// <summary>Gets how long a member may take to respond before the client disconnects.</summary>
     private long ResponseTimeout => settings.SessionTimeoutMicros / 3;
 
     private long ResponseDeadline => _connection is null ? Instant.Never : !IsServed ? _handshakeDeadline
@@ -71,7 +71,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     {
         BeginTurn(now);
         if (IsServed && settings.Identity.IsOther(_cluster)) Disconnect("the cluster was replaced");
-        if (ResponseDeadline <= _now) Disconnect("it does not answer");
+        if (ResponseDeadline <= _now) Disconnect("the member did not respond in time");
         if (!IsServed) FailExpired();
         if (_connection is null && _unsent.Count > 0 && _dialer.DialAt <= _now) Dial();
         while (IsServed && _unsent.Count > 0 && _connection!.Unsent < ClientLimits.AheadBytes) Send(_unsent.First().Value);

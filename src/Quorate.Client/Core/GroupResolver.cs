@@ -84,7 +84,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         }
         int count = r.Count(1);
         var group = count > 0 ? GroupRow.Decode(r.Sized()) : null;
-        if (r.Failed || (count > 0 && group is null)) Fail(route, RouteEnd.Refused, "the answer cannot be read");
+        if (r.Failed || (count > 0 && group is null)) Fail(route, RouteEnd.Refused, "the response cannot be read");
         else if (group is null) Fail(route, RouteEnd.Missing, "");
         else if (group.Protocol == GroupRow.Gossip) Fail(route, RouteEnd.Gossip, "");
         else if (group.State == GroupState.Leaving) Fail(route, RouteEnd.Leaving, group.Trouble);

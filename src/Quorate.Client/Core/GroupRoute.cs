@@ -2,91 +2,91 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
-/// <summary>Why it is not known where the names of a group live.</summary>
+/// <summary>The reasons why a group could not be resolved.</summary>
 internal enum RouteEnd : byte
 {
-    /// <summary>The root does not answer.</summary>
+    /// <summary>The root partition does not respond.</summary>
     Silent,
 
-    /// <summary>The group is still being made.</summary>
+    /// <summary>The group is still being created.</summary>
     Making,
 
     /// <summary>There is no such group.</summary>
     Missing,
 
-    /// <summary>It was deleted, and its name is not free yet.</summary>
+    /// <summary>The group is being deleted, and its name is not yet available.</summary>
     Leaving,
 
-    /// <summary>This client's user may not know.</summary>
+    /// <summary>The client's user lacks permission.</summary>
     NotAllowed,
 
-    /// <summary>The members do not know what a group is.</summary>
+    /// <summary>The members rejected the query, for example because they do not support groups.</summary>
     Refused,
 
     /// <summary>It is a gossip group, which has no partitions.</summary>
     Gossip,
 }
 
-/// <summary>A call that waits to hear where its name lives.</summary>
+/// <summary>A call that waits until the partition of its primitive is known.</summary>
 internal abstract class RoutedCall(Call call)
 {
     public Call Call => call;
 
-    /// <summary>Monotone microseconds.</summary>
+    /// <summary>Gets or sets the deadline, in monotonic microseconds.</summary>
     internal long Until { get; set; } = Instant.Never;
 
     internal bool IsOver { get; set; }
 
-    /// <summary>Its names are in a partition that is just being made again: the call waits, as for a group that is being made.</summary>
+    /// <summary>Determines whether the call must keep waiting because its partition is being created again.</summary>
     protected internal virtual bool IsHeldUp(GroupRow group) => false;
 
     protected internal abstract void OnFound(GroupRow group);
 
-    /// <summary>It never goes on. Its call is told why afterwards, if anybody still waits for it.</summary>
+    /// <summary>Reports that the call will not be routed. If its caller still waits, the reason is reported afterward.</summary>
     protected internal abstract void OnEnded();
 }
 
 /// <summary>
-/// Where the names of a group live (partitions.md §1), and the calls that wait to hear it. The root is asked when a call needs it, and
-/// again while the group is being made. It belongs to the core of the client's session with the root.
+/// Caches the partitions of a group (partitions.md §1) and holds the calls that wait for them. The root is queried when a call needs them,
+/// and repeatedly while the group is being created. Only the root partition's core uses this class.
 /// </summary>
 internal sealed class GroupRoute(string name)
 {
     private readonly LinkedList<RoutedCall> _waiting = new();
-    private readonly Queue<RoutedCall> _impatient = new(); // in the order of their ends
+    private readonly Queue<RoutedCall> _byDeadline = new();
 
     public string Name => name;
 
-    /// <summary>The group as it was heard of last; null: it must be asked for.</summary>
+    /// <summary>Gets or sets the last known state of the group, or null if it must be queried.</summary>
     public GroupRow? Group { get; set; }
 
-    /// <summary>Why the last calls ended that waited.</summary>
+    /// <summary>Gets why waiting calls last failed.</summary>
     public RouteEnd End { get; private set; }
 
     public bool HasCalls => _waiting.Count > 0;
 
-    /// <summary>Monotone microseconds at which the root is asked again; Never: it is being asked.</summary>
+    /// <summary>Gets or sets the time of the next query, or <see cref="Instant.Never"/> while one is pending.</summary>
     internal long AskAt { get; set; } = Instant.Never;
 
-    /// <summary>What a group waits for that is being made, as the root said last; null: the root has not said that it is.</summary>
+    /// <summary>Gets or sets what the creation of the group waits for, or null if the root has not reported it as being created.</summary>
     internal string? Trouble { get; set; }
 
     internal long NextEnd
     {
         get
         {
-            while (_impatient.TryPeek(out var over) && over.IsOver) _impatient.Dequeue();
-            return _impatient.TryPeek(out var first) ? first.Until : Instant.Never;
+            while (_byDeadline.TryPeek(out var over) && over.IsOver) _byDeadline.Dequeue();
+            return _byDeadline.TryPeek(out var first) ? first.Until : Instant.Never;
         }
     }
 
     internal void Add(RoutedCall call)
     {
         _waiting.AddLast(call);
-        if (call.Until != Instant.Never) _impatient.Enqueue(call);
+        if (call.Until != Instant.Never) _byDeadline.Enqueue(call);
     }
 
-    /// <summary>Its caller waits no more. False: it does not wait here.</summary>
+    /// <summary>Removes a canceled call. Returns false if it is not waiting here.</summary>
     internal bool Forget(Call call)
     {
         for (var node = _waiting.Last; node is not null; node = node.Previous)
@@ -100,19 +100,19 @@ internal sealed class GroupRoute(string name)
         return false;
     }
 
-    /// <summary>False: some calls still wait.</summary>
+    /// <summary>Routes the waiting calls. Returns false if some must keep waiting.</summary>
     internal bool GoOn(GroupRow group)
     {
         Group = group;
         for (int left = _waiting.Count; left > 0 && TryTake(out var call); left--)
         {
-            if (call.IsHeldUp(group)) Wait(call);
+            if (call.IsHeldUp(group)) Requeue(call);
             else call.OnFound(group);
         }
         return _waiting.Count == 0;
     }
 
-    private void Wait(RoutedCall call)
+    private void Requeue(RoutedCall call)
     {
         call.IsOver = false;
         _waiting.AddLast(call);
@@ -121,24 +121,25 @@ internal sealed class GroupRoute(string name)
     internal void EndAll(RouteEnd end, string reason)
     {
         End = end;
-        while (TryTake(out var call)) Tell(call, reason);
+        while (TryTake(out var call)) Fail(call, reason);
     }
 
-    /// <param name="now">Monotone microseconds.</param>
-    /// <param name="silence">Why the root does not answer; empty: it does.</param>
-    internal void EndLate(long now, string silence)
+    /// <summary>Fails the calls whose deadline has passed.</summary>
+    /// <param name="now">The time in monotonic microseconds.</param>
+    /// <param name="connectionError">Why the root does not respond, or an empty string.</param>
+    internal void EndLate(long now, string connectionError)
     {
         while (NextEnd <= now)
         {
-            var late = _impatient.Dequeue();
+            var late = _byDeadline.Dequeue();
             late.IsOver = true;
             _waiting.Remove(late);
-            End = Trouble is null || silence.Length > 0 ? RouteEnd.Silent : RouteEnd.Making;
-            Tell(late, End == RouteEnd.Making ? Trouble! : silence);
+            End = Trouble is null || connectionError.Length > 0 ? RouteEnd.Silent : RouteEnd.Making;
+            Fail(late, End == RouteEnd.Making ? Trouble! : connectionError);
         }
     }
 
-    private static void Tell(RoutedCall call, string reason)
+    private static void Fail(RoutedCall call, string reason)
     {
         call.OnEnded();
         call.Call.OnUnavailable(reason);

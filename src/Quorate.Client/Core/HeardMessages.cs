@@ -2,10 +2,10 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
-/// <summary>What a subscription has heard, over all members to which its client goes: nothing is heard twice.</summary>
+/// <summary>Filters out the messages that a subscription has already received, possibly from another member.</summary>
 internal sealed class HeardMessages
 {
-    /// <summary>Lives of members, of which there is one a start. The oldest are forgotten.</summary>
+    /// <summary>The maximum number of member incarnations, one per start, that are tracked. The oldest is evicted.</summary>
     private const int MostLives = 1024;
 
     private readonly List<MessageName> _last = [];
@@ -15,7 +15,7 @@ internal sealed class HeardMessages
         if (name.Source == 0) return true;
         for (int i = 0; i < _last.Count; i++)
         {
-            // Clocks give lives their names, and may have been set back: of two nobody can say here which is the later one.
+            // Incarnations are derived from clocks, which may have been set back, so they cannot be ordered.
             if (_last[i].Source != name.Source || _last[i].Life != name.Life) continue;
             bool isNew = name.Number > _last[i].Number;
             Mutants.Swap(Mutant.MessageHeardTwice, ref isNew, true);

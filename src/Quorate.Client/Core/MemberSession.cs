@@ -86,7 +86,7 @@ internal sealed class MemberSession(
             IsReplaced = true;
             CloseAsDeleted("the cluster was replaced");
         }
-        if (channel.Now >= LostAt) Lose("no member with a quorum answered for the session timeout");
+        if (channel.Now >= LostAt) Lose("no member with a quorum responded within the session timeout");
     }
 
     /// <summary>Connects if an attempt is due, and gives up on a member that has not responded in time.</summary>
@@ -94,7 +94,7 @@ internal sealed class MemberSession(
     {
         if (_closeDeadline <= channel.Now) Stop();
         if (channel.Phase == SessionPhase.Disconnected && dialer.DialAt <= channel.Now) Dial(receiver);
-        if (_responseDeadline <= channel.Now) Disconnect(channel.IsServed ? "it does not answer" : "it did not answer in time");
+        if (_responseDeadline <= channel.Now) Disconnect(channel.IsServed ? "the member stopped responding" : "the connection timed out");
     }
 
     /// <summary>
@@ -106,7 +106,7 @@ internal sealed class MemberSession(
         if (Id == 0 || _isLost) return;
         _isLost = true;
         string error = LastError.Length > 0 ? $" ({LastError})" : "";
-        log.Note(NoteKind.ClientLost, 2, $"the session is lost, and with it what it held: {reason}{error}");
+        log.Note(NoteKind.ClientLost, 2, $"the session is lost, along with its locks and other grants: {reason}{error}");
         if (channel.IsServed) Disconnect(reason);
         owner.OnSessionLost();
     }
@@ -132,7 +132,7 @@ internal sealed class MemberSession(
         {
             channel.UnservedSince = channel.Now;
             owner.OnConnectionLost(LastError);
-            log.Note(NoteKind.ClientDisconnected, 1, $"lost the connection to {LastError}; the next member is tried");
+            log.Note(NoteKind.ClientDisconnected, 1, $"lost the connection to {LastError}; trying the next member");
         }
         if (hasEnded) ClearSession();
         if (channel.IsClosed && Id == 0)
@@ -273,7 +273,7 @@ internal sealed class MemberSession(
         LastError = LoginError = "";
         if (!commands.Reconcile(answers, lastApplied, sessionContinues: true)) return false;
         long millis = _timeoutMicros / Instant.MicrosPerMilli;
-        log.Note(NoteKind.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, time-out {millis} ms");
+        log.Note(NoteKind.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, timeout {millis} ms");
         owner.OnServing();
         return true;
     }
@@ -283,25 +283,25 @@ internal sealed class MemberSession(
         if (result is Verdict.UnknownSession or Verdict.WrongPassword)
         {
             // The session has expired, or an operator has closed it.
-            Lose(reason.Length > 0 ? reason : "the members do not know the session any more");
+            Lose(reason.Length > 0 ? reason : "the session has expired or was closed");
             ClearSession();
-            Disconnect("the session is over");
+            Disconnect("the session has ended");
             dialer.RetryImmediately(channel.Now);
             return;
         }
         if (result == Verdict.Deleted)
         {
-            CloseAsDeleted("its group was deleted, or forgotten by its members");
+            CloseAsDeleted("its group was deleted or is no longer known to the members");
             return;
         }
         if (result == Verdict.NotAllowed && reason != LoginError)
-            log.Note(NoteKind.ClientDisconnected, 2, $"{dialer.Server} refuses the login: {reason}");
+            log.Note(NoteKind.ClientDisconnected, 2, $"{dialer.Server} refused the login: {reason}");
         LoginError = result == Verdict.NotAllowed ? reason : "";
         Disconnect(reason.Length > 0 ? reason : result switch
         {
-            Verdict.OtherVersion => $"it does not speak version {TypedFrames.Version} of the protocol: upgrade the older of the two",
-            Verdict.NotYet => "some member of the cluster runs a release without typed primitives: upgrade all of them",
-            _ => "it does not serve now",
+            Verdict.OtherVersion => $"the member does not support protocol version {TypedFrames.Version}; upgrade the member or the client",
+            Verdict.NotYet => "a member of the cluster runs a release without typed primitives; upgrade all members",
+            _ => "the member is not serving clients at the moment",
         });
         if (LoginError.Length > 0) owner.OnLoginRefused(LoginError);
     }
@@ -409,8 +409,8 @@ internal sealed class MemberSession(
 
     private void Replace(ulong cluster, string what)
     {
-        log.Note(NoteKind.ClientOtherCluster, 3, $"{what}, as {dialer.Server} shows. The client continues there: it loses what it held, "
-            + "and reloads what it follows. Writes that were acknowledged before may be gone");
+        log.Note(NoteKind.ClientOtherCluster, 3, $"{what} (detected at {dialer.Server}). The client continues there, loses its locks and "
+            + "other grants, and reloads the data that it follows. Previously acknowledged writes may have been lost");
         Lose("the cluster was replaced");
         _identity.Replace(cluster);
         channel.ResetHistory();

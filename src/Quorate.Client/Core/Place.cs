@@ -2,29 +2,30 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
+/// <summary>The states of a <see cref="Place"/>.</summary>
 internal enum PlaceState : byte
 {
-    /// <summary>Not in the line: not yet, or not any more.</summary>
+    /// <summary>Not in the queue yet, or no longer.</summary>
     Out,
 
-    /// <summary>The answer of its Join has not come.</summary>
+    /// <summary>The Join has no answer yet.</summary>
     Joining,
 
-    /// <summary>In the line, behind others.</summary>
+    /// <summary>Queued behind other waiters.</summary>
     Waiting,
     Held,
 
-    /// <summary>Given up or given back; members have not confirmed it yet.</summary>
+    /// <summary>Canceled or released, but not yet confirmed by a member.</summary>
     Leaving,
 }
 
-/// <summary>Why a place in a line came to nothing.</summary>
+/// <summary>The reasons why a wait ends without a grant.</summary>
 internal enum PlaceEnd : byte
 {
-    /// <summary>Somebody else has it, and the time to wait is over.</summary>
+    /// <summary>Another client holds the primitive, and the wait has timed out.</summary>
     Taken,
 
-    /// <summary>The members do not take the request as it is.</summary>
+    /// <summary>The members rejected the request as invalid.</summary>
     Invalid,
 
     /// <summary>The members' disks are full.</summary>
@@ -33,13 +34,13 @@ internal enum PlaceEnd : byte
     /// <summary>The client was closed.</summary>
     Closed,
 
-    /// <summary>A later holder of the line by which it is fenced was here.</summary>
+    /// <summary>A later holder of the fencing lock has used the partition.</summary>
     Fenced,
 
-    /// <summary>The session was lost while it waited, and whether it was granted nobody knows.</summary>
+    /// <summary>The session was lost during the wait, and it is unknown whether the request was granted.</summary>
     Lost,
 
-    /// <summary>The client's user lacks the right.</summary>
+    /// <summary>The client's user lacks permission.</summary>
     NotAllowed,
 
     /// <summary>The request depends on another partition, which did not respond.</summary>
@@ -47,8 +48,9 @@ internal enum PlaceEnd : byte
 }
 
 /// <summary>
-/// A place in the line for a lock, a permit or a leadership, from joining to leaving. It is named by the number of its Join, so it can be
-/// left before that was answered; a grant that crosses with leaving is given back by it. Who waits when the session is lost joins anew.
+/// An entry in the wait queue of a lock, semaphore or election, from joining to leaving. It is identified by the number of its Join, so it
+/// can leave before the Join is answered. That also releases a grant that was made in the meantime. If the session is lost during the wait,
+/// it joins again.
 /// </summary>
 internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
 {
@@ -58,21 +60,21 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
     public int Capacity { get; init; } = 1;
     public bool IsShared { get; init; }
 
-    /// <summary>What others see of whoever holds it; null: the client's name.</summary>
+    /// <summary>Gets the holder's description that other clients see, or null for the client's name.</summary>
     public string? Who { get; init; }
 
-    /// <summary>Monotone microseconds until which it waits behind others; 0: not at all.</summary>
+    /// <summary>Gets the deadline of the wait, in monotonic microseconds. With 0 it does not wait.</summary>
     public long Until { get; init; } = Instant.Never;
 
     /// <summary>
-    /// Who waits when the session is lost does not join anew: it may have counted for others already, and would count twice.
+    /// Gets whether the waiter must not join again after a lost session, because it may already have been counted, as at a barrier.
     /// </summary>
     public bool IsOnce { get; init; }
 
-    /// <summary>Microseconds for which it may be held; Never: as long as the session lives.</summary>
+    /// <summary>Gets how many microseconds the grant may be held, or <see cref="Instant.Never"/> for the whole session.</summary>
     public long HeldFor { get; init; } = Instant.Never;
 
-    /// <summary>Microseconds after which members give it to others, from the grant on. More than <see cref="HeldFor"/>.</summary>
+    /// <summary>Gets how many microseconds after the grant the members reassign it. It exceeds <see cref="HeldFor"/>.</summary>
     public long TakenAfter { get; init; }
 
     /// <summary>
@@ -83,31 +85,29 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
 
     public PlaceState State { get; internal set; }
 
-    /// <summary>The version at which it was granted: higher than any holder's before.</summary>
+    /// <summary>Gets the fencing token: the version of the grant, which is higher than any earlier holder's.</summary>
     public long Token { get; internal set; }
 
-    /// <summary>What the place waits for now; another command's answers are about an older try.</summary>
+    /// <summary>Gets or sets the latest command. Answers to other commands belong to earlier attempts.</summary>
     internal Command? Current { get; set; }
 
-    /// <summary>The number of its Join, by which it is left.</summary>
+    /// <summary>Gets or sets the number of the Join, which identifies the entry when it leaves.</summary>
     internal long Number { get; set; }
 
-    /// <summary>Monotone microseconds at which that Join was sent: nothing was granted before.</summary>
+    /// <summary>Gets or sets when the Join was sent, in monotonic microseconds. The grant cannot be older.</summary>
     internal long SentAt { get; set; }
 
-    /// <summary>It is held no longer than this, even while its session lives.</summary>
+    /// <summary>Gets or sets when the grant expires even if the session continues.</summary>
     internal long HeldUntil { get; set; } = Instant.Never;
 
     internal long Watch { get; set; }
     internal byte[] Key { get; set; } = [];
     internal long Order { get; set; }
 
-    /// <summary>The command that joins.</summary>
+    /// <summary>Gets the operation code of the Join.</summary>
     protected internal virtual byte Joining => (byte)LineOperation.Join;
 
-    /// <summary>The arguments of its Join.</summary>
-    /// <param name="into">Takes them.</param>
-    /// <param name="client">The client's name.</param>
+    /// <summary>Writes the arguments of the Join. <paramref name="client"/> is the client's name.</summary>
     protected internal virtual void WriteJoining(ByteWriter into, string client)
     {
         into.Int32(Permits);
@@ -117,24 +117,24 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
         into.Text(Who ?? client);
     }
 
-    /// <summary>The arguments of its Leave.</summary>
+    /// <summary>Writes the arguments of the Leave.</summary>
     protected internal virtual void WriteLeaving(ByteWriter into, long number) => into.Int64(number);
 
-    /// <summary>What its entry says behind the token of a grant, before <see cref="OnGranted"/>.</summary>
+    /// <summary>Reads the fields that follow the token in a granted entry, before <see cref="OnGranted"/>.</summary>
     protected internal virtual void ReadEntry(long token, ref ByteReader rest) { }
 
     /// <summary>Reads the answer to its Leave, before <see cref="OnLeft"/>.</summary>
     protected internal virtual void ReadLeft(AnswerCode code, ref ByteReader rest) { }
 
-    /// <summary>It is held from now on.</summary>
+    /// <summary>Reports that the request was granted.</summary>
     protected internal abstract void OnGranted();
 
-    /// <summary>It came to nothing; nothing is held.</summary>
+    /// <summary>Reports that the wait has ended without a grant.</summary>
     protected internal abstract void OnEnded(PlaceEnd end, string reason);
 
-    /// <summary>It was held. From now on others may get it.</summary>
+    /// <summary>Reports that the grant is lost, so other clients may acquire it.</summary>
     protected internal abstract void OnLost();
 
-    /// <summary>After <see cref="WaiterTracker.Leave"/>: others can have it.</summary>
+    /// <summary>Reports that <see cref="WaiterTracker.Leave"/> has completed.</summary>
     protected internal virtual void OnLeft() { }
 }

@@ -113,7 +113,7 @@ public class FollowCoreTests
         Assert.Empty(follow.Heard);
         Page(stage, stage.Expect(ClientFrame.Ask).Id, 131, hasMore: false, ("b", 125), ("d", 124));
         Assert.Equal(["d=p 124", "b=p 125", "a=3 131", "c 131", "whole 131"], follow.Heard);
-        Assert.Single(stage.Notes, n => n.Contains("does not remember all that became of the Map \"m\"", StringComparison.Ordinal));
+        Assert.Single(stage.Notes, n => n.Contains("no longer has all changes to the Map \"m\"", StringComparison.Ordinal));
     }
 
     [Fact]

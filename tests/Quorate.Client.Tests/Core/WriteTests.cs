@@ -48,7 +48,7 @@ public class WriteTests
         var unsent = new HeardWrite { IsPatient = true };
         stage.Core.Commands.Submit(unsent);
         EndSession(stage);
-        Assert.Equal(["unknown: the session ended before the answer came"], sent.Heard);
+        Assert.Equal(["unknown: the session ended before a response was received"], sent.Heard);
         Assert.Empty(unsent.Heard);
         stage.Serve();
         var command = stage.Expect(ClientFrame.Command);
@@ -130,7 +130,7 @@ public class WriteTests
         stage.Core.Close();
         var after = new HeardWrite();
         stage.Core.Commands.Submit(after);
-        Assert.Equal(["unknown: the client was disposed before the answer came"], sent.Heard);
+        Assert.Equal(["unknown: the client was disposed before a response was received"], sent.Heard);
         Assert.Equal(["unavailable: "], unsent.Heard);
         Assert.Equal(["unavailable: "], after.Heard);
     }
