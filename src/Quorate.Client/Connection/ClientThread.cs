@@ -105,7 +105,7 @@ internal sealed class ClientThread : ILoopClient
     /// <summary>Leaves a wait queue, and completes <paramref name="left"/> when the cluster confirms or is unreachable.</summary>
     public void LeaveAndTell(Place place, TaskCompletionSource left)
     {
-        Core.Leave(place);
+        Core.Waiters.Leave(place);
         if (place.State == PlaceState.Out) left.TrySetResult();
         else _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, left));
     }
@@ -113,7 +113,7 @@ internal sealed class ClientThread : ILoopClient
     /// <summary>Removes a registered row, and completes <paramref name="gone"/> when the cluster confirms or is unreachable.</summary>
     public void UnregisterAndTell(Registration registration, TaskCompletionSource gone)
     {
-        Core.Unregister(registration);
+        Core.Registrations.Unregister(registration);
         _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, gone));
     }
 

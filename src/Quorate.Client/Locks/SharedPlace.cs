@@ -6,7 +6,7 @@ namespace Quorate.Client;
 internal sealed class SharedPlace(PartitionClient client, HeldPlace writer) : HeldPlace(client, PrimitiveKind.ReaderWriterLock, writer.Text)
 {
     /// <summary>Takes over the writer's grant even if the call was canceled, because this waiter must then release it.</summary>
-    protected override void Begin(ClientThread at) => at.Core.Share(writer, this);
+    protected override void Begin(ClientThread at) => at.Core.Waiters.Share(writer, this);
 
     protected override bool MayBeginAgain => false;
 

@@ -45,7 +45,7 @@ public class FollowCoreTests
     {
         var follow = new HeardRows();
         stage.Serve();
-        stage.Core.Begin(follow);
+        stage.Core.Follows.Begin(follow);
         stage.Pump();
         return (follow, stage.Expect(ClientFrame.Follow));
     }
@@ -113,7 +113,7 @@ public class FollowCoreTests
         Assert.Empty(follow.Heard);
         Page(stage, stage.Expect(ClientFrame.Ask).Id, 131, hasMore: false, ("b", 125), ("d", 124));
         Assert.Equal(["d=p 124", "b=p 125", "a=3 131", "c 131", "whole 131"], follow.Heard);
-        Assert.Single(stage.Notes, n => n.Contains("does not remember all that became of the Map \"m\"", StringComparison.Ordinal));
+        Assert.Single(stage.Notes, n => n.Contains("no longer has all changes to the Map \"m\"", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -123,11 +123,11 @@ public class FollowCoreTests
         var (follow, sent) = Begin(stage);
         Following(stage, sent.Id, 110, goesOn: false);
         Page(stage, stage.Expect(ClientFrame.Ask).Id, 110, hasMore: false);
-        stage.Core.Pause(follow);
+        stage.Core.Follows.Pause(follow);
         Assert.Equal(sent.Id, stage.Expect(ClientFrame.Unwatch).Id);
         Event(stage, sent.Id, 120, "a", "on its way");
         Assert.Equal(["whole 110"], follow.Heard);
-        stage.Core.Resume(follow);
+        stage.Core.Follows.Resume(follow);
         stage.Pump();
         var again = stage.Expect(ClientFrame.Follow);
         Assert.NotEqual(sent.Id, again.Id);
@@ -143,7 +143,7 @@ public class FollowCoreTests
         var stage = new Stage();
         stage.Serve();
         var follow = new HeardRows { IsListed = isListed };
-        stage.Core.Begin(follow);
+        stage.Core.Follows.Begin(follow);
         stage.Pump();
         Following(stage, stage.Expect(ClientFrame.Follow).Id, 110, goesOn: false);
         if (isListed) Page(stage, stage.Expect(ClientFrame.Ask).Id, 110, hasMore: false);
