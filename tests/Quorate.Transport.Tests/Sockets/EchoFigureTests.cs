@@ -50,13 +50,17 @@ public sealed class EchoFigureTests
         }
     }
 
-    [Theory]
-    [InlineData("epoll", 30, 16)]
-    [InlineData("epoll", 1, 1)]
-    [InlineData("managed", 30, 16)]
-    public void Echo(string kind, int connections, int inFlight)
+    [LinuxFact]
+    public void Epoll_echoes_on_many_connections() => Echo("epoll", 30, 16);
+
+    [LinuxFact]
+    public void Epoll_echoes_one_request_at_a_time() => Echo("epoll", 1, 1);
+
+    [Fact]
+    public void Managed_sockets_echo_on_many_connections() => Echo("managed", 30, 16);
+
+    private void Echo(string kind, int connections, int inFlight)
     {
-        if (kind == "epoll" && !OperatingSystem.IsLinux()) return;
         using var server = new Stage(kind);
         using var client = new Stage(kind);
         var owner = new Server();
