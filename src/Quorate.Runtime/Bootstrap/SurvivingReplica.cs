@@ -66,7 +66,7 @@ internal sealed class SurvivingReplica
         Sessions.Table.BeginAnew(_begun + (uint)term, NewCluster.Jump + drawn);
         (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + drawn);
         (Sessions.Machine as IIdIssuingMachine)?.RecordRecovery(Sessions.Table.Epoch);
-        if (Number != 0) Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (SessionHost.HoldBack.cs)
+        if (Number != 0) Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (RecoveryHoldBack)
         return term;
     }
 

@@ -26,7 +26,7 @@ internal sealed class LeaderSpread(Member member)
     {
         var sessions = partition.Sessions;
         if (_lent.Count > 0 && IsThere(Placement.Preferred(row))) _lent.Remove(partition.Number);
-        // A new leader would begin the wait after a recovery again (SessionHost.HoldBack.cs).
+        // A new leader would begin the wait after a recovery again (RecoveryHoldBack).
         if (!sessions.Leading || (sessions.Table.HoldBack is not null && !sessions.LowSpace))
         {
             _handOverAt.Remove(partition.Number);

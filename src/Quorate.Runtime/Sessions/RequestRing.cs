@@ -15,7 +15,7 @@ internal struct RequestSlot
 }
 
 /// <summary>Consecutively numbered requests with their bytes in one circular buffer, so that a request costs no object: a member's window and the leader's queue of a stream (sessions.md §4.3).</summary>
-internal sealed class RequestRing
+internal class RequestRing
 {
     private const int FirstBytes = 16 * 1024, FirstSlots = 256, SlotBytes = 32;
 

@@ -1,215 +1,510 @@
+using System.Buffers.Binary;
 using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Memory;
 using Quorate.Runtime.Replica;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Sessions;
 
-/// <summary>Settings of the session layer.</summary>
-internal sealed record SessionOptions
-{
-    public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
-    public int StreamWindowBytes { get; init; } = Limits.StreamWindowBytes;
-    public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
-    public long MaxApplyLagMicros { get; init; } = Limits.MaxApplyLagMicros;
-    public long BeatMicros { get; init; } = Limits.HeartbeatMicros;
-
-    /// <summary>Gets the bytes of requests in one frame to the leader. A larger request is sent alone.</summary>
-    public int StreamFrameBytes { get; init; } = 256 * 1024;
-
-    /// <summary>Gets the number of keep-alives in one frame of a report. The default takes 1 MiB.</summary>
-    public int ReportFrameTouches { get; init; } = 64 * 1024;
-
-    /// <summary>The longest session time-out that a client of this member may get.</summary>
-    public int LongestTimeoutMillis { get; init; }
-
-    /// <summary>Microseconds between two sweeps of container and TTL nodes (znode.container.checkIntervalMs).</summary>
-    public long SweepMicros { get; init; } = 60_000_000;
-
-    /// <summary>Nodes that one sweep may remove at most.</summary>
-    public int SweepCount { get; init; } = 10_000;
-
-    /// <summary>Nodes of an ended session that one turn deletes.</summary>
-    public int EndSlice { get; init; } = 1_000;
-
-    /// <summary>Check every local promise (simulation and debug builds).</summary>
-    public bool CheckInvariants { get; init; }
-
-    /// <summary>The counter at which a new epoch is proposed.</summary>
-    public uint EpochCounterLimit { get; init; } = Limits.EpochCounterLimit;
-}
-
 /// <summary>
-/// The session layer of one partition at one member (design/sessions.md): the window of its own clients' numbered writes, the leader's queues and judgement, expiry, serving, and apply's answers.
-/// Partials by concern:
-/// Clients (what a face asks), Stream (numbered writes on their way to the leader), Leader (queues, prepare, heartbeats, expiry), Apply,
-/// Serving, Slices (what takes several turns), State (what the replica host asks);
-/// Ordered and Pulse (the leader's work where nobody leads), Vouching and Direct (groups in which members may lie).
-/// On the main loop only; pumped by the replica host.
+/// The session layer of one partition at one member (design/sessions.md). Frontends use it as <see cref="ISessions"/>, and the replica host
+/// drives it on the event loop as <see cref="IReplicaState"/>. It routes each call to the class that does the work, and selects the mode:
+/// <see cref="LeaderSessions"/> or <see cref="FollowerStream"/> under a trusted leader, and <see cref="OrderedSessions"/> with
+/// <see cref="PulseExchange"/> otherwise.
 /// </summary>
-internal sealed partial class SessionHost : ISessions
+internal sealed class SessionHost : ISessions, IReplicaState
 {
-    private readonly SessionOptions _options;
-    private readonly PeerFrames _mesh;
-    private readonly ISeed _seed;
-    private readonly INotes _notes;
-    private readonly StreamPosition _origin; // directory and run of this member's stream
-    private readonly PayloadChunks _chunks = new();
-    private readonly List<Proposal> _proposals = [];
-    private IFace _face = NoFace.Instance;
-    private Standing _standing;
+    private readonly SessionContext _context;
+    private readonly RequestWindow _window;
+    private readonly SessionClients _clients;
+    private readonly KeepAliveReports _reports;
+    private readonly PendingPings _pings;
+    private readonly SyncWaiters _syncs;
+    private readonly SessionProposals _proposals;
+    private readonly MemberStreams _streams;
+    private readonly RecoveryHoldBack _holdBack;
+    private readonly ServingGate _gate;
+    private readonly SessionApplier _applier;
+    private readonly SessionPrepare _prepare; // open while this member is the trusted leader
+    private readonly LeaderSessions _leader;
+    private readonly LeaderExpiry _expiry;
+    private readonly FollowerStream _follower;
+    private readonly OrderedSessions _ordered;
+    private readonly PulseExchange _pulses;
+    private readonly SessionVouching _vouching;
+    private SpareSessions? _spareSessions;
 
     public SessionHost(ReplicaId self, ulong directory, ulong run, SessionOptions options, IStateMachine machine, PeerFrames mesh,
         ISeed seed, INotes notes)
     {
-        Self = self;
-        _options = options;
-        _mesh = mesh;
-        _seed = seed;
-        _notes = notes;
-        _origin = new StreamPosition(directory, run, 0);
-        Machine = machine;
-        _prepare = new SessionPrepare(Table, machine, options.MaxEntryBytes) { EndSlice = options.EndSlice, CheckInvariants = options.CheckInvariants };
-        _atApply = new SessionPrepare(Table, machine, options.MaxEntryBytes) { CheckInvariants = options.CheckInvariants };
+        _context = new SessionContext(self, new StreamPosition(directory, run, 0), options, machine, mesh, notes);
+        _prepare = new SessionPrepare(Table, machine, options.MaxEntryBytes)
+        {
+            EndSlice = options.EndSlice, CheckInvariants = options.CheckInvariants,
+        };
+        _window = new RequestWindow(_context);
+        _clients = new SessionClients(_context, _window, seed);
+        _reports = new KeepAliveReports(_context, _clients);
+        _pings = new PendingPings(_context, _reports);
+        _proposals = new SessionProposals(_context);
+        _syncs = new SyncWaiters(_context, _proposals);
+        _streams = new MemberStreams(_context, _prepare);
+        _holdBack = new RecoveryHoldBack(_context, _streams);
+        _gate = new ServingGate(_context, _clients, _window, _holdBack);
+        _vouching = new SessionVouching(_context, _clients, _proposals);
+        _applier = new SessionApplier(_context, _window, _clients, _vouching);
+
+        _expiry = new LeaderExpiry(_context, _prepare, _streams, _reports, _proposals, _holdBack);
+        _leader = new LeaderSessions(_context, _prepare, _window, _streams, _reports, _proposals, _expiry);
+        _follower = new FollowerStream(_context, _window, _clients, _reports);
+
+        var atApply = new SessionPrepare(Table, machine, options.MaxEntryBytes) { CheckInvariants = options.CheckInvariants };
+        var settings = new OrderedSettings(_context, atApply, _streams, _proposals);
+        var voting = new SilenceVoting(_context, _streams, _proposals, _holdBack, _applier);
+        _ordered = new OrderedSessions(_context, atApply, _window, _proposals, _applier, settings, voting, _vouching);
+        _pulses = new PulseExchange(_context, _reports, _streams, settings, _vouching);
     }
 
-    public ReplicaId Self { get; }
+    // ---- Identity, setup and applied state
 
-    /// <summary>Of this member's data.</summary>
-    public ulong Directory => _origin.Directory;
-    public SessionTable Table { get; } = new();
-    public IStateMachine Machine { get; }
+    public ReplicaId Self => _context.Self;
 
-    /// <summary>The state's position in the log.</summary>
-    public long AppliedIndex { get; private set; }
+    /// <summary>Gets the id of this member's data directory.</summary>
+    public ulong Directory => _context.Origin.Directory;
 
+    public SessionTable Table => _context.Table;
+    public IStateMachine Machine => _context.Machine;
+    public long AppliedIndex => _context.AppliedIndex;
     public ulong AppliedTerm { get; private set; }
 
-    /// <summary>The latest applied configuration.</summary>
-    public ClusterConfiguration Configuration { get; private set; } = ClusterConfiguration.None;
+    /// <summary>Gets the latest applied configuration.</summary>
+    public ClusterConfiguration Configuration => _context.Configuration;
 
-    /// <summary>The index that it stands at; 0 for the formed list.</summary>
+    /// <summary>Gets the log index of <see cref="Configuration"/>, or 0 for the initial one.</summary>
     public long ConfigurationIndex { get; private set; }
 
-    /// <summary>Of the member, for those of its partitions that are not the root.</summary>
-    public TurnTime Time { get; init; } = new();
+    /// <summary>Gets the time of the current turn. Other partitions share the root's instance.</summary>
+    public TurnTime Time { get => _context.Time; init => _context.Time = value; }
 
     public Instant Now => Time.Now;
 
-    /// <summary>What the core is to be asked this turn; the host takes and clears it.</summary>
-    public List<Proposal> Proposals => _proposals;
+    /// <inheritdoc cref="RequestWindow.Share"/>
+    public WindowShare? Share { get => _window.Share; set => _window.Share = value; }
 
-    /// <summary>Every touch up to here was reported to the present leader on the present link; the host tells the core (<see cref="Answered"/>).</summary>
-    public long AnsweredUpTo { get; private set; }
-
-    private long JudgeMicros => Time.JudgeMicros;
-
-    public void UseFace(IFace face) => _face = face;
-
-    /// <summary>Where failures of its partition end; null for the root.</summary>
+    /// <summary>Gets the boundary that contains failures of this partition, or null for the root.</summary>
     public Bulkhead? Bulkhead { get; init; }
 
+    /// <summary>Gets or sets the memory budget of the member, which sets this when it first measures the partition.</summary>
+    public MemoryWatch? Memory { get; set; }
+
+    public void UseFace(IFace face) => _context.Frontend = face;
+
+    public void Begin(ClusterConfiguration formed) => _context.Configuration = formed;
+
+    // ---- Status
+
+    private bool OrdersRequests => _context.Status.OrdersRequests;
+
+    /// <summary>Gets a value indicating whether this member forwards requests to a leader and relies on its heartbeats.</summary>
+    private bool IsFollower => !_prepare.IsOpen && !OrdersRequests;
+
+    public bool Leading => _prepare.IsOpen || (OrdersRequests && _context.Status.Leader == Self);
+    public bool Alone => _context.IsAlone;
+    public bool Serving => _gate.Serving;
+    public string NotServingReason => _gate.NotServingReason;
+
+    public bool IsSilent
+    {
+        get
+        {
+            bool silent = _gate.IsSilent;
+            Mutants.Swap(Mutant.ClientsReadUnproven, ref silent, false);
+            return silent;
+        }
+    }
+
+    /// <summary>Gets the time at which serving must be checked again before a client is read. A past time means every turn.</summary>
+    public long ServesUntil => OrdersRequests || _window.WasFull ? 0 : Serving ? _context.Status.MayServeUntilMicros : Instant.Never;
+
+    /// <summary>Gets a value indicating whether this member leads and no request waits for a message from another member.</summary>
+    public bool IsSettled
+    {
+        get
+        {
+            if (!Serving || _gate.IsSilent || !_prepare.IsOpen || _pings.Count + _syncs.Count > 0) return false;
+            foreach (var stream in _streams.Known)
+                if (stream is { Queue.Count: > 0 }) return false;
+            return true;
+        }
+    }
+
+    /// <inheritdoc cref="SessionClients.HasNewRequests"/>
+    public bool IsCalled { get => _clients.HasNewRequests; set => _clients.HasNewRequests = value; }
+
+    /// <summary>Gets the time, in microseconds, at which the current leadership or ordered term opened at this member.</summary>
+    public long LeadsSince { get; private set; }
+
+    /// <summary>Gets the number of sessions that this member has expired since it started.</summary>
+    public long Expired => _expiry.ExpiredCount + _ordered.ExpiredCount;
+
+    public long LastZxid => Table.Zxid;
+    public int SessionCount => Table.Sessions.Count;
+    public (long Id, int TimeoutMillis) SessionAt(int place) => (Table.Sessions[place].Id, Table.Sessions[place].TimeoutMillis);
+    public bool Knows(long session) => Table.Find(session) is not null;
+    public int PendingSyncs => _syncs.Count;
+    public int ConnectionCount => _clients.Live.Count;
+    public int UnechoedTouches => _reports.Count;
+    public long WindowBytes => _window.Bytes;
+    public (int Last, int Least, int Most) ProposalBytes => _proposals.Sizes;
+
+    /// <summary>Returns the applied index that a member last reported, and when it was last heard from.</summary>
+    public (long Applied, long HeardAt) ReportOf(ReplicaId member) => _streams[member] is { } s ? (s.Applied, s.LastContact) : (0, 0);
+
+    /// <inheritdoc cref="MemberStreams.BestVoterWithSpace"/>
+    public ReplicaId RoomiestVoter() => _streams.BestVoterWithSpace();
+
+    // ---- Admission (sessions.md §4.4, §4.5)
+
+    public bool LowSpace { get => _context.LowSpace; set => _context.LowSpace = value; }
+    public bool MayPrepare { get => _context.MayPrepare; set => _context.MayPrepare = value; }
+    public bool HasRoom => !(IsFollower ? _follower.LeaderIsLowOnSpace : _streams.IsClusterLowOnSpace);
+    public bool TakesClients => IsFollower ? !_follower.LeaderRefusesSessions : MayPrepare;
+    public bool WindowOpen => _window.IsOpen;
+    public bool HasWindowFor(int bytes) => _window.Accepts(bytes);
+    public int MaxRequestBytes => _context.Options.MaxEntryBytes - Command.HeaderBytes - StreamRequest.HeaderBytes - 1024;
+    public bool HasMemory => Memory is not { IsAnyFull: true };
+    public bool HasReserve => Memory is null || Memory.FullReplica(RoomNeed.Reserve, Configuration).IsNone;
+    public string? RefuseForMemory(RoomNeed need) => Memory?.Refuse(need, Configuration);
+
+    public string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator)
+    {
+        if (HasReserve || (_spareSessions ??= new SpareSessions(this)).TryTake(connection, timeoutMillis, isOperator)) return null;
+        return $"no new sessions: {RefuseForMemory(RoomNeed.Reserve)}. To do that, connect from a member's machine to 127.0.0.1";
+    }
+
+    // ---- Client requests
+
+    public void Open(SessionConnection connection, int timeoutMillis) => _clients.Open(connection, timeoutMillis);
+
+    public void Attach(SessionConnection connection, long session, ReadOnlySpan<byte> password, int timeoutMillis) =>
+        _clients.Attach(connection, session, password, timeoutMillis);
+
+    public void Write(SessionConnection connection, ReadOnlySpan<byte> request) => _clients.Request(connection, CommandKind.Write, request);
+    public void CloseSession(SessionConnection connection) => _clients.Request(connection, CommandKind.Close, default);
+    public void Touch(SessionConnection connection) => _reports.Touch(connection);
+    public void Gone(SessionConnection connection) => _clients.Remove(connection);
     bool ISessions.EndsWith(Exception broken) => Bulkhead?.Holds(broken) == true;
 
-    /// <summary>The formed list, before anything is applied.</summary>
-    public void Begin(ClusterConfiguration formed) => Configuration = formed;
-
-    /// <summary>
-    /// Bytes of requests that one turn proposes: the rest waits for the next, so that no turn becomes long when much was held up.
-    /// </summary>
-    private const int TurnBytes = 512 * 1024;
-
-    private int _turnRest;
-
-    /// <summary>
-    /// Before the first byte is read: who slept past its permission must not answer a client (sessions.md §6.2). Where members prove
-    /// themselves by echoes, the proof may stand among what came while a turn was long. So clients stay unread until the members were, and
-    /// <see cref="BeginTurn"/> judges. The own pulse goes first: its time is the turn's, and a turn may take long.
-    /// </summary>
-    /// <returns>Whether something is to be sent at once.</returns>
-    public bool BeginReading(Instant now, in Standing standing)
+    public long Sync(SessionConnection connection)
     {
-        Enter(now, standing);
-        _isSilent = Serving && _standing.OrdersRequests && now.Micros >= _standing.MayServeUntilMicros;
-        if (!_isSilent) UpdateServing();
-        return _standing.OrdersRequests && SendPulses();
+        IsCalled = true;
+        return _syncs.Add(connection);
     }
 
-    /// <summary>Everything was read, and nothing is done yet: time and standing; leaves or keeps leadership accordingly.</summary>
-    public void BeginTurn(Instant now, in Standing standing)
+    public long Ping(SessionConnection connection)
     {
-        Enter(now, standing);
-        UpdateServing();
+        IsCalled = true;
+        return _pings.Add(connection);
     }
 
-    private void Enter(Instant now, in Standing standing)
-    {
-        Time.GoOnTo(now);
-        _prepare.ClockMillis = ClockMillis;
-        _turnRest = TurnBytes;
-        NoteStanding(standing);
-        if (Share is not null) CallWaiting();
-    }
+    // ---- Direct clients (pbft.md §17 H3, H4)
 
-    /// <summary>The core's standing changed within a turn, or may have.</summary>
-    public void NoteStanding(in Standing standing)
-    {
-        bool moved = standing.Term != _standing.Term || standing.Leader != _standing.Leader || standing.Role != _standing.Role;
-        _standing = standing.OrdersRequests ? WithPulses(standing) : standing;
-        if (!moved) return;
-        if (_prepare.IsOpen && (standing.Role != Role.Leader || standing.Term != _prepare.Term)) CloseLeadership();
-        LeaderMoved();
-    }
+    public Func<Connection, IConnectionOwner>? Direct { get; internal set; }
 
-    /// <summary>A turn's end, after apply: frames to peers, timers.</summary>
-    public void EndTurn()
-    {
-        UpdateServing();
-        if (_standing.OrdersRequests) SendPulses();
-        else if (_prepare.IsOpen) Lead();
-        else SendStream();
-        AskSyncs();
-        AnswerPings();
-    }
+    /// <summary>Gets or sets the callback that apply invokes for each session that ends.</summary>
+    internal Action<long>? SessionEnded { get => _applier.SessionEnded; set => _applier.SessionEnded = value; }
 
-    /// <summary>Monotone micros of the next thing to do.</summary>
+    internal long OpenDirect(int timeoutMillis, long stamp) => _ordered.OpenDirect(timeoutMillis, stamp);
+    internal void TouchDirect(long session, long stamp) => _ordered.TouchDirect(session, stamp);
+    internal void CloseDirect(long session) => _applier.CloseSession(session, null);
+
+    internal long WriteDirect(in PublicKey key, long session, ReadOnlySpan<byte> request, long stamp, ByteWriter result) =>
+        _ordered.WriteDirect(key, session, request, stamp, result);
+
+    // ---- The turn
+
+    public List<Proposal> Proposals => _proposals.Pending;
+    public long AnsweredUpTo => _follower.ReportedUpTo;
+
     public long NextWake
     {
         get
         {
-            if (_turnRest <= 0) return Now.Micros;
-            long wake = _standing.OrdersRequests ? _nextPulse : _prepare.IsOpen ? _nextBeat + _options.BeatMicros : Instant.Never; // the core's own beat comes sooner, where there is anybody to beat to
-            long judged = _standing.MayServeUntilMicros + (_isSilent ? SilentMicros : 0);
-            if (_isSilent) judged = Math.Min(judged, _nextLook);
-            if (Serving) wake = Math.Min(wake, Math.Min(judged, Now.Micros + _options.MaxApplyLagMicros / 4));
-            if (_syncs.Count > 0) wake = Math.Min(wake, Now.Micros + _options.BeatMicros);
-            return wake;
+            if (_proposals.IsTurnFull) return Now.Micros;
+            long wake = Math.Min(_gate.NextWake, OrdersRequests ? _pulses.NextPulse : _prepare.IsOpen ? _leader.NextWake : Instant.Never);
+            return _syncs.Count > 0 ? Math.Min(wake, Now.Micros + _context.Options.BeatMicros) : wake;
         }
     }
 
-    /// <summary>A frame of another member's session layer. False when it cannot be read.</summary>
+    /// <summary>
+    /// Runs before any input is read, so that a member that was paused past its permission answers no client (sessions.md §6.2).
+    /// A due pulse is sent first, because it carries the turn's start time and the turn may be long.
+    /// </summary>
+    /// <returns>Whether there are frames to flush at once.</returns>
+    public bool BeginReading(Instant now, in Standing standing)
+    {
+        Advance(now, standing);
+        _gate.BeginReading();
+        return OrdersRequests && _pulses.Send();
+    }
+
+    /// <summary>Updates the time, the status and the serving decision after all input was read.</summary>
+    public void BeginTurn(Instant now, in Standing standing)
+    {
+        Advance(now, standing);
+        _gate.Update();
+    }
+
+    private void Advance(Instant now, in Standing standing)
+    {
+        Time.GoOnTo(now);
+        _prepare.ClockMillis = _context.ClockMillis;
+        _proposals.BeginTurn();
+        NoteStanding(standing);
+        if (Share is not null) _window.NotifyIfOpened();
+    }
+
+    public void NoteStanding(in Standing standing)
+    {
+        ref var status = ref _context.Status;
+        bool changed = standing.Term != status.Term || standing.Leader != status.Leader || standing.Role != status.Role;
+        status = standing.OrdersRequests ? _pulses.WithProof(standing) : standing;
+        if (!changed) return;
+        if (_prepare.IsOpen && (standing.Role != Role.Leader || standing.Term != _prepare.Term)) _leader.Close();
+        OnLeaderChanged();
+    }
+
+    /// <summary>Handles a link that came up or went down, after which frames to that peer may be lost.</summary>
+    public void OnLink(ReplicaId peer)
+    {
+        if (OrdersRequests) _reports.RepeatFor(peer);
+        else if (peer == _context.Status.Leader) OnLeaderChanged();
+        if (_prepare.IsOpen) _leader.OnLink(peer);
+    }
+
+    private void OnLeaderChanged()
+    {
+        _follower.Restart();
+        _pings.ReportAgain();
+        _syncs.RequestAgain();
+    }
+
+    /// <summary>Handles a frame from another member's session layer. Returns false if it is malformed.</summary>
     public bool OnFrame(in Sender from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
         switch ((SessionFrame)r.Byte())
         {
-            case SessionFrame.Stream: OnStream(from, ref r); break;
-            case SessionFrame.Report: OnReport(from, ref r); break;
-            case SessionFrame.Beat: OnBeat(from, ref r); break;
-            case SessionFrame.Pulse: OnPulse(from, ref r); break;
-            case SessionFrame.Key: OnKey(from, ref r); break;
+            case SessionFrame.Stream: _leader.OnStream(from, ref r); break;
+            case SessionFrame.Report: _leader.OnReport(from, ref r); break;
+            case SessionFrame.Beat: _follower.OnHeartbeat(from, ref r); break;
+            case SessionFrame.Pulse: _pulses.OnPulse(from, ref r); break;
+            case SessionFrame.Key: _vouching.OnKey(from, ref r); break;
             default: r.Fail(); break;
         }
         return !r.Failed;
     }
 
-    /// <summary>Before formation and in tests nobody is there.</summary>
-    private sealed class NoFace : IFace
+    /// <summary>Turns waiting requests into <see cref="Proposals"/>. Called before the core runs, and again after apply.</summary>
+    public void TakeNumbers()
     {
-        public static readonly NoFace Instance = new();
-        public long NextWake => Instant.Never;
-        public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
-        public IConnectionOwner? Accept(Connection connection) => null;
-        public void HangUpAll(string reason) { }
-        public void Pump(Instant now) { }
-        public void WindowOpened() { }
+        if (IsBusy) return;
+        if (OrdersRequests) _ordered.ProposeRequests();
+        else _leader.ProposeRequests();
     }
+
+    /// <summary>Handles the core's answer to a read proposal.</summary>
+    public void OnReadAnswer(long proposal, AnswerKind answer, long position)
+    {
+        _syncs.OnReadAnswer(proposal, answer, position);
+        if (answer == AnswerKind.ReadAt && !IsApplying) _syncs.AnswerApplied();
+    }
+
+    public void EndTurn()
+    {
+        _gate.Update();
+        if (OrdersRequests) _pulses.Send();
+        else if (_prepare.IsOpen) _leader.SendHeartbeats();
+        else _follower.Send();
+        _syncs.RequestReadIndex(_reports.FramesSent, IsFollower ? _follower.FrameEchoed : long.MaxValue);
+        if (IsFollower) _pings.Answer(echoedReport: _reports.Echoed);
+        else if (OrdersRequests) _pings.Answer(receivedBefore: _pulses.ConfirmedBefore);
+        else _pings.Answer(receivedBefore: _context.Status.MayServeUntilMicros - _context.Options.ServeWithoutLeaderMicros);
+    }
+
+    /// <summary>Disconnects every client and stops serving.</summary>
+    public void Stop() => _gate.Stop();
+
+    void IReplicaState.TakeProposals() => TakeNumbers();
+    void IReplicaState.CoreWoke() => _leader.OnCoreWoke();
+    bool IReplicaState.HasClients => Table.Sessions.Count > 0;
+    bool IReplicaState.HasApplied(ReplicaId member, long index) => ReportOf(member).Applied >= index;
+
+    void IReplicaState.OnAnswer(long proposal, AnswerKind answer, long position, in Payload result) =>
+        OnReadAnswer(proposal, answer, position);
+
+    void IReplicaState.TrimBuffers(int most)
+    {
+        _window.Trim(most);
+        foreach (var stream in _streams.Known) stream?.Queue.Trim(most);
+        _proposals.Trim(most);
+        _applier.Trim(most);
+        (Machine as IMeasuredState)?.TrimBuffers(most);
+    }
+
+    // ---- Apply
+
+    /// <summary>Gets a value indicating whether the end of a session is being prepared or applied over several turns.</summary>
+    public bool IsBusy => _applier.IsEnding || _prepare.IsEnding;
+
+    /// <summary>Gets a value indicating whether clients must not see the state: it is between two positions, or broken.</summary>
+    public bool IsApplying => _applier.IsEnding || Bulkhead is { Broken: not null };
+
+    public bool GoOn() => _prepare.IsEnding ? _prepare.GoOn() : _applier.ContinueEnding();
+
+    public void Apply(in EntryView entry)
+    {
+        BeginEntry(entry.Index, entry.Term);
+        switch (entry.Kind)
+        {
+            case EntryKind.TermOpened: OpenTerm(entry); break;
+            case EntryKind.Noop: Table.CloseTerm(); break;
+            case EntryKind.Configuration:
+                Adopt(ClusterConfiguration.Decode(entry.Payload)
+                    ?? throw new InvariantException("ConfigurationReadable", $"index {entry.Index}"));
+                break;
+            default: ApplyCommand(Command.Read(entry.Payload)); break;
+        }
+    }
+
+    /// <summary>Advances the applied index. The caller applies the entry, which may hold many commands (pbft.md §17 H2).</summary>
+    public void BeginEntry(long index, ulong term)
+    {
+        Invariant.That(index == AppliedIndex + 1, "ApplyInOrder", $"entry {index} after {AppliedIndex}");
+        _context.AppliedIndex = index;
+        AppliedTerm = term;
+    }
+
+    private void OpenTerm(in EntryView entry)
+    {
+        bool raises = entry.Payload.Length > 0 && entry.Payload[0] == 1;
+        ulong term = entry.Payload.Length > 1 ? BinaryPrimitives.ReadUInt64LittleEndian(entry.Payload[1..]) : entry.Term;
+        Mutants.Swap(Mutant.EpochBitFromConfiguration, ref raises, Configuration.VoterCount > 1);
+        Rules.Reached(Rule.EpochRaised, raises);
+        Rules.Reached(Rule.LoneTermOpened, !raises);
+        var loss = entry.Payload.Length > 9 ? (HistoryLoss)entry.Payload[9] : HistoryLoss.None;
+        _holdBack.CountWaitWithoutLeader(loss);
+        Table.OpenTerm(term, raises);
+        Table.GoOnBehindLoss(loss);
+        if (OrdersRequests) _ordered.BeginTerm();
+        else if (_context.Status.Role == Role.Leader && _context.Status.Term == term) _leader.Open(term, loss);
+        else return;
+        LeadsSince = Now.Micros;
+        _syncs.RequestAgain();
+    }
+
+    private void ApplyCommand(in Command command)
+    {
+        if (command.Kind >= CommandKind.Request)
+        {
+            ApplyOrdered(command);
+            return;
+        }
+        Rules.Reached(Rule.FenceSkipped, command.Term != Table.OpenedTerm);
+        bool prepared = _prepare.IsOpen && command.Term == _prepare.Term;
+#if MUTANTS
+        if (!Mutants.On(Mutant.FenceUnchecked))
+#endif
+        if (command.Term != Table.OpenedTerm) return; // the fence (sessions.md §3.2): every member skips it, and it takes no zxid or number
+        Table.Stamp(command.Stamp);
+        switch (command.Kind)
+        {
+            case CommandKind.Epoch:
+                Table.RaiseEpoch();
+                _expiry.OnEpochApplied();
+                break;
+            case CommandKind.Expire:
+                Rules.Reached(Rule.SessionExpired);
+                _applier.ExpireSession(command.Session);
+                break;
+            case CommandKind.Sweep: _applier.ApplyToMachine(command, false); break;
+            default: _applier.ApplyRequest(command); break;
+        }
+        if (prepared) _prepare.Applied();
+    }
+
+    /// <summary>Validates and applies an ordered command at the current position (sessions.md §8).</summary>
+    public void ApplyOrdered(in Command command) => _ordered.Apply(command);
+
+    /// <summary>Applies a configuration at the current position.</summary>
+    public void Adopt(ClusterConfiguration configuration)
+    {
+        Show(configuration);
+        ConfigurationIndex = AppliedIndex;
+        Table.ForgetVotes();
+#if MUTANTS
+        for (byte m = 1; m < 255 && Mutants.On(Mutant.PositionResetByRemoval); m++)
+            if (Configuration.Find(new ReplicaId(m)) is null) Table.Advance(m, default);
+#endif
+        _context.Log.Note(NoteKind.Configuration, 1, $"configuration at {AppliedIndex}: {Configuration}");
+    }
+
+    /// <summary>
+    /// Sets the members of a partition whose log does not record them (partitions.md §7). This changes whom the member sends to and
+    /// accepts frames from, but no replicated state.
+    /// </summary>
+    public void Show(ClusterConfiguration configuration)
+    {
+        _expiry.OnConfiguration(configuration);
+        _context.Configuration = configuration;
+    }
+
+    /// <summary>Ends a batch of applied entries: answers the syncs whose index was reached, and resumes waiting connections.</summary>
+    public void EndApply()
+    {
+        if (_syncs.Count > 0 && !IsApplying) _syncs.AnswerApplied();
+        _window.NotifyIfOpened();
+    }
+
+    // ---- Snapshots (sessions.md §6.3)
+
+    public void BeginInstall()
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.InstallWithConnectionsOpen)) return;
+#endif
+        Rules.Reached(Rule.HungUpForASnapshot);
+        _applier.AbandonEnding();
+        _gate.BeginInstall();
+    }
+
+    public void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration)
+    {
+        (_context.AppliedIndex, AppliedTerm) = (snapshot.Index, snapshot.Term);
+        (_context.Configuration, ConfigurationIndex) = (configuration.Configuration, configuration.Index);
+        _window.ResumeAfterSnapshot();
+        _gate.EndInstall();
+        _context.RenewAll();
+        _ordered.OnSnapshotInstalled();
+        if (OrdersRequests) _ordered.ProposeAgain(); // the core dropped its waiting proposals with the old state
+    }
+
+    IReadOnlyList<Payload>? IReplicaState.Records => null;
+    ulong IReplicaState.Digest => StateSnapshots.DigestOf(this);
+    long IReplicaState.EncodedBytes => Machine.EncodedBytes;
+    long IReplicaState.RowCount => Machine.RowCount;
+    void IReplicaState.BeginSnapshot(ByteWriter first, ByteWriter second) => StateSnapshots.WriteFirst(this, first, second);
+    bool IReplicaState.WriteSnapshotSlice(int bytes, ByteWriter into) => StateSnapshots.WriteNext(this, bytes, into);
+    void IReplicaState.AbandonSnapshot() => Machine.AbandonSnapshot();
+    void IReplicaState.BeginRestore() => Machine.BeginRestore();
+    bool IReplicaState.EndRestore() => Machine.EndRestore();
+
+    bool IReplicaState.RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration)
+    {
+        int taken = 0;
+        return StateSnapshots.Restore(this, slice, ref taken, int.MaxValue, ref configuration);
+    }
+
+    bool IReplicaState.RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration) =>
+        StateSnapshots.Restore(this, slice, ref taken, StateSnapshots.SessionsAtOnce, ref configuration);
 }

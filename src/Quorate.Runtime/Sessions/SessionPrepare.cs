@@ -218,7 +218,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         var given = new UInt128(high, low);
         bool locked = session is { Locks.Length: > 0 };
         var password = session?.Password ?? p.Password;
-        bool fits = locked ? SessionHost.Fits(session!, connection.Member, given) : password == given;
+        bool fits = locked ? SessionKeys.Fits(session!, connection.Member, given) : password == given;
         var verdict = ended ? Frontends.HandshakeVerdict.UnknownSession
             : !fits ? Frontends.HandshakeVerdict.WrongPassword
             : locked && session!.Attached.Member != connection.Member ? Frontends.HandshakeVerdict.Claimed

@@ -1,0 +1,103 @@
+namespace Quorate.Runtime.Sessions;
+
+/// <summary>Proposes the transactions that a leader starts by itself: session expiry (sessions.md §6.1), new epochs and sweeps.</summary>
+internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepare, MemberStreams streams, KeepAliveReports reports,
+    SessionProposals proposals, RecoveryHoldBack holdBack)
+{
+    private readonly SweepCollector _sweeps = new(context);
+    private long _nextCheck, _othersServeUntil;
+    private bool _epochProposed, _endsAllSessions;
+
+    public long ExpiredCount { get; private set; }
+
+    public void BeginTerm(HistoryLoss loss)
+    {
+        _endsAllSessions = loss == HistoryLoss.Possible;
+        Mutants.Swap(Mutant.SessionsOutliveLoss, ref _endsAllSessions, false);
+        _nextCheck = 0;
+        _sweeps.RestartInterval();
+        _epochProposed = false;
+#if MUTANTS
+        if (!Mutants.On(Mutant.SpanKeptAcrossLeaders))
+#endif
+        context.RenewAll();
+    }
+
+    public void OnEpochApplied() => _epochProposed = false;
+
+    /// <summary>
+    /// Notes when the last other member leaves. If it is cut off, it serves its clients until its permission ends (sessions.md §6.1).
+    /// Call this before the configuration changes.
+    /// </summary>
+    public void OnConfiguration(ClusterConfiguration next)
+    {
+        bool isLast = context.Configuration.Members.Length > 1 && next.Members.Length == 1;
+        Mutants.Swap(Mutant.LastOneLeavesAtOnce, ref isLast, false);
+        if (isLast) _othersServeUntil = context.ExpiryMicros + streams.LongestServing;
+    }
+
+    /// <summary>
+    /// Ends every session if this primary may lack acknowledged writes (primary-backup.md §7), so that each client learns that it lost
+    /// what it held. Returns true when that is done or not needed; no request may be prepared before.
+    /// </summary>
+    public bool EndSessionsAfterLoss(ref long budget)
+    {
+        if (!_endsAllSessions) return true;
+        foreach (var s in context.Table.Sessions)
+        {
+            if (!proposals.Fits(budget)) return false;
+            if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand())) continue; // it is already ending
+            budget -= proposals.ProposeCommand();
+            if (prepare.IsEnding) return false;
+        }
+        if (context.Table.Sessions.Count > 0) return false;
+        _endsAllSessions = false;
+        return true;
+    }
+
+    public void Propose(ref long budget)
+    {
+        if (!proposals.Fits(budget)) return;
+        if (context.Table.Counter >= context.Options.EpochCounterLimit && !_epochProposed)
+        {
+            _epochProposed = true;
+            prepare.PrepareEpoch(context.WallMillis, proposals.BeginCommand());
+            budget -= proposals.ProposeCommand();
+        }
+        if (context.NowMicros >= _nextCheck) ExpireSilent(ref budget);
+        if (prepare.IsEnding) return;
+        if (_sweeps.IsSweepDue) ProposeSweeps(_sweeps.CollectSweep(), ref budget);
+        if (!proposals.IsTurnFull) ProposeSweeps(_sweeps.CollectDue(SweepCollector.MaxDuePerTurn), ref budget);
+    }
+
+    private void ExpireSilent(ref long budget)
+    {
+        _nextCheck = context.NowMicros + 4 * context.Options.BeatMicros;
+        reports.RenewAsLeader();
+        long extra = 2 * streams.LongestServing;
+        long aloneSince = context.Configuration.Members.Length == 1 ? _othersServeUntil : Instant.Never;
+        Mutants.Swap(Mutant.ExpireWithoutExtraSpan, ref extra, -1_000_000);
+        foreach (var s in context.Table.Sessions)
+        {
+            if (!proposals.Fits(budget)) return;
+            if (context.ExpiryMicros - s.TouchedAt <= holdBack.TimeoutOf(s) + (s.TouchedAt >= aloneSince ? 0 : extra)) continue;
+            if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand())) continue;
+            ExpiredCount++;
+            if (s != context.Table.HoldBack) context.Log.Note(NoteKind.SessionExpired, 1, $"session 0x{s.Id:x} expires");
+            budget -= proposals.ProposeCommand();
+            if (!prepare.IsEnding) continue;
+            _nextCheck = 0; // the others follow as soon as this one is done
+            return;
+        }
+    }
+
+    private void ProposeSweeps(List<byte[]> requests, ref long budget)
+    {
+        foreach (var request in requests)
+        {
+            if (!proposals.Fits(budget)) return;
+            prepare.PrepareSweep(request, context.WallMillis, proposals.BeginCommand());
+            budget -= proposals.ProposeCommand();
+        }
+    }
+}

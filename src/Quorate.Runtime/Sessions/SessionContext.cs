@@ -1,0 +1,88 @@
+using Quorate.Protocols.Quorums;
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Replica;
+
+namespace Quorate.Runtime.Sessions;
+
+/// <summary>
+/// What all parts of one <see cref="SessionHost"/> read: the replica's identity, its applied state, its status and the time.
+/// Only the host sets these properties.
+/// </summary>
+internal sealed class SessionContext(ReplicaId self, StreamPosition origin, SessionOptions options, IStateMachine machine, PeerFrames mesh,
+    INotes notes)
+{
+    /// <summary>The latest status of the consensus core. A field, so that reading one value does not copy the struct.</summary>
+    public Standing Status;
+
+    public ReplicaId Self => self;
+
+    /// <summary>Gets the directory and run of this member's request stream.</summary>
+    public StreamPosition Origin => origin;
+
+    public SessionOptions Options => options;
+    public IStateMachine Machine => machine;
+    public PeerFrames Mesh => mesh;
+    public INotes Log => notes;
+    public SessionTable Table { get; } = new();
+    public IFace Frontend { get; set; } = NoFrontend.Instance;
+    public TurnTime Time { get; set; } = new();
+    public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.None;
+    public long AppliedIndex { get; set; }
+    public bool LowSpace { get; set; }
+    public bool MayPrepare { get; set; } = true;
+
+    public long NowMicros => Time.Now.Micros;
+    public long WallMillis => Time.Now.WallMillis;
+
+    /// <summary>Gets the clock that measures how long a session has been silent. It does not count pauses of this member in full.</summary>
+    public long ExpiryMicros => Time.JudgeMicros;
+
+    /// <summary>Gets the clock for times to live. It skips pauses as <see cref="ExpiryMicros"/> does.</summary>
+    public long ClockMillis
+    {
+        get
+        {
+            long millis = 1 + ExpiryMicros / Instant.MicrosPerMilli;
+            Mutants.Swap(Mutant.LifeWaitsForWallClocks, ref millis, Status.OrdersRequests ? WallMillis : millis);
+            return millis;
+        }
+    }
+
+    public bool IsAlone => Configuration.VoterCount == 1 && Configuration.Members.Length == 1;
+
+    /// <summary>Gets a value indicating whether the applied configuration lists this member with its current data directory.</summary>
+    public bool IsConfigured => Configuration.Names(self, origin.Directory);
+
+    /// <summary>Gets a value indicating whether the group tolerates Byzantine members, so that one member alone is not trusted.</summary>
+    public bool NeedsWitnesses => QuorumSystem.Witnesses(Configuration) > 1;
+
+    public bool IsOwn(in StreamPosition position) => position.Directory == origin.Directory && position.Run == origin.Run;
+
+    public Attachment AttachmentOf(SessionConnection connection) => new(self.Value, origin.Run, connection.Number);
+
+    /// <summary>Restarts the timeout of a session. Returns false if the session is unknown or attached to another connection.</summary>
+    public bool TryRenew(long session, in Attachment attached)
+    {
+        if (Table.Find(session) is not { } known || known.Attached != attached) return false;
+        known.TouchedAt = ExpiryMicros;
+        return true;
+    }
+
+    /// <summary>Restarts the timeout of every session, because this member could not receive their keep-alives until now.</summary>
+    public void RenewAll()
+    {
+        foreach (var s in Table.Sessions) s.TouchedAt = ExpiryMicros;
+    }
+
+    /// <summary>Stands in for the frontend before bootstrap and in tests.</summary>
+    private sealed class NoFrontend : IFace
+    {
+        public static readonly NoFrontend Instance = new();
+        public long NextWake => Instant.Never;
+        public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
+        public IConnectionOwner? Accept(Connection connection) => null;
+        public void HangUpAll(string reason) { }
+        public void Pump(Instant now) { }
+        public void WindowOpened() { }
+    }
+}

@@ -1,0 +1,35 @@
+namespace Quorate.Runtime.Sessions;
+
+/// <summary>Settings of the session layer.</summary>
+internal sealed record SessionOptions
+{
+    public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
+    public int StreamWindowBytes { get; init; } = Limits.StreamWindowBytes;
+    public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
+    public long MaxApplyLagMicros { get; init; } = Limits.MaxApplyLagMicros;
+    public long BeatMicros { get; init; } = Limits.HeartbeatMicros;
+
+    /// <summary>Gets the bytes of requests in one frame to the leader. A larger request is sent alone.</summary>
+    public int StreamFrameBytes { get; init; } = 256 * 1024;
+
+    /// <summary>Gets the number of keep-alives in one frame of a report. The default takes 1 MiB.</summary>
+    public int ReportFrameTouches { get; init; } = 64 * 1024;
+
+    /// <summary>Gets the longest session timeout that this member grants.</summary>
+    public int LongestTimeoutMillis { get; init; }
+
+    /// <summary>Gets the interval between sweeps of container and TTL nodes (znode.container.checkIntervalMs).</summary>
+    public long SweepMicros { get; init; } = 60_000_000;
+
+    /// <summary>Gets the maximum number of nodes that one sweep removes.</summary>
+    public int SweepCount { get; init; } = 10_000;
+
+    /// <summary>Gets the number of nodes of an ended session that one turn deletes.</summary>
+    public int EndSlice { get; init; } = 1_000;
+
+    /// <summary>Gets a value indicating whether expensive invariants are checked, as in simulations and debug builds.</summary>
+    public bool CheckInvariants { get; init; }
+
+    /// <summary>Gets the zxid counter at which a new epoch is proposed.</summary>
+    public uint EpochCounterLimit { get; init; } = Limits.EpochCounterLimit;
+}

@@ -1,0 +1,57 @@
+using Quorate.Runtime.Replica;
+
+namespace Quorate.Runtime.Sessions;
+
+/// <summary>Collects the proposals of one turn for the consensus core, and limits their size.</summary>
+internal sealed class SessionProposals(SessionContext context)
+{
+    /// <summary>The bytes that one turn proposes. The rest waits, so that a backlog cannot make a turn long.</summary>
+    private const int TurnBytes = 512 * 1024;
+
+    private readonly PayloadChunks _chunks = new();
+    private readonly ByteWriter _command = new(1024);
+    private int _turnBytesLeft;
+
+    public List<Proposal> Pending { get; } = [];
+
+    /// <summary>Gets the sizes of the last, the smallest and the largest command proposed, or -1 before the first.</summary>
+    public (int Last, int Least, int Most) Sizes { get; private set; } = (-1, -1, -1);
+
+    public bool IsTurnFull => _turnBytesLeft <= 0;
+
+    public void BeginTurn() => _turnBytesLeft = TurnBytes;
+
+    /// <summary>Returns whether the bytes that the core still accepts are enough for the largest entry (sessions.md §2.4).</summary>
+    public bool Fits(long budget) => budget >= context.Options.MaxEntryBytes;
+
+    /// <summary>Returns the cleared buffer for the next command.</summary>
+    public ByteWriter BeginCommand()
+    {
+        _command.Clear();
+        return _command;
+    }
+
+    /// <summary>Proposes what was written since <see cref="BeginCommand"/>, and returns its size.</summary>
+    public int ProposeCommand()
+    {
+        var (_, least, most) = Sizes;
+        int size = _command.Length;
+        Sizes = (size, least < 0 ? size : Math.Min(least, size), Math.Max(most, size));
+        bool counts = Command.TakesZxid((CommandKind)_command.Written[0]);
+        Pending.Add(new Proposal(ProposalIds.Command, ProposalKind.Command, _chunks.Copy(_command.Written), Counts: counts));
+        _turnBytesLeft -= size;
+        return size;
+    }
+
+    /// <summary>Proposes a command that every member validates at apply (sessions.md §8), and returns its size.</summary>
+    public int ProposeOrdered(Command command, ReadOnlySpan<byte> body)
+    {
+        command.Member = context.Self.Value;
+        command.Stamp = context.WallMillis;
+        command.WriteHeader(BeginCommand());
+        _command.Bytes(body);
+        return ProposeCommand();
+    }
+
+    public void Trim(int maxBytes) => _command.Trim(maxBytes);
+}
