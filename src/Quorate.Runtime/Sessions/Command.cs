@@ -1,73 +1,75 @@
 namespace Quorate.Runtime.Sessions;
 
-/// <summary>What a log entry of the session layer says. A handshake's verdict and a write's results are in it: apply judges nothing but the fence (sessions.md §2.2).</summary>
+/// <summary>
+/// The kind of a session-layer log entry. Entries already contain their results, so apply checks only the fence (sessions.md §2.2).
+/// </summary>
 internal enum CommandKind : byte
 {
-    /// <summary>A new session; its id is assigned at apply.</summary>
+    /// <summary>Opens a session. Its id is assigned at apply.</summary>
     Open = 1,
 
-    /// <summary>A handshake of an existing session with its verdict; consumes no zxid.</summary>
+    /// <summary>Records the result of a handshake for an existing session. It takes no zxid.</summary>
     Attach = 2,
 
     /// <summary>A transaction of the state machine.</summary>
     Write = 3,
 
-    /// <summary>The session ends by its client's wish.</summary>
+    /// <summary>Ends a session at its client's request.</summary>
     Close = 4,
 
-    /// <summary>A number of a stale or unknown attachment: "close this connection"; no zxid.</summary>
+    /// <summary>A request from a stale or unknown attachment. It closes that connection and takes no zxid.</summary>
     Stale = 5,
 
-    /// <summary>A handshake whose connection was gone when it was sent: the number counts, nothing else happens.</summary>
+    /// <summary>A request whose connection closed before it was sent. It uses up its number and has no other effect.</summary>
     Empty = 6,
 
     /// <summary>The leader expires a session.</summary>
     Expire = 7,
 
-    /// <summary>The counter is nearly used up: a new epoch begins (sessions.md §3.3).</summary>
+    /// <summary>Starts a new epoch because the zxid counter is nearly exhausted (sessions.md §3.3).</summary>
     Epoch = 8,
 
-    /// <summary>A transaction of nobody's session (container and TTL nodes).</summary>
+    /// <summary>A transaction outside any member's stream, such as the removal of container and TTL nodes.</summary>
     Sweep = 9,
 
-    // What is ordered where nobody leads, or the leader may lie, and judged at apply (sessions.md §8).
+    // The remaining kinds are used without a trusted leader, and are validated at apply (sessions.md §8).
 
-    /// <summary>A member's numbered request as it is.</summary>
+    /// <summary>A member's numbered request, not yet prepared.</summary>
     Request = 10,
 
-    /// <summary>A member has not heard of a session for too long, or (its body's second byte) hears of it again.</summary>
+    /// <summary>A member's vote that a session is silent or, if the second byte of the body is 0, the withdrawal of that vote.</summary>
     Vote = 11,
 
-    /// <summary>What everybody judges by, in the place of what is named.</summary>
+    /// <summary>Replaces the replicated settings. The body holds the expected settings and the new ones.</summary>
     Settings = 12,
 
-    /// <summary>A request of nobody's session.</summary>
+    /// <summary>A <see cref="Sweep"/> that is not yet prepared.</summary>
     SweepRequest = 13,
 
-    /// <summary>A member has seen the key of a client that came to another one: that one may have the session (pbft.md §17 H4).</summary>
+    /// <summary>Confirms that a client gave the session's password to the member that claims the session (pbft.md §17 H4).</summary>
     Vouch = 14,
 }
 
-/// <summary>Where a session is attached: the connection of a member in one of its runs.</summary>
+/// <summary>Identifies the connection that a session is attached to: a member, its run and the connection's number.</summary>
 internal readonly record struct Attachment(byte Member, ulong Run, long Connection);
 
 /// <summary>A member's position in its numbered stream (sessions.md §4.1).</summary>
 internal readonly record struct StreamPosition(ulong Directory, ulong Run, long Number);
 
-/// <summary>The envelope of every command in the log, 58 bytes, then the body of its kind.</summary>
+/// <summary>A session-layer log entry: a header of 58 bytes, followed by a body that depends on the kind.</summary>
 internal ref struct Command
 {
     public const int HeaderBytes = 58;
 
     public CommandKind Kind;
 
-    /// <summary>The term of the leader that prepared it: the fence (sessions.md §3.2).</summary>
+    /// <summary>The term of the leader that prepared the command, which the fence checks (sessions.md §3.2).</summary>
     public ulong Term;
 
-    /// <summary>The leader's stamp, wall millis.</summary>
+    /// <summary>The proposer's wall-clock time in milliseconds.</summary>
     public long Stamp;
 
-    /// <summary>The stream's member, or 0 for the leader's own (Expire, Epoch, Sweep).</summary>
+    /// <summary>The member whose stream carried the request, or 0 if the leader started it (Expire, Epoch, Sweep).</summary>
     public byte Member;
 
     public StreamPosition Position;
@@ -75,7 +77,9 @@ internal ref struct Command
     public long Connection;
     public ReadOnlySpan<byte> Body;
 
-    /// <summary>Each transaction, failed ones and session open and close included, takes a zxid; nothing else does (sessions.md §3.3).</summary>
+    /// <summary>
+    /// Returns whether the kind takes a zxid. All transactions do, even failed ones, opens and closes (sessions.md §3.3).
+    /// </summary>
     public static bool TakesZxid(CommandKind kind) => kind is CommandKind.Open or CommandKind.Write or CommandKind.Close or CommandKind.Expire or CommandKind.Sweep;
 
     /// <summary>Writes the header; the caller appends the body.</summary>
@@ -92,7 +96,7 @@ internal ref struct Command
         w.Int64(Connection);
     }
 
-    /// <summary>Reads what a leader wrote; a committed entry that is no command is a broken promise.</summary>
+    /// <summary>Reads a command from a trusted source. A malformed one violates an invariant.</summary>
     public static Command Read(ReadOnlySpan<byte> bytes)
     {
         bool whole = TryRead(bytes, out var command);
@@ -100,7 +104,7 @@ internal ref struct Command
         return command;
     }
 
-    /// <summary>False when the bytes are no command: where a member may lie it may put anything into the order.</summary>
+    /// <summary>Reads a command that may be malformed, because a Byzantine member can get any bytes ordered.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Command c)
     {
         var r = new ByteReader(bytes);

@@ -1,20 +1,23 @@
 namespace Quorate.Runtime.Sessions;
 
-/// <summary>A request of a numbered stream as it waits.</summary>
+/// <summary>A request that waits in a <see cref="RequestRing"/>.</summary>
 internal struct RequestSlot
 {
     public int Offset, Length;
 
-    /// <summary>The connection that waits for it; null at the leader's queue of another member, or when the connection is gone.</summary>
+    /// <summary>The local connection that waits for the response, or null if there is none.</summary>
     public Frontends.SessionConnection? Connection;
 
-    /// <summary>The number of the frame on the link to the leader that carried it last; 0: none yet on this link.</summary>
+    /// <summary>The frame that last carried the request to the leader or, if requests are ordered, its last proposal round.</summary>
     public long SentIn;
 
     public CommandKind Kind;
 }
 
-/// <summary>Consecutively numbered requests with their bytes in one circular buffer, so that a request costs no object: a member's window and the leader's queue of a stream (sessions.md §4.3).</summary>
+/// <summary>
+/// A queue of consecutively numbered requests whose bytes share one circular buffer, so that a request allocates nothing. It holds a
+/// member's window and the leader's queue for each stream (sessions.md §4.3).
+/// </summary>
 internal class RequestRing
 {
     private const int FirstBytes = 16 * 1024, FirstSlots = 256, SlotBytes = 32;
@@ -24,13 +27,13 @@ internal class RequestRing
     private int _head, _tail;   // of _bytes: live bytes are [head, tail) or, wrapped, [head, end) and [0, tail)
     private int _firstSlot;
 
-    /// <summary>The number of the oldest request held; the next number when it is empty.</summary>
+    /// <summary>Gets the number of the oldest request, or the next number if the ring is empty.</summary>
     public long FirstNumber { get; private set; } = 1;
 
     public int Count { get; private set; }
     public long NextNumber => FirstNumber + Count;
 
-    /// <summary>Bytes of the requests held.</summary>
+    /// <summary>Gets the total size of the queued requests.</summary>
     public long Bytes { get; private set; }
 
     public ref RequestSlot this[long number] => ref _slots[(int)((_firstSlot + (number - FirstNumber)) & (_slots.Length - 1))];
@@ -39,14 +42,14 @@ internal class RequestRing
 
     public void SetFirstByte(in RequestSlot slot, byte value) => _bytes[slot.Offset] = value;
 
-    /// <summary>Nothing behind these bytes of it is needed any more.</summary>
+    /// <summary>Truncates a request to the specified length.</summary>
     public void Shorten(ref RequestSlot slot, int length)
     {
         Bytes -= slot.Length - length;
         slot.Length = length;
     }
 
-    /// <summary>Empties it; the next number is <paramref name="next"/>.</summary>
+    /// <summary>Removes all requests and continues numbering at <paramref name="next"/>.</summary>
     public void Reset(long next)
     {
         Array.Clear(_slots);
@@ -56,7 +59,7 @@ internal class RequestRing
         _head = _tail = _firstSlot = 0;
     }
 
-    /// <summary>Adds a request with the next number, which it returns.</summary>
+    /// <summary>Adds a request and returns its number.</summary>
     public long Add(CommandKind kind, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, Frontends.SessionConnection? connection)
     {
         if (Count == _slots.Length) GrowSlots();
@@ -69,7 +72,6 @@ internal class RequestRing
         return NextNumber - 1;
     }
 
-    /// <summary>Lets the oldest request go.</summary>
     public void RemoveFirst()
     {
         ref var slot = ref _slots[_firstSlot];

@@ -11,7 +11,7 @@ internal ref struct StreamRequest
     public long Session;
     public long Connection;
 
-    /// <summary>Open: time-out, password. Attach: time-out, password. Write: the machine's request. Else empty.</summary>
+    /// <summary>The timeout and password for Open and Attach, the state machine's request for Write, and otherwise empty.</summary>
     public ReadOnlySpan<byte> Body;
 
     public static void WriteHeader(Span<byte> into, CommandKind kind, long session, long connection)

@@ -1,41 +1,41 @@
 namespace Quorate.Runtime.Sessions;
 
-/// <summary>What members' session layers say to each other, in frames of FrameKind.Session.</summary>
+/// <summary>The types of message that session layers exchange in frames of FrameKind.Session.</summary>
 internal enum SessionFrame : byte
 {
     /// <summary>Member to leader: numbered requests.</summary>
     Stream = 1,
 
-    /// <summary>Member to leader, the answer to a beat: touches, applied position; in parts when they are many.</summary>
+    /// <summary>Member to leader, in response to a heartbeat: keep-alives and the applied index, split into parts if large.</summary>
     Report = 2,
 
-    /// <summary>Leader to member: what it received of the member's stream, echoes, verdicts.</summary>
+    /// <summary>Leader to member: how much of the member's stream arrived, echoes, and the connections to close.</summary>
     Beat = 3,
 
-    /// <summary>Where nobody leads: a report to every member, with the echo of theirs in front (sessions.md §8).</summary>
+    /// <summary>Between all members if there is no trusted leader: an echo followed by a report (sessions.md §8).</summary>
     Pulse = 4,
 
-    /// <summary>A client came with its session's password: the receiver's key to that session, so that it can vouch (pbft.md §17 H4).</summary>
+    /// <summary>The receiver's key to a session whose password a client presented, so that it can vouch (pbft.md §17 H4).</summary>
     Key = 5,
 }
 
-/// <summary>A leader's beat (sessions.md §4.3, §6). Sent only while its prepare is open.</summary>
+/// <summary>A leader's session heartbeat (sessions.md §4.3, §6). It is sent only while the leader's prepare stage is open.</summary>
 internal struct Beat
 {
     public ulong Term;
 
-    /// <summary>The newest frame of the receiver's own channel that the leader had received, by the receiver's count.</summary>
+    /// <summary>The number of the latest frame that the leader received from this member.</summary>
     public long Echo;
 
-    /// <summary>The newest report received and not old.</summary>
+    /// <summary>The latest report that arrived complete and in time.</summary>
     public long ReportEcho;
 
-    /// <summary>The receiver's stream as the leader received it in order, taken or queued.</summary>
+    /// <summary>The last request of this member that the leader received in order, whether prepared or still queued.</summary>
     public StreamPosition Received;
 
     public bool LowSpace;
 
-    /// <summary>Not even a session can be opened. The first release reads it as <see cref="LowSpace"/>.</summary>
+    /// <summary>The leader lacks the disk space even to open a session. The first release reads this as <see cref="LowSpace"/>.</summary>
     public bool Closed;
 
     public readonly void Write(ByteWriter w)
@@ -59,14 +59,14 @@ internal struct Beat
     }
 }
 
-/// <summary>What stands in front of a report that goes to every member: the newest of the receiver's that was taken whole, and what this member was started to judge by.</summary>
+/// <summary>The header of a report that is sent to every member. It echoes the receiver's latest complete report.</summary>
 internal struct Pulse
 {
-    /// <summary>The receiver's run that the echo is of.</summary>
+    /// <summary>The run of the receiver that the echo refers to.</summary>
     public ulong EchoRun;
     public long Echo;
 
-    /// <summary>A print of this member's own settings.</summary>
+    /// <summary>The fingerprint of the settings that the sender was started with.</summary>
     public ulong Settings;
 
     public readonly void Write(ByteWriter w)
@@ -80,11 +80,11 @@ internal struct Pulse
     public static Pulse Read(ref ByteReader r) => new() { EchoRun = r.UInt64(), Echo = r.Int64(), Settings = r.UInt64() };
 }
 
-/// <summary>A client was heard: one line of a report.</summary>
-/// <param name="Session">Its session.</param>
-/// <param name="Connection">The connection on which it was heard.</param>
-/// <param name="IsGone">That connection is closed since: the keep-alive counts, and nobody needs to be told to close it. On the wire the
-/// connection's number is negative then.</param>
+/// <summary>One item of a report: a client was active.</summary>
+/// <param name="Session">The client's session.</param>
+/// <param name="Connection">The connection on which it was active.</param>
+/// <param name="IsGone">Whether the connection has closed since. The keep-alive still counts, but the leader need not ask for a close.
+/// This is encoded as a negative connection number.</param>
 internal readonly record struct KeepAlive(long Session, long Connection, bool IsGone)
 {
     public const int Bytes = 16;
@@ -103,8 +103,8 @@ internal readonly record struct KeepAlive(long Session, long Connection, bool Is
 }
 
 /// <summary>
-/// The head of a part of a member's report: <see cref="KeepAlive"/>s follow.
-/// A report of many touches is several frames; it is echoed as one, when all its parts came in order and were judged.
+/// The header of one frame of a member's report, followed by <see cref="KeepAlive"/> items. A report of several frames is echoed only when
+/// all of them have arrived in order and were processed.
 /// </summary>
 internal struct Report
 {
@@ -114,11 +114,11 @@ internal struct Report
     public long Number;
     public long Applied;
 
-    /// <summary>How long this member serves after its last proof: the leader waits twice the largest before it expires (sessions.md §6.1).</summary>
+    /// <summary>How long the sender serves after its last proof. Expiry waits for twice the largest value (sessions.md §6.1).</summary>
     public long ServeMicros;
     public bool LowSpace;
 
-    /// <summary>From 0.</summary>
+    /// <summary>The zero-based index of this frame within the report.</summary>
     public int Part;
     public bool Last;
 

@@ -12,8 +12,8 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Sessions;
 
 /// <summary>
-/// A member whose root keeps the sessions of clients: their ports, the root's configuration and whom it is dialled by, full disks, and the
-/// partitions of groups beside the root.
+/// The kind of member whose root partition holds client sessions. It opens the client ports, connects to the configured peers, and runs the
+/// disk space checks and the partitions of other groups.
 /// </summary>
 internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
 {
@@ -35,10 +35,10 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     public PeerLoads Loads => _loads!;
     public RoomWatch Room => _room!;
 
-    /// <summary>Who is there, members and clients: never the truth of anything. Null: nobody watches here.</summary>
+    /// <summary>Gets the advisory view of which members and clients are alive, or null if this member keeps none.</summary>
     public PeerWatch? Peers => _peers;
 
-    /// <summary>Messages between clients. Null: this member passes none on.</summary>
+    /// <summary>Gets the router for messages between clients, or null if this member forwards none.</summary>
     public Messenger? Messages => _messages;
 
     public string ClientAddress { get; private set; } = "";
@@ -50,7 +50,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     public bool HasCaughtUp => _member!.Health.Readiness.HasCaughtUp;
     public ClusterConfiguration Configuration => Sessions.Configuration;
 
-    /// <summary>What is applied passes the one in the own log later.</summary>
+    /// <summary>Gets the newer of the applied configuration and the latest one in this member's log.</summary>
     public ClusterConfiguration Newest => Host is { } host && (host.Held || host.Recorded!.Index > Sessions.ConfigurationIndex)
         ? host.Recorded!.Configuration : Configuration;
 
@@ -93,7 +93,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
             now, new MeshRoutes(member.Mesh, _peers), Options.Self, (ulong)now.WallMillis, Options.CheckInvariants);
     }
 
-    /// <summary>Why this directory is no member of the group that a keys file describes; null when it is.</summary>
+    /// <summary>Returns why this data directory cannot be part of the group in the keys file, or null if it can.</summary>
     private string? RefusalOf(Signatures.KeyedGroup group, FormedList? stored)
     {
         if (stored is not null) return stored.ClusterId == group.Formed.ClusterId ? null
@@ -146,7 +146,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
 
     public void Pump(Instant now)
     {
-        if (!Partition.IsDue(now, 0)) _member!.Store.Pump(now); // the disk may have done something for it
+        if (!Partition.IsDue(now, 0)) _member!.Store.Pump(now); // completed disk I/O may make it due
         if (Partition.IsDue(now, 0)) Partition.Pump(now);
         _room!.Pump(now, Host!);
         if (_farewell!.Pump(now)) _dialled = false;
@@ -178,7 +178,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     {
         Partition.OnLinkUp(now, peer, directory, run);
         _groups?.OnLinkUp(now, peer, directory, run);
-        _farewell!.OnLinkUp(peer); // before there is a cluster, too: the link stays when it is formed
+        _farewell!.OnLinkUp(peer); // also before bootstrap, because the link outlasts it
         _peers?.OnLinkUp(now, peer);
         _messages?.OnLinkUp(peer);
     }
@@ -216,7 +216,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     public bool Admits(ReplicaId peer, ulong directory)
     {
         if (Options.Group is not { } group) return true;
-        // The file of one that joined late is ahead of what it has applied, and behind it later.
+        // The keys file of a member that joined late is at first newer than its applied configuration, and later older.
         var present = group.Later.Count > 0 && group.Later[^1].Above > Sessions.ConfigurationIndex ? group.Latest : Configuration;
         return present.Find(peer) is not { } configured || configured.Directory == directory;
     }
@@ -231,7 +231,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     public bool Retired => (Partition.Standing.Role != Role.Leader || Configuration.VoterCount <= 1)
         && _groups is not { LeadsOthers: true } && _groups?.Gossip is not { IsHandedOver: false };
 
-    /// <summary>Hangs every client up.</summary>
+    /// <summary>Disconnects every client.</summary>
     public void Stop()
     {
         if (Host is not null) Sessions.Stop();
@@ -248,13 +248,13 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     }
 
     /// <summary>
-    /// The recorded configuration says whom to dial, and where; the list of the command line adds who is not recorded, and where else
-    /// somebody may be. Who left lately is dialled for a while, to be told.
+    /// Updates the peers to connect to. The recorded configuration gives members and addresses, and the command line adds further ones.
+    /// Members that left recently stay on the list for a while, so that they learn of their removal.
     /// </summary>
     private void DialConfigured()
     {
-        // After a start the one in the own log counts until what is applied has passed it: a member that was formed alone and lists itself
-        // alone would else never meet those who joined it, apply nothing, and learn of nobody.
+        // After a restart, the configuration in the log counts until apply has caught up with it. Otherwise a member that was bootstrapped
+        // alone and lists only itself would never connect to those that joined it, and so could never apply their addition.
         long applied = Sessions.ConfigurationIndex;
         var logged = Host!.Recorded is { } r && r.Index > applied ? r : null;
         long index = logged?.Index ?? applied;
@@ -265,14 +265,14 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     }
 
     /// <summary>
-    /// The recorded configuration wins; that the list of the command line says something else is one warning (storage.md §6.4). Said once
-    /// this member has caught up: before, it may not know what is recorded.
+    /// Warns once if the member list on the command line differs from the recorded configuration (storage.md §6.4). It waits until this
+    /// member has caught up and knows what is recorded.
     /// </summary>
     private void NoteDifference()
     {
         if (_listCompared || !Sessions.Serving) return;
         _listCompared = true;
-        if (Options.ListedAddress.Length > 0) CompareLists(); // else it was started without a list
+        if (Options.ListedAddress.Length > 0) CompareLists(); // otherwise it was started without a list
     }
 
     private void CompareLists()

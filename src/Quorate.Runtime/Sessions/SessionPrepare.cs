@@ -1,7 +1,8 @@
 namespace Quorate.Runtime.Sessions;
 
 /// <summary>
-/// The leader's judgement (sessions.md §2): every number becomes exactly one entry that counts, decided here, in log order, over the applied table and the pending changes. Apply checks nothing but the fence.
+/// Validates requests and turns each into exactly one log entry (sessions.md §2). It decides in log order, from the applied state and the
+/// changes that are prepared but not yet applied. Apply then checks only the fence.
 /// </summary>
 internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, int maxEntryBytes)
 {
@@ -21,33 +22,33 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
 
     public bool IsOpen { get; private set; }
 
-    /// <summary>Nodes of an ended session that one call looks at; 0: all of them.</summary>
+    /// <summary>Gets the number of nodes of an ending session that one call processes, or 0 for all.</summary>
     public int EndSlice { get; init; }
 
-    /// <summary>The end of a session is not prepared to its end: <see cref="GoOn"/> comes before anything else.</summary>
+    /// <summary>Gets a value indicating whether a session's end is partly prepared. <see cref="GoOn"/> must finish it first.</summary>
     public bool IsEnding => _ending != 0;
 
     private long _ending;
 
-    /// <summary>Bytes of the largest transaction with its envelope. Where everybody judges at apply it is part of the settings.</summary>
+    /// <summary>Gets or sets the size of the largest entry, with its header. If requests are ordered, it is a replicated setting.</summary>
     public int MaxEntryBytes { get; set; } = maxEntryBytes;
 
-    /// <summary>Every foreseen zxid is compared with the one that apply gave.</summary>
+    /// <summary>Gets a value indicating whether each predicted zxid is compared with the one that apply assigns.</summary>
     public bool CheckInvariants { get; init; }
 
     private readonly Queue<(long Sequence, long Zxid)> _foreseen = new();
-    private long _zxid; // the last one when all that is prepared is applied
+    private long _zxid; // the last zxid once everything prepared is applied
 
-    /// <summary>The leader's own clock (<see cref="PrepareContext.ClockMillis"/>); 0 where everybody judges at apply.</summary>
+    /// <summary>Gets or sets the leader's clock (<see cref="PrepareContext.ClockMillis"/>). It is 0 if requests are ordered.</summary>
     public long ClockMillis { get; set; }
 
-    /// <summary>The term that it prepares for.</summary>
+    /// <summary>Gets the term of the entries being prepared.</summary>
     public ulong Term { get; private set; }
 
-    /// <summary>Transactions prepared and not applied yet.</summary>
+    /// <summary>Gets the number of transactions that are prepared but not yet applied.</summary>
     public long InFlight => _sequence - _applied;
 
-    /// <summary>Opens when the first entry of the own term was applied (sessions.md §2.5): nothing is pending then.</summary>
+    /// <summary>Starts preparing, once the first entry of the leader's term is applied and nothing is pending (sessions.md §2.5).</summary>
     public void Open(ulong term)
     {
         Close();
@@ -58,7 +59,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         for (int m = 0; m < _taken.Length; m++) _taken[m] = table.PositionOf((byte)m);
     }
 
-    /// <summary>Leaving leadership throws all pending changes away.</summary>
+    /// <summary>Stops preparing and discards all pending changes.</summary>
     public void Close()
     {
         if (!IsOpen) return;
@@ -74,10 +75,10 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         machine.ResetPending();
     }
 
-    /// <summary>The position up to which a stream's numbers were taken.</summary>
+    /// <summary>Returns the position of the member's last prepared request.</summary>
     public StreamPosition TakenOf(byte member) => _taken[member];
 
-    /// <summary>Whether this number is the next of its stream and counts (sessions.md §4.2). A stream that is not its member's present one never does.</summary>
+    /// <summary>Returns whether a request is the next one in its member's current stream (sessions.md §4.2).</summary>
     public bool Counts(byte member, in StreamPosition position, ClusterConfiguration configuration)
     {
         if (!configuration.Names(new ReplicaId(member), position.Directory)) return false;
@@ -93,7 +94,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         return position.Run > taken.Run ? position.Number == 1 : isNext;
     }
 
-    /// <summary>Turns a number that counts into its one entry.</summary>
+    /// <summary>Writes the entry for a request that <see cref="Counts"/> has accepted.</summary>
     public void Prepare(byte member, in StreamPosition position, in StreamRequest request, long wallMillis, ByteWriter into)
     {
         _taken[member] = position;
@@ -133,7 +134,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         }
     }
 
-    /// <summary>False when the session was attached again since, pending attachments included, or is gone (sessions.md §6.1).</summary>
+    /// <summary>Writes an expiry. Returns false if the session has ended or moved, even by a pending change (sessions.md §6.1).</summary>
     public bool PrepareExpire(Session session, long wallMillis, ByteWriter into)
     {
         if (!IsAttached(session.Id, session.Attached)) return false;
@@ -150,7 +151,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         Foresee(((_zxid >> 32) + 1) << 32);
     }
 
-    /// <summary>A request of no member's stream: the leader's own, and a direct client's.</summary>
+    /// <summary>Writes the entry for a request outside any member's stream: the leader's own, or a direct client's.</summary>
     public void PrepareSweep(ReadOnlySpan<byte> request, long wallMillis, ByteWriter into, long session = 0, PublicKey key = default)
     {
         var command = Begin(CommandKind.Sweep, wallMillis);
@@ -159,7 +160,10 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         machine.Prepare(Context(session, command.Stamp, key), request, into);
     }
 
-    /// <summary>The same where every member judges: it is this one's word, and so many must say a thing that one does not lie.</summary>
+    /// <summary>
+    /// Writes the entry for an ordered sweep. The state machine learns which member proposed it, and how many members must agree to include
+    /// an honest one.
+    /// </summary>
     public void PrepareSweepOf(byte member, int witnesses, ReadOnlySpan<byte> request, long wallMillis, ByteWriter into)
     {
         var command = Begin(CommandKind.Sweep, wallMillis);
@@ -167,7 +171,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         machine.Prepare(Context(0, command.Stamp) with { Member = member, Witnesses = witnesses }, request, into);
     }
 
-    /// <summary>The oldest of its transactions was applied: what only it had pending is in the state now.</summary>
+    /// <summary>Releases the pending changes of the oldest prepared transaction, which has now been applied.</summary>
     public void Applied()
     {
         _applied++;
@@ -192,7 +196,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     private PrepareContext Context(long session, long stamp, PublicKey key = default) =>
         new(_sequence, session, stamp, MaxEntryBytes - Command.HeaderBytes, key, NextZxid(), ClockMillis);
 
-    /// <summary>What apply will give this transaction: one more than the last, or than the last that is prepared and takes one.</summary>
+    /// <summary>Predicts the zxid that apply will assign to this transaction.</summary>
     private long NextZxid()
     {
 #if MUTANTS
@@ -214,7 +218,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         ulong low = r.UInt64(), high = r.UInt64();
         var session = table.Find(request.Session);
         bool pending = _pending.TryGetValue(request.Session, out var p);
-        bool ended = pending ? p.Ended : session is null || session.Attached == default; // a direct client's is bound to its key, and to no member (pbft.md §17 H4)
+        // A direct client's session is bound to its key and cannot be attached to a member (pbft.md §17 H4).
+        bool ended = pending ? p.Ended : session is null || session.Attached == default;
         var given = new UInt128(high, low);
         bool locked = session is { Locks.Length: > 0 };
         var password = session?.Password ?? p.Password;
@@ -223,7 +228,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
             : !fits ? Frontends.HandshakeVerdict.WrongPassword
             : locked && session!.Attached.Member != connection.Member ? Frontends.HandshakeVerdict.Claimed
             : Frontends.HandshakeVerdict.Attached;
-        if (timeout == 0) timeout = pending ? p.TimeoutMillis : session?.TimeoutMillis ?? 0; // it keeps what it has
+        if (timeout == 0) timeout = pending ? p.TimeoutMillis : session?.TimeoutMillis ?? 0; // 0 keeps the current timeout
         command.WriteHeader(into);
         into.Byte((byte)verdict);
         into.Int32(timeout);
@@ -232,8 +237,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     }
 
     /// <summary>
-    /// An open is pending like any other change, under the id that apply will give it: a member that applied it before this leader did may already serve its client, whose write or
-    /// next Attach must not find the session unknown (sessions.md §2.2).
+    /// Records an open as pending, under the id that apply will assign. A member that applies it before the leader may already serve the
+    /// client, whose next write or attach must find the session (sessions.md §2.2).
     /// </summary>
     private void RememberOpen(ReadOnlySpan<byte> body, in Attachment connection)
     {
@@ -261,7 +266,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         Remember(session, new PendingSession { Ended = true });
     }
 
-    /// <summary>The next slice of a session's end. True: it was the last one.</summary>
+    /// <summary>Prepares the next slice of a session's end. Returns true if it was the last.</summary>
     public bool GoOn()
     {
         if (EndSlice == 0 || machine is not ISlicedMachine sliced) machine.PrepareSessionEnd(_sequence, _ending);

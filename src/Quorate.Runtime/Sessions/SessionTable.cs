@@ -2,48 +2,49 @@ using System.Buffers.Binary;
 
 namespace Quorate.Runtime.Sessions;
 
-/// <summary>One session as the log knows it.</summary>
+/// <summary>The replicated state of one session.</summary>
 internal sealed class Session
 {
     public required long Id { get; init; }
     public required UInt128 Password { get; init; }
 
-    /// <summary>In the place of the password where a member may lie (pbft.md §17 H4); else empty.</summary>
+    /// <summary>Gets the locks that replace the password in a Byzantine group (pbft.md §17 H4). Empty in other groups.</summary>
     public SessionLock[] Locks { get; internal set; } = [];
 
-    /// <summary>Changed by <see cref="SessionTable.Attach"/>, which keeps the digest.</summary>
+    /// <summary>Gets the timeout. Change it only through <see cref="SessionTable.Attach"/>, which maintains the digest.</summary>
     public int TimeoutMillis { get; internal set; }
 
     public Attachment Attached { get; internal set; }
 
-    /// <summary>When this leader last heard of it, on its clock for judging others; not replicated.</summary>
+    /// <summary>When this member last saw a keep-alive, on the clock of <see cref="TurnTime.JudgeMicros"/>. Not replicated.</summary>
     internal long TouchedAt;
 
     internal int Slot;
 }
 
-/// <summary>What a member's key to a session must open.</summary>
+/// <summary>The hash of one member's key to a session (<see cref="SessionKeys"/>).</summary>
 internal readonly record struct SessionLock(byte Member, UInt128 Lock);
 
-/// <summary>A client came with a session's password to another member than the one that has it, and these members have vouched so far.</summary>
+/// <summary>A pending move of a session to another member, and the members that have vouched for it so far.</summary>
 internal sealed record SessionClaim(Attachment For, int TimeoutMillis, byte[] By);
 
-/// <summary>"I have not heard of this session for too long", said at a log time; in which run of its member, and as which of its votes.</summary>
+/// <summary>A member's vote that a session is silent, with its log time and its position among that member's votes.</summary>
 internal readonly record struct SilenceVote(byte Member, long AtMillis, ulong Run, long Number);
 
 /// <summary>
-/// What is replicated beside the state machine (sessions.md §1): sessions with their attachments, stream positions, the last opened term, epoch and counter of zxids, log time. Changed by apply only.
+/// The state that is replicated in addition to the state machine (sessions.md §1): sessions and their attachments, stream positions, the
+/// last opened term, the zxid and the log time. Only apply changes it.
 /// </summary>
 internal sealed class SessionTable
 {
     private readonly Dictionary<long, Session> _byId = [];
     private readonly List<Session> _sessions = [];
     private readonly StreamPosition[] _positions = new StreamPosition[256];
-    private int _lastPosition; // nobody of a higher number has one: the digest is asked for behind each entry where replicas are compared
-    private readonly SortedDictionary<long, List<SilenceVote>> _votes = []; // by session; only where nobody leads
-    private ulong _prints; // of all sessions, kept with each change: a snapshot of 100,000 begins in one turn
+    private int _lastPosition; // the highest member id with a position; bounds the digest, which may be read after every entry
+    private readonly SortedDictionary<long, List<SilenceVote>> _votes = []; // by session; only if requests are ordered
+    private ulong _prints; // the sum of all session fingerprints, kept incrementally so that a snapshot of 100,000 starts in one turn
 
-    /// <summary>The last term that the log opened: the fence.</summary>
+    /// <summary>Gets the last term that the log opened, against which the fence checks each command.</summary>
     public ulong OpenedTerm { get; private set; }
 
     public uint Epoch { get; private set; }
@@ -51,30 +52,30 @@ internal sealed class SessionTable
     public long LogTimeMillis { get; private set; }
     public long SessionCounter { get; private set; }
 
-    /// <summary>The last zxid assigned.</summary>
+    /// <summary>Gets the last zxid assigned.</summary>
     public long Zxid => ((long)Epoch << 32) | Counter;
 
-    /// <summary>In an order that only depends on this replica's history; sort before showing.</summary>
+    /// <summary>Gets the sessions, in an order that depends on this replica's history. Sort them for display.</summary>
     public IReadOnlyList<Session> Sessions => _sessions;
 
     public Session? Find(long id) => _byId.GetValueOrDefault(id);
 
     public StreamPosition PositionOf(byte member) => _positions[member];
 
-    /// <summary>"Term opened" (sessions.md §3.1, §3.3): the epoch rises when the record itself says so; the fence's term is set in either case.</summary>
+    /// <summary>Opens a term, and starts a new epoch if the entry asks for one (sessions.md §3.1, §3.3).</summary>
     public void OpenTerm(ulong term, bool raisesEpoch)
     {
         OpenedTerm = term;
-        _votes.Clear(); // whoever was silent for somebody in an earlier term may be heard in this one
+        _votes.Clear(); // a session that was unreachable in an earlier term may be reachable in this one
         if (!raisesEpoch) return;
         Epoch = (uint)Math.Max(_begun + term, Epoch + 1UL);
         Counter = 0;
     }
 
     /// <summary>
-    /// Some of what was answered in earlier terms is missing. The epoch is above it, since it grows with the term; session ids go on above
-    /// it, too, or a new session inherits what a lost one held. After an operator's word nobody is let in before all that was granted has
-    /// timed out.
+    /// Continues after acknowledged entries may have been lost. The epoch already exceeds the lost ones, because it grows with the term.
+    /// Session ids must jump too, or a new session would inherit what a lost one held. If an operator accepted the loss, clients are also
+    /// held back until all earlier grants have timed out.
     /// </summary>
     public void GoOnBehindLoss(HistoryLoss loss)
     {
@@ -83,10 +84,10 @@ internal sealed class SessionTable
         else SessionCounter += SessionJump;
     }
 
-    /// <summary>More than can have been opened and lost.</summary>
+    /// <summary>Exceeds the number of sessions that can have been opened and lost.</summary>
     private const int SessionJump = 1 << 20;
 
-    /// <summary>A hole was filled: what its term's leader computed behind it rests on something that does not exist (sessions.md §3.2).</summary>
+    /// <summary>Closes the term at a filled gap, because its later entries depend on one that was lost (sessions.md §3.2).</summary>
     public void CloseTerm() => OpenedTerm = 0;
 
     public void RaiseEpoch()
@@ -102,34 +103,34 @@ internal sealed class SessionTable
         return next;
     }
 
-    /// <summary>The zxid of the transaction behind the one that has this zxid, when no epoch begins between them.</summary>
+    /// <summary>Returns the zxid that follows the specified one, unless an entry starts a new epoch in between.</summary>
     public long ZxidAfter(long zxid) => (uint)zxid >= _counterLimit ? (((zxid >> 32) + 1) << 32) + 1 : zxid + 1;
 
-    // ---- Where requests are ordered and judged at apply (sessions.md §8)
+    // ---- State for ordered requests, which are validated at apply (sessions.md §8)
 
-    private uint _counterLimit = uint.MaxValue; // under a leader that proposes the next epoch itself
+    private uint _counterLimit = uint.MaxValue; // no limit under a trusted leader, which proposes new epochs itself
 
-    /// <summary>What every replica judges by; empty until the first was ordered, and under a leader.</summary>
+    /// <summary>Gets the replicated validation settings. Empty until the first are ordered, and always under a trusted leader.</summary>
     public byte[] Settings { get; private set; } = [];
 
-    private readonly SortedDictionary<byte, byte[]> _wishes = []; // who wants which settings next
+    private readonly SortedDictionary<byte, byte[]> _wishes = []; // the settings that each member proposes
     private readonly SortedDictionary<byte, (ulong Run, long Number)> _lastVotes = [];
 
-    /// <summary>The counter at which the epoch rises by itself is part of the settings.</summary>
+    /// <summary>Replaces the settings, including the counter at which a new epoch starts automatically.</summary>
     public void Settle(byte[] settings, uint counterLimit)
     {
         (Settings, _counterLimit) = (settings, counterLimit);
         _wishes.Clear();
     }
 
-    /// <summary>A member wants these settings. Returns how many do.</summary>
+    /// <summary>Records that a member proposes these settings, and returns how many members do.</summary>
     public int Wish(byte member, byte[] settings)
     {
         _wishes[member] = settings;
         return _wishes.Count(w => w.Value.AsSpan().SequenceEqual(settings));
     }
 
-    /// <summary>A member's votes count in the order in which it cast them, each once.</summary>
+    /// <summary>Records a vote's position. Returns false if that vote or a later one of the member was already seen.</summary>
     public bool IsNewVote(byte member, ulong run, long number)
     {
         if (_lastVotes.TryGetValue(member, out var last) && (run, number).CompareTo(last) <= 0) return false;
@@ -137,13 +138,13 @@ internal sealed class SessionTable
         return true;
     }
 
-    /// <summary>The members that have not heard of a session for too long, and when they said so in log time.</summary>
+    /// <summary>Returns the current votes that the session is silent.</summary>
     public IReadOnlyList<SilenceVote> VotesOn(long session) => _votes.TryGetValue(session, out var votes) ? votes : [];
 
-    /// <summary>Others judge from here on: what was said under an id that somebody else has now would count as his.</summary>
+    /// <summary>Discards all votes when the configuration changes, because a member id may now belong to another machine.</summary>
     public void ForgetVotes() => _votes.Clear();
 
-    /// <summary>Takes a member's newest word.</summary>
+    /// <summary>Records a member's vote in place of its previous one.</summary>
     public void Vote(long session, byte member, ulong run, long number)
     {
         if (!_votes.TryGetValue(session, out var votes)) _votes.Add(session, votes = []);
@@ -151,7 +152,7 @@ internal sealed class SessionTable
         votes.Add(new SilenceVote(member, LogTimeMillis, run, number));
     }
 
-    /// <summary>A member has heard of the session since it cast its vote, if that is the older word.</summary>
+    /// <summary>Withdraws a member's vote, unless the vote is newer than the withdrawal.</summary>
     public void TakeBack(long session, byte member, ulong run, long number)
     {
         if (!_votes.TryGetValue(session, out var votes)) return;
@@ -159,14 +160,13 @@ internal sealed class SessionTable
         if (votes.Count == 0) _votes.Remove(session);
     }
 
-    /// <summary>No member's and no client's: see <see cref="BeginAnew"/>.</summary>
+    /// <summary>The id of the hold-back session, which belongs to no member or client. See <see cref="BeginAnew"/>.</summary>
     private const long HoldBackId = long.MaxValue;
 
     /// <summary>
-    /// The state of one member of a lost cluster becomes a new one's. Epochs and session ids go on far above all that the lost members
-    /// may have given out. A session that nobody has, and nobody can attach to, holds all clients back:
-    /// it ends like any other when it was silent for long enough, after all others, and by then every lock that was granted since has
-    /// timed out with its client.
+    /// Turns the state of a lost cluster's survivor into that of a new cluster. Epochs and session ids continue far above any that the lost
+    /// members may have issued. A session that no client can attach to holds all clients back. It expires after all others, and by then
+    /// every lock that the lost members granted has timed out at its client.
     /// </summary>
     public void BeginAnew(uint epoch, int sessions)
     {
@@ -177,15 +177,15 @@ internal sealed class SessionTable
             : _sessions.Max(static s => s.TimeoutMillis) });
     }
 
-    /// <summary>Versions begin above all that an earlier partition of the same name has given out.</summary>
+    /// <summary>Starts at an epoch above all versions that an earlier partition of the same name issued.</summary>
     public void BeginAbove(uint epoch) => (_begun, Epoch, Counter) = (epoch, epoch, 0);
 
-    private uint _begun; // of a partition that every replica knows alike, and no state
+    private uint _begun; // the partition's first epoch; the same at every replica, and not part of snapshots
 
-    /// <summary>While it lives no client is let in; null: nothing holds them back.</summary>
+    /// <summary>Gets the session that keeps clients out while it exists, or null if there is none.</summary>
     public Session? HoldBack => Find(HoldBackId);
 
-    /// <summary>Log time = max(last log time, stamp) (sessions.md §3.4).</summary>
+    /// <summary>Advances the log time to the stamp, but never moves it back (sessions.md §3.4).</summary>
     public void Stamp(long stamp) => LogTimeMillis = Math.Max(LogTimeMillis, stamp);
 
     public void Advance(byte member, in StreamPosition position)
@@ -194,7 +194,7 @@ internal sealed class SessionTable
         _lastPosition = Math.Max(_lastPosition, member);
     }
 
-    /// <summary>The member in the top byte, the counter assigned at apply below it.</summary>
+    /// <summary>Builds a session id from the member, in the top byte, and the counter that apply assigns.</summary>
     public static long IdOf(byte member, long counter) => ((long)member << 56) | counter;
 
     public Session Add(byte member, int timeoutMillis, UInt128 password, in Attachment attachment, SessionLock[]? locks = null)
@@ -207,10 +207,10 @@ internal sealed class SessionTable
 
     public SessionClaim? ClaimOn(long session) => _claims.GetValueOrDefault(session);
 
-    /// <summary>The newest claim is the one that counts; its own member vouches by making it.</summary>
+    /// <summary>Records a claim in place of any earlier one. The claiming member counts as the first to vouch.</summary>
     public void Claim(long session, in Attachment attachment, int timeoutMillis) => _claims[session] = new SessionClaim(attachment, timeoutMillis, [attachment.Member]);
 
-    /// <summary>Returns how many have vouched.</summary>
+    /// <summary>Records that a member vouches for the session's claim, and returns how many members do.</summary>
     public int Vouch(long session, byte member)
     {
         var claim = _claims[session];
@@ -218,7 +218,7 @@ internal sealed class SessionTable
         return claim.By.Length;
     }
 
-    /// <summary>The session is attached to another connection, with its time-out.</summary>
+    /// <summary>Attaches the session to another connection and sets its timeout.</summary>
     public void Attach(Session session, in Attachment attachment, int timeoutMillis)
     {
         _prints -= PrintOf(session);
@@ -290,7 +290,10 @@ internal sealed class SessionTable
         }
     }
 
-    /// <summary>The whole table, as of now: it is no row and is copied in the first slice (storage.md §4.1). Sessions in any order, or <paramref name="sorted"/>, so that equal tables are equal bytes.</summary>
+    /// <summary>
+    /// Writes the whole table into the first slice of a snapshot (storage.md §4.1). With <paramref name="sorted"/>, equal tables produce
+    /// equal bytes.
+    /// </summary>
     public void WriteTo(ByteWriter w, bool sorted = false)
     {
         w.UInt64(OpenedTerm);
@@ -312,7 +315,7 @@ internal sealed class SessionTable
         if (Settings.Length + _wishes.Count > 0) WriteOrdered(w);
     }
 
-    // A table under a leader ends with its sessions, as it did before there was anything else.
+    // Under a trusted leader this part is omitted, which keeps the original format of the table.
     private void WriteOrdered(ByteWriter w)
     {
         w.Sized(Settings);
@@ -410,17 +413,18 @@ internal sealed class SessionTable
         BinaryPrimitives.WriteInt64LittleEndian(into[37..], s.Attached.Connection);
     }
 
-    /// <summary>Replaces everything; false when the bytes are no table.</summary>
+    /// <summary>Replaces the table's contents. Returns false if the bytes are malformed.</summary>
     public bool ReadFrom(ReadOnlySpan<byte> bytes)
     {
         int read = 0;
         return ReadSome(bytes, ref read, int.MaxValue);
     }
 
-    private int _toRead; // sessions of a table that is being read
+    private int _toRead; // sessions left to read in a restore
 
     /// <summary>
-    /// The same, so many sessions at a time: <paramref name="read"/> is 0 at first and the table's length when all of it was.
+    /// Replaces the table's contents in steps of a limited number of sessions. <paramref name="read"/> starts at 0 and reaches the length
+    /// of the bytes when the table is complete. Returns false if the bytes are malformed.
     /// </summary>
     public bool ReadSome(ReadOnlySpan<byte> bytes, ref int read, int most)
     {

@@ -1,19 +1,19 @@
 namespace Quorate.Runtime.Sessions;
 
 /// <summary>
-/// The sessions and the machine behind them as a stream of slices: first what is no row (configuration, session table), then the
-/// machine's own (storage.md §4.1).
+/// Writes and restores snapshots as a sequence of slices: first the configuration and the session table, then the slices of the state
+/// machine (storage.md §4.1).
 /// </summary>
 internal static class StateSnapshots
 {
     private const byte HostSlice = 1, MachineSlice = 2;
 
-    /// <summary>Sessions that one step of a restore takes: about a millisecond.</summary>
+    /// <summary>The number of sessions that one step of a restore reads, which takes about a millisecond.</summary>
     public const int SessionsAtOnce = 2_000;
 
     public static ulong DigestOf(SessionHost sessions) => unchecked(sessions.Table.Digest + sessions.Machine.Digest);
 
-    /// <summary>Freezes the view and writes what is no row: two slices.</summary>
+    /// <summary>Starts a snapshot and writes its first two slices, which hold everything but the rows.</summary>
     public static void WriteFirst(SessionHost sessions, ByteWriter host, ByteWriter machine)
     {
         host.Clear();
@@ -26,7 +26,7 @@ internal static class StateSnapshots
         sessions.Machine.BeginSnapshot(machine);
     }
 
-    /// <summary>The next rows; true when they were the last.</summary>
+    /// <summary>Writes the next rows. Returns true if they were the last.</summary>
     public static bool WriteNext(SessionHost sessions, int bytes, ByteWriter into)
     {
         into.Clear();
@@ -35,9 +35,8 @@ internal static class StateSnapshots
     }
 
     /// <summary>
-    /// Takes one slice of a restore, or goes on in one of which <paramref name="taken"/> bytes were taken: the table of sessions may be
-    /// long.
-    /// The configuration comes out of the host's slice. False when it is no slice.
+    /// Restores one slice, or continues after its first <paramref name="taken"/> bytes, because a large session table takes several calls.
+    /// The host's slice also sets <paramref name="configuration"/>. Returns false if the slice is malformed.
     /// </summary>
     public static bool Restore(SessionHost sessions, ReadOnlySpan<byte> slice, ref int taken, int most, ref ConfigurationAt? configuration)
     {

@@ -1,11 +1,11 @@
 namespace Quorate.Runtime.Sessions;
 
-/// <summary>The time of a member's turn, the same for all its partitions: an idle one need not be told of it.</summary>
+/// <summary>The time of a member's current turn. All partitions share it, so idle ones need no update.</summary>
 internal sealed class TurnTime
 {
     public Instant Now { get; private set; }
 
-    /// <summary>Clock for judging others: a gap between two turns counts 200 ms at most (DESIGN §3, Time).</summary>
+    /// <summary>Gets the clock for timing out others. A gap between two turns counts as at most 200 ms (DESIGN §3, Time).</summary>
     public long JudgeMicros { get; private set; }
 
     public void GoOnTo(Instant now)
