@@ -206,7 +206,7 @@ public class OrderedStories
         stage.Street.Run(1_000);
         Assert.Equal(stage[1].Sessions.Table.Settings, stage[2].Sessions.Table.Settings);
         Assert.Equal(1, stage.Nodes.Sum(n => n.Notes.Count(t => t.Contains("settings for the tree differ", StringComparison.Ordinal))) % 2); // one member's, or the two others'
-        Assert.Single(stage[3].Notes, t => t.Contains("judges by settings", StringComparison.Ordinal));
+        Assert.Single(stage[3].Notes, t => t.Contains("now uses the settings", StringComparison.Ordinal));
     }
 
     [Fact]

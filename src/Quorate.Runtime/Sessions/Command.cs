@@ -100,7 +100,7 @@ internal ref struct Command
     public static Command Read(ReadOnlySpan<byte> bytes)
     {
         bool whole = TryRead(bytes, out var command);
-        Invariant.That(whole, "CommandReadable", "a committed entry is no command of the session layer");
+        Invariant.That(whole, "CommandReadable", "a committed entry is not a valid session command");
         return command;
     }
 

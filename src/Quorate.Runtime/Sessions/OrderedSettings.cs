@@ -57,8 +57,8 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
             return !none;
         }
         if (!_differenceLogged)
-            context.Log.Note(NoteKind.Setting, 2, "this member's settings for the tree differ from those that the group judges by: " +
-                "the group's hold, until every member is started with others");
+            context.Log.Note(NoteKind.Setting, 2, "this member's settings for the tree differ from the group's: " +
+                "the group's settings apply until every member is restarted with the same new ones");
         _differenceLogged = true;
         return true;
     }
@@ -81,7 +81,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         if (_table.Wish(command.Member, next) < QuorumSystem.Witnesses(context.Configuration)) return; // one member may be Byzantine
         Activate(next);
         _table.Settle(next, BitConverter.ToUInt32(next, 4));
-        context.Log.Note(NoteKind.Setting, 1, $"the group judges by settings of {command.Member} from here on");
+        context.Log.Note(NoteKind.Setting, 1, $"the group now uses the settings of member {command.Member}");
     }
 
     /// <summary>Passes the settings to validation. Stops the member if it does not know them, because its state would diverge.</summary>
@@ -91,6 +91,6 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         prepare.MaxEntryBytes = r.Int32();
         r.UInt32();
         bool known = context.Machine is not ISettledMachine machine || machine.Settle(r.Sized());
-        Invariant.That(r.Ok && known, "SettingsKnown", "the group judges by rules of a newer version: this member cannot follow it");
+        Invariant.That(r.Ok && known, "SettingsKnown", "the group uses the rules of a newer version: upgrade this member");
     }
 }

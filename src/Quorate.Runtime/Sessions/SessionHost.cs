@@ -179,7 +179,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator)
     {
         if (HasReserve || (_spareSessions ??= new SpareSessions(this)).TryTake(connection, timeoutMillis, isOperator)) return null;
-        return $"no new sessions: {RefuseForMemory(RoomNeed.Reserve)}. To do that, connect from a member's machine to 127.0.0.1";
+        return $"no new sessions: {RefuseForMemory(RoomNeed.Reserve)}. To free memory, connect to 127.0.0.1 on a member's machine";
     }
 
     // ---- Client requests

@@ -100,8 +100,8 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
             : "this data directory belongs to another group than the one that the keys file describes";
         ulong directory = _member!.Store.Identity.Directory;
         if (group.Latest.Names(Options.Self, directory)) return null;
-        string there = group.Latest.Find(Options.Self) is { } named ? $"{named.Directory:x16} there" : "no line there";
-        return $"the keys file does not name this data directory: member {Options.Self.Value} has {directory:x16} here, and {there}";
+        string there = group.Latest.Find(Options.Self) is { } named ? $"lists {named.Directory:x16}" : "has no entry for it";
+        return $"the keys file does not name this data directory: member {Options.Self.Value} has {directory:x16}, but the file {there}";
     }
 
     public void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
@@ -280,7 +280,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         var (recorded, listed) = (Configuration.Members, Options.Members);
         if (recorded.Length == listed.Count && recorded.All(m => listed.Any(l => l.Id == m.Id && l.Address == m.Address))) return;
         string list = string.Join(",", listed.OrderBy(m => m.Id).Select(m => $"{m.Id.Value}={m.Address}"));
-        _member!.Notes.Note(NoteKind.Setting, 2, $"members: the list of this member's settings is {list}, the recorded configuration is " +
-            $"{Configuration}: the recorded one holds, the list only says where to dial");
+        _member!.Notes.Note(NoteKind.Setting, 2, $"members: this member's settings list {list}, but the recorded configuration is " +
+            $"{Configuration}: the recorded configuration applies, and the list only supplies addresses");
     }
 }

@@ -176,7 +176,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         _applied++;
         if (_foreseen.TryPeek(out var first) && first.Sequence == _applied)
-            Invariant.That(_foreseen.Dequeue().Zxid == table.Zxid, "ZxidForeseen", $"0x{first.Zxid:x} was foreseen, 0x{table.Zxid:x} was given");
+            Invariant.That(_foreseen.Dequeue().Zxid == table.Zxid, "ZxidForeseen",
+                $"predicted 0x{first.Zxid:x}, assigned 0x{table.Zxid:x}");
         machine.ReleasePending(_applied);
         while (_order.Count > 0 && _order.Peek().Sequence <= _applied)
         {
