@@ -12,7 +12,7 @@ internal readonly record struct CacheLife
     private const byte Never = 0, Expiring = 1;
 
     /// <summary>A hundred years. It caps expirations that use the maximum date to mean "never".</summary>
-    private const long Longest = 100L * 365 * 24 * 60 * 60 * 1000;
+    private const long MaxMillis = 100L * 365 * 24 * 60 * 60 * 1000;
 
     /// <summary>Gets the sliding expiration, or 0 if reads do not extend the entry.</summary>
     public long SlidingMillis { get; private init; }
@@ -43,9 +43,9 @@ internal readonly record struct CacheLife
     /// <param name="left">The time to live from now in milliseconds, or 0 for none.</param>
     public bool IsOver(DateTimeOffset now, out long left)
     {
-        left = Math.Min(SlidingMillis + GraceMillis, Longest);
+        left = Math.Min(SlidingMillis + GraceMillis, MaxMillis);
         if (EndUnixMillis == 0) return false;
-        long atMost = Math.Min(EndUnixMillis - now.ToUnixTimeMilliseconds(), Longest);
+        long atMost = Math.Min(EndUnixMillis - now.ToUnixTimeMilliseconds(), MaxMillis);
         left = left == 0 ? atMost : Math.Min(left, atMost);
         return atMost <= 0;
     }

@@ -5,7 +5,7 @@ namespace Quorate.AspNetCore;
 /// <summary>Records when this instance last renewed each entry's sliding expiration. Forgetting an entry costs one extra renewal.</summary>
 internal sealed class RecentRenewals
 {
-    private const int Most = 10_000;
+    private const int MaxEntries = 10_000;
     private readonly Lock _gate = new();
     private readonly Dictionary<string, long> _at = [];
 
@@ -19,7 +19,7 @@ internal sealed class RecentRenewals
     {
         lock (_gate)
         {
-            if (_at.Count >= Most) _at.Clear();
+            if (_at.Count >= MaxEntries) _at.Clear();
             _at[key] = askedAt;
         }
     }

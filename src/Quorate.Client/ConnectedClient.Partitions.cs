@@ -46,8 +46,8 @@ internal sealed partial class ConnectedClient
         name = name.Trim(); // group names contain no spaces, but pasted names often do
         if (name.Equals(Name, StringComparison.OrdinalIgnoreCase)) return this;
         int bytes = Encoding.UTF8.GetByteCount(name);
-        if (bytes > GroupRow.MostNameBytes)
-            throw new ArgumentException($"The group name has {bytes} bytes in UTF-8. The limit is {GroupRow.MostNameBytes}.",
+        if (bytes > GroupRow.MaxNameBytes)
+            throw new ArgumentException($"The group name has {bytes} bytes in UTF-8. The limit is {GroupRow.MaxNameBytes}.",
                 nameof(name));
         return _groups.GetOrAdd(name, static (said, client) => new ConnectedGroup(client, said), this);
     }

@@ -7,7 +7,7 @@ namespace Quorate.Client;
 /// <summary>Parses connection strings of the form "HOST:PORT,HOST:PORT;name=value;name=value".</summary>
 internal static partial class ConnectionString
 {
-    private const int DefaultPort = 2181, MostNameBytes = 512;
+    private const int DefaultPort = 2181, MaxNameBytes = 512;
     private const string Example = "\"10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s\"";
 
     /// <summary>Returns a validated copy of the options, with the values from their connection string applied.</summary>
@@ -30,8 +30,8 @@ internal static partial class ConnectionString
         if (copy.OperationTimeout < TimeSpan.FromMilliseconds(1) || copy.OperationTimeout > TimeSpan.FromDays(1))
             throw new QuorateConfigurationException($"The operation timeout is {copy.OperationTimeout}. It must be from 1 ms to 1 day.");
         copy.ClientName ??= "";
-        if (Encoding.UTF8.GetByteCount(copy.ClientName) > MostNameBytes)
-            throw new QuorateConfigurationException($"The client name is longer than {MostNameBytes} bytes.");
+        if (Encoding.UTF8.GetByteCount(copy.ClientName) > MaxNameBytes)
+            throw new QuorateConfigurationException($"The client name is longer than {MaxNameBytes} bytes.");
         return copy;
     }
 

@@ -40,7 +40,7 @@ public sealed class QuorateDistributedSynchronizationProvider(QuorateClient clie
     {
         ArgumentNullException.ThrowIfNull(name);
         byte[] bytes = Encoding.UTF8.GetBytes(name);
-        if (bytes.Length is > 0 and <= ConnectedClient.MostNameBytes && !name.Contains('\0', StringComparison.Ordinal)) return name;
+        if (bytes.Length is > 0 and <= ConnectedClient.MaxNameBytes && !name.Contains('\0', StringComparison.Ordinal)) return name;
         return $"{name[..Math.Min(name.Length, 64)].Replace('\0', ' ')}... {Convert.ToHexString(SHA256.HashData(bytes))}";
     }
 }

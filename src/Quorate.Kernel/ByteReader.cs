@@ -63,10 +63,10 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
     /// Reads an item count, and fails if the remaining bytes cannot hold that many items. This keeps untrusted input from sizing an
     /// allocation.
     /// </summary>
-    public int Count(int leastBytesEach)
+    public int Count(int minBytesEach)
     {
         int n = Int32();
-        if (n < 0 || (long)n * leastBytesEach > Remaining)
+        if (n < 0 || (long)n * minBytesEach > Remaining)
         {
             Failed = true;
             return 0;

@@ -31,9 +31,9 @@ internal sealed class ByteWriter
     }
 
     /// <summary>Releases a scratch buffer, with its content, if it has grown beyond the specified size.</summary>
-    public void Trim(int most)
+    public void Trim(int max)
     {
-        if (_buffer.Length > most) Release();
+        if (_buffer.Length > max) Release();
     }
 
     /// <summary>Drops the first <paramref name="count"/> bytes.</summary>

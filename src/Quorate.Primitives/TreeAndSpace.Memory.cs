@@ -7,5 +7,5 @@ internal sealed partial class TreeAndSpace : IMeasuredState
 
     public bool Compact() => tree.Compact() || Space.Compact();
 
-    public void TrimBuffers(int most) => Space.TrimBuffers(most);
+    public void TrimBuffers(int max) => Space.TrimBuffers(max);
 }

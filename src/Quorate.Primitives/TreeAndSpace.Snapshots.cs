@@ -7,7 +7,7 @@ namespace Quorate.Primitives;
 internal sealed partial class TreeAndSpace
 {
     /// <summary>Rows that were written before their change wait here for a piece of their own, at most so many bytes.</summary>
-    private const int MostAhead = 256 * 1024;
+    private const int MaxAhead = 256 * 1024;
 
     private bool _treeWritten;
 
@@ -20,7 +20,7 @@ internal sealed partial class TreeAndSpace
 
     public bool WriteSnapshotSlice(int bytes, ByteWriter into)
     {
-        if (!_treeWritten && Space.AheadBytes < MostAhead)
+        if (!_treeWritten && Space.AheadBytes < MaxAhead)
         {
             _treeWritten = tree.WriteSnapshotSlice(bytes, into);
             return _treeWritten && !Space.IsSnapshotting;

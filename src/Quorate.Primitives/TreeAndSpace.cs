@@ -37,9 +37,9 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
 
     public void PrepareSessionEnd(long sequence, long session) => PrepareSessionEnd(sequence, session, int.MaxValue);
 
-    public bool PrepareSessionEnd(long sequence, long session, int most)
+    public bool PrepareSessionEnd(long sequence, long session, int max)
     {
-        if (!tree.PrepareSessionEnd(sequence, session, most)) return false;
+        if (!tree.PrepareSessionEnd(sequence, session, max)) return false;
         Space.PrepareSessionEnd(sequence, session);
         return true;
     }
@@ -65,14 +65,14 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) =>
         ApplySessionEnd(context, session, sink, int.MaxValue);
 
-    public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int most)
+    public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max)
     {
         if (!_treeEnded)
         {
-            _treeEnded = tree.ApplySessionEnd(context, session, sink, most);
+            _treeEnded = tree.ApplySessionEnd(context, session, sink, max);
             if (!_treeEnded) return false;
         }
-        _treeEnded = !Space.ApplySessionEnd(context, session, most);
+        _treeEnded = !Space.ApplySessionEnd(context, session, max);
         return !_treeEnded;
     }
 

@@ -159,7 +159,7 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
     public static GroupProtocol Pbft(PbftOptions options) => new("pbft", () => new PbftCore(options), () => new PbftCodec(), Keyed: true);
 
     /// <summary>Gets the number of members needed to tolerate one failure, or one Byzantine member in a keyed group.</summary>
-    public int MembersForOne => Keyed ? Signatures.KeyedGroup.LeastMembers : 3;
+    public int MinMembersForOneFault => Keyed ? Signatures.KeyedGroup.LeastMembers : 3;
 
     /// <summary>Gets the overhead of a journal entry beyond its command.</summary>
     public int ProofBytes => Keyed ? Limits.PbftProofBytes + EnvelopeBytes : 0;

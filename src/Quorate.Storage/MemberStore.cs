@@ -78,9 +78,9 @@ internal sealed partial class MemberStore : IDisposable
 
     private static MemberStore OpenAlone(IDisk disk, StorageOptions options, ISeed seed, INotes notes)
     {
-        long least = Journal.LeastSegmentBytes(options.MaxEntryBytes, 1);
-        if (options.SegmentBytes < least || options.SegmentBytes % Limits.BlockBytes != 0)
-            throw new StorageRefusal($"SegmentBytes is {options.SegmentBytes}; for entries of up to {options.MaxEntryBytes} bytes it must be at least {least}, and a multiple of {Limits.BlockBytes}");
+        long min = Journal.MinSegmentBytes(options.MaxEntryBytes, 1);
+        if (options.SegmentBytes < min || options.SegmentBytes % Limits.BlockBytes != 0)
+            throw new StorageRefusal($"SegmentBytes is {options.SegmentBytes}; for entries of up to {options.MaxEntryBytes} bytes it must be at least {min}, and a multiple of {Limits.BlockBytes}");
         var given = disk;
         disk = AtLevel(disk, options.Level);
         string root = StorePaths.Root(options);

@@ -7,7 +7,7 @@ namespace Quorate.Storage;
 internal sealed class SeenDirectories
 {
     /// <summary>The number of entries that fit in a slot, which exceeds the number of voters, and the size of each.</summary>
-    private const int Most = 40, Bytes = 33;
+    private const int MaxEntries = 40, Bytes = 33;
 
     private readonly List<SeenDirectory> _seen = [];
 
@@ -32,7 +32,7 @@ internal sealed class SeenDirectories
     {
         var member = seen.Member;
         _seen.RemoveAll(s => s.Member == member);
-        if (_seen.Count == Most) _seen.RemoveAt(0);
+        if (_seen.Count == MaxEntries) _seen.RemoveAt(0);
         _seen.Add(seen);
         if (save) Version++;
     }

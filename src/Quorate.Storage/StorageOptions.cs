@@ -35,7 +35,7 @@ internal sealed record StorageOptions
     public bool EntriesAreVotes { get; init; }
 
     /// <summary>Gets the minimum segment size for one partition with the specified maximum entry size.</summary>
-    public static long LeastSegmentBytes(int maxEntryBytes) => Journal.LeastSegmentBytes(maxEntryBytes, 1);
+    public static long MinSegmentBytes(int maxEntryBytes) => Journal.MinSegmentBytes(maxEntryBytes, 1);
 
     /// <summary>Bytes of the newest batches that stay in memory; older entries are read from their segments.</summary>
     public long RecentBytes { get; init; } = 32L * 1024 * 1024;
@@ -44,7 +44,7 @@ internal sealed record StorageOptions
     public long MemoryLogBytes { get; init; } = long.MaxValue / 8;
 
     /// <summary>Gets the number of entries that all logs together may have. Each needs heap, above all during recovery (§3.4).</summary>
-    public long MostEntries { get; init; } = long.MaxValue / 8;
+    public long MaxEntries { get; init; } = long.MaxValue / 8;
 
     /// <summary>Gets the bytes that one read of old entries may take ahead of the entry that is needed.</summary>
     public int ReadAheadBytes { get; init; } = 1024 * 1024;

@@ -22,10 +22,10 @@ internal static class LinkLimits
     public const long DialMicros = 2_000_000;
 
     /// <summary>Microseconds before the first redial.</summary>
-    public const long RedialLeastMicros = 20_000;
+    public const long MinRedialMicros = 20_000;
 
     /// <summary>Microseconds between redials at most.</summary>
-    public const long RedialMostMicros = 500_000;
+    public const long MaxRedialMicros = 500_000;
 
     /// <summary>Microseconds between pings on an established link.</summary>
     public const long PingMicros = 1_000_000;
@@ -59,8 +59,8 @@ internal static class LinkLimits
     /// The initial window of unread bytes, above which large messages wait. It adapts between the two bounds that follow.
     /// </summary>
     public const long FirstWindowBytes = 512 * 1024;
-    public const long LeastWindowBytes = 256 * 1024;
-    public const long MostWindowBytes = 8L * 1024 * 1024;
+    public const long MinWindowBytes = 256 * 1024;
+    public const long MaxWindowBytes = 8L * 1024 * 1024;
 
     /// <summary>The window grows if the peer reads what was sent within this many microseconds.</summary>
     public const long SoonReadMicros = 30_000;

@@ -46,8 +46,8 @@ internal sealed class LinkPace
             took = now - mark.At;
             _read = mark.Upto;
         }
-        if (took >= LinkLimits.SlowReadMicros) _window = Math.Max(LinkLimits.LeastWindowBytes, _window / 2);
-        else if (took >= 0 && took < LinkLimits.SoonReadMicros && _wasFull) _window = Math.Min(LinkLimits.MostWindowBytes, _window * 2);
+        if (took >= LinkLimits.SlowReadMicros) _window = Math.Max(LinkLimits.MinWindowBytes, _window / 2);
+        else if (took >= 0 && took < LinkLimits.SoonReadMicros && _wasFull) _window = Math.Min(LinkLimits.MaxWindowBytes, _window * 2);
         else return;
         _wasFull = false;
     }

@@ -27,8 +27,8 @@ internal sealed partial class Mesh
     {
         if (peer.Failures > 0) peer.Address = NextPlace(peer);
         if (peer.Address == null) return;
-        long wait = Math.Min(LinkLimits.RedialMostMicros, LinkLimits.RedialLeastMicros << Math.Min(peer.Failures++, 10));
-        peer.RedialAt = _now + Math.Min(LinkLimits.RedialMostMicros, _jitter.Between(wait * 3 / 4, wait * 5 / 4));
+        long wait = Math.Min(LinkLimits.MaxRedialMicros, LinkLimits.MinRedialMicros << Math.Min(peer.Failures++, 10));
+        peer.RedialAt = _now + Math.Min(LinkLimits.MaxRedialMicros, _jitter.Between(wait * 3 / 4, wait * 5 / 4));
         WakeAt(peer.RedialAt);
     }
 
@@ -235,7 +235,7 @@ internal sealed partial class Mesh
         }
         else if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Greeting } dial)
         {
-            if (_now - (dial.Deadline - LinkLimits.DialMicros) < LinkLimits.RedialLeastMicros) return;
+            if (_now - (dial.Deadline - LinkLimits.DialMicros) < LinkLimits.MinRedialMicros) return;
             DropOutgoing(peer);
         }
         peer.Failures = 0;

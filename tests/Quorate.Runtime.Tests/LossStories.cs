@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Tests;
 /// </summary>
 public class LossStories
 {
-    private readonly SessionStage _stage = new(3, _ => new SessionOptions { LongestTimeoutMillis = 5_000 });
+    private readonly SessionStage _stage = new(3, _ => new SessionOptions { MaxTimeoutMillis = 5_000 });
     private readonly SessionClient _client;
 
     public LossStories()

@@ -59,7 +59,7 @@ public sealed class LogLimitTests
     public void Logs_on_disk_are_shortened_just_past_the_limit_of_entries()
     {
         using var g = new Ground(StorageLevel.Disk, simulated: true);
-        g.Options = g.Options with { MostEntries = 100 };
+        g.Options = g.Options with { MaxEntries = 100 };
         g.Open();
         for (int i = 0; i < 100; i++) Write(g, i < 10 ? 1 : 0, 8, shortens: false);
         g.Pump(200_000);
@@ -74,7 +74,7 @@ public sealed class LogLimitTests
     public void Recovery_keeps_few_header_records_and_reads_the_others_again()
     {
         using var g = new Ground(StorageLevel.Disk, simulated: true);
-        g.Options = g.Options with { MostEntries = 8 };
+        g.Options = g.Options with { MaxEntries = 8 };
         g.Open();
         for (int index = 1; index <= 40; index++)
         {

@@ -11,7 +11,7 @@ public class MemoryTests
     private const long Mebibyte = MemoryLimits.Mebibyte;
     private long _number;
 
-    private static ServingLimits Budget(long data = MemoryLimits.Most, long clients = MemoryLimits.Most) =>
+    private static ServingLimits Budget(long data = MemoryLimits.Max, long clients = MemoryLimits.Max) =>
         new() { Memory = new MemoryLimits(data, clients) };
 
     /// <summary>Waits for the answer to the last command. Returns the reason if it was refused for lack of room.</summary>
@@ -261,7 +261,7 @@ public class MemoryTests
     [Fact]
     public void Incomplete_large_requests_cannot_fill_the_memory()
     {
-        var stage = new TypedStage(limits: Budget(clients: MemoryLimits.LeastClients));
+        var stage = new TypedStage(limits: Budget(clients: MemoryLimits.MinClients));
         var clients = Enumerable.Range(0, 17).Select(_ => stage.Connect()).ToList();
         byte[] part = new byte[Mebibyte];
         BitConverter.TryWriteBytes(part, 2 * (int)Mebibyte);

@@ -12,7 +12,7 @@ namespace Quorate.AspNetCore;
 internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, TokenBucketRateLimiterOptions options)
 {
     private const int Length = 2 * sizeof(long);
-    private static readonly TimeSpan s_longest = TimeSpan.FromDays(365);
+    private static readonly TimeSpan s_maxRefillTime = TimeSpan.FromDays(365);
     private readonly long _periodTicks = options.ReplenishmentPeriod.Ticks;
     private volatile Entry<string, byte[]>? _known;
     private long _knownAt;
@@ -55,7 +55,7 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
         (BinaryPrimitives.ReadInt64LittleEndian(row), BinaryPrimitives.ReadInt64LittleEndian(row.AsSpan(sizeof(long))));
 
     private TimeSpan TimeToAdd(long tokens) => TimeSpan.FromTicks(
-        (long)Math.Min(s_longest.Ticks, Math.Ceiling(Math.Max(tokens, 0) / (double)options.TokensPerPeriod) * _periodTicks));
+        (long)Math.Min(s_maxRefillTime.Ticks, Math.Ceiling(Math.Max(tokens, 0) / (double)options.TokensPerPeriod) * _periodTicks));
 
     private async Task<bool> TryWriteAsync(Entry<string, byte[]>? before, long tokens, long filled)
     {

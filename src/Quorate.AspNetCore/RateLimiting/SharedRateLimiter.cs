@@ -7,7 +7,7 @@ namespace Quorate.AspNetCore;
 internal sealed class SharedRateLimiter : RateLimiter
 {
     /// <summary>How often a queue looks for tokens that other instances have returned.</summary>
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly TokenBucketRateLimiterOptions _options;
@@ -185,7 +185,7 @@ internal sealed class SharedRateLimiter : RateLimiter
                 if (await TakeAsync(permits, _outage).ConfigureAwait(false) is not { } lease)
                 {
                     double millis = _bucket.TimeUntil(first.Value.Weight - _supply.Held).TotalMilliseconds;
-                    await Task.Delay((int)Math.Clamp(Math.Ceiling(millis), 1, s_longestPause.TotalMilliseconds)).ConfigureAwait(false);
+                    await Task.Delay((int)Math.Clamp(Math.Ceiling(millis), 1, s_maxPause.TotalMilliseconds)).ConfigureAwait(false);
                 }
                 else if (!TryAnswer(first, lease) && lease == SharedLease.Granted) _supply.Keep(permits);
             }

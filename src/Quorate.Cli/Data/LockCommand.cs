@@ -9,7 +9,7 @@ internal static class LockCommand
     /// <summary>Exit codes that are unlikely to collide with those of the child command, in the range that env and timeout use.</summary>
     public const int Lost = 123, Taken = 124, Failed = 125;
 
-    private const double MostSeconds = 1e9;
+    private const double MaxSeconds = 1e9;
 
     public static Command Make()
     {
@@ -34,7 +34,7 @@ internal static class LockCommand
         command.SetAction(parsed => Interrupt.Run(cancelled =>
         {
             double? seconds = parsed.GetValue(wait);
-            if (seconds is not (null or (>= 0 and <= MostSeconds))) throw new CommandException("--wait: must be a number of seconds");
+            if (seconds is not (null or (>= 0 and <= MaxSeconds))) throw new CommandException("--wait: must be a number of seconds");
             return talking.RunAsync(parsed, client =>
             {
                 var wanted = talking.GroupOf(parsed, client).GetLock(parsed.GetValue(name)!);
@@ -50,8 +50,8 @@ internal static class LockCommand
         // A call with a token waits through any outage, so an unreachable cluster must be reported first.
         await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
         string name = wanted.Name;
-        var grant = seconds is { } most
-            ? await wanted.TryAcquireAsync(TimeSpan.FromSeconds(most), cancelled).ConfigureAwait(false)
+        var grant = seconds is { } max
+            ? await wanted.TryAcquireAsync(TimeSpan.FromSeconds(max), cancelled).ConfigureAwait(false)
             : await wanted.AcquireAsync(cancelled).ConfigureAwait(false);
         if (grant is null) return Program.Fail($"lock {name} is held by another client (see: quorate holder lock {name})", Taken);
         await using var given = grant.ConfigureAwait(false);

@@ -45,7 +45,7 @@ internal static class DevCommand
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             string how = new QuorateOptions { Protocol = parsed.GetValue(protocol)! }.Protocol;
-            int count = parsed.GetValue(nodes) ?? GroupProtocol.Find(how, new AgreementOptions())?.MembersForOne ?? 3;
+            int count = parsed.GetValue(nodes) ?? GroupProtocol.Find(how, new AgreementOptions())?.MinMembersForOneFault ?? 3;
             if (count is < 1 or > Limits.MaxVoters) throw new CommandException($"--nodes: '{count.ToString(CultureInfo.InvariantCulture)}' is not allowed; it must be a number from 1 to {Limits.MaxVoters.ToString(CultureInfo.InvariantCulture)}");
             foreach (var port in new[] { zookeeper, peer, http })
                 if (parsed.GetValue(port) < 1 || parsed.GetValue(port) + count - 1 > 65535)

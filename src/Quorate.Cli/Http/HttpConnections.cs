@@ -9,12 +9,12 @@ namespace Quorate.Cli.Http;
 /// <summary>
 /// Limits the connections of the HTTP port without ever shutting out a health probe or a metrics scrape. A new connection is always
 /// accepted; at the limit, the connection that has been idle longest is closed for it. An idle one always exists, because requests other
-/// than probes may occupy only <see cref="MostBusy"/> connections.
+/// than probes may occupy only <see cref="MaxBusy"/> connections.
 /// </summary>
 /// <param name="warn">Writes a warning to the log.</param>
 internal sealed class HttpConnections(Action<string> warn)
 {
-    public const int Most = 512, MostBusy = 480;
+    public const int Max = 512, MaxBusy = 480;
 
     private const long WarningPauseMillis = 60_000;
 
@@ -65,7 +65,7 @@ internal sealed class HttpConnections(Action<string> warn)
         {
             Warn();
             context.Response.Headers.Connection = "close";
-            await Reply.RefuseAsync(context, 503, $"{MostBusy} HTTP requests are in progress: nothing happened; try again")
+            await Reply.RefuseAsync(context, 503, $"{MaxBusy} HTTP requests are in progress: nothing happened; try again")
                 .ConfigureAwait(false);
             return;
         }
@@ -92,7 +92,7 @@ internal sealed class HttpConnections(Action<string> warn)
         lock (_gate)
         {
             _idle.AddLast(tracked.Node);
-            if (_idle.Count + _busy <= Most) return null;
+            if (_idle.Count + _busy <= Max) return null;
             var oldest = _idle.First!.Value;
             _idle.RemoveFirst();
             _closed++;
@@ -112,7 +112,7 @@ internal sealed class HttpConnections(Action<string> warn)
     {
         lock (_gate)
         {
-            if (tracked.Node.List is null || _busy == MostBusy)
+            if (tracked.Node.List is null || _busy == MaxBusy)
             {
                 _refused++;
                 return false;
@@ -132,7 +132,7 @@ internal sealed class HttpConnections(Action<string> warn)
             _warnAt = Environment.TickCount64 + WarningPauseMillis;
             totals = string.Create(CultureInfo.InvariantCulture, $"{_closed} idle connections closed, {_refused} requests refused");
         }
-        warn($"the HTTP port has reached its limit of {Most} connections or {MostBusy} requests (since the start: {totals}). "
+        warn($"the HTTP port has reached its limit of {Max} connections or {MaxBusy} requests (since the start: {totals}). "
             + "Health probes and metrics are still answered. Look for clients that leak connections");
     }
 }

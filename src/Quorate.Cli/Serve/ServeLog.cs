@@ -17,7 +17,7 @@ internal sealed class ServeLog(QuorateOptions options) : ILogger
 {
     private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly LogLevel _least = options.LogLevel switch
+    private readonly LogLevel _min = options.LogLevel switch
     {
         "debug" => LogLevel.Debug,
         "warn" => LogLevel.Warning,
@@ -27,7 +27,7 @@ internal sealed class ServeLog(QuorateOptions options) : ILogger
 
     public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= _least;
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= _min;
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?,
         string> formatter)

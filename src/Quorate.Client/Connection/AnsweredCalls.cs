@@ -9,14 +9,14 @@ namespace Quorate.Client;
 internal sealed class AnsweredCalls(ClientLoop loop)
 {
     /// <summary>How long the callers of one turn may delay each other.</summary>
-    private const long MomentMicros = 1_000;
+    private const long MaxDelayMicros = 1_000;
 
     private readonly Queue<AnsweredTurn> _told = new();
     private readonly Stack<AnsweredTurn> _free = new();
     private AnsweredTurn? _turn;
 
     /// <summary>When <see cref="Tell"/> must be called at the latest.</summary>
-    public long NextWake => _turn is not null ? 0 : _told.TryPeek(out var oldest) ? oldest.Begun + MomentMicros : Instant.Never;
+    public long NextWake => _turn is not null ? 0 : _told.TryPeek(out var oldest) ? oldest.Begun + MaxDelayMicros : Instant.Never;
 
     public void Add(IThreadPoolWorkItem call)
     {
@@ -26,7 +26,7 @@ internal sealed class AnsweredCalls(ClientLoop loop)
 
     public void Tell(long now)
     {
-        while (_told.TryPeek(out var oldest) && (oldest.IsOver || now - oldest.Begun >= MomentMicros))
+        while (_told.TryPeek(out var oldest) && (oldest.IsOver || now - oldest.Begun >= MaxDelayMicros))
         {
             _told.Dequeue();
             if (oldest.IsOver) Free(oldest);

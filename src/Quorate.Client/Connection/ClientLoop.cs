@@ -10,8 +10,8 @@ namespace Quorate.Client;
 [SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes the wakeup when it ends.")]
 internal sealed class ClientLoop
 {
-    private const int MostClients = 32;
-    private const long LongestWaitMicros = 60_000_000;
+    private const int MaxClients = 32;
+    private const long MaxWaitMicros = 60_000_000;
 
     private static readonly Lock s_gate = new();
     private static readonly List<ClientLoop> s_loops = [];
@@ -30,7 +30,7 @@ internal sealed class ClientLoop
     {
         lock (s_gate)
         {
-            var loop = s_loops.Find(one => one._places < MostClients);
+            var loop = s_loops.Find(one => one._places < MaxClients);
             if (loop is null)
             {
                 loop = new ClientLoop();
@@ -91,7 +91,7 @@ internal sealed class ClientLoop
         _sockets.Begin(_bell.Socket);
         long wake = _answered.NextWake;
         foreach (var client in _clients) wake = Math.Min(wake, client.WaitWith(_sockets));
-        long wait = Math.Clamp(wake - ClientClock.Micros(), 0, LongestWaitMicros);
+        long wait = Math.Clamp(wake - ClientClock.Micros(), 0, MaxWaitMicros);
         if (wait > 0) wait += 999; // round up to whole milliseconds, or the loop would spin for the remainder
         _bell.Awake(_sockets.Wait(_bell.MaySleep() ? (int)wait : 0));
     }

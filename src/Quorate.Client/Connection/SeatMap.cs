@@ -14,7 +14,7 @@ internal sealed class SeatMap
     /// <summary>The time after which the calls of an adapter fail, unless it is configured otherwise.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(1);
 
-    private const int LongestKey = 1024, KeptChars = 64;
+    private const int MaxKeyBytes = 1024, KeptChars = 64;
     private readonly DataRows _rows;
     private readonly KeyFormat<string> _keys = KeyFormats.Of<string>();
 
@@ -111,7 +111,7 @@ internal sealed class SeatMap
     /// <summary>Replaces the end of a key by a hash if the key is too long or not valid UTF-16. Other stores accept any string.</summary>
     private static string Shorten(string key)
     {
-        bool isLong = key.Length > LongestKey / 3 && Encoding.UTF8.GetByteCount(key) > LongestKey;
+        bool isLong = key.Length > MaxKeyBytes / 3 && Encoding.UTF8.GetByteCount(key) > MaxKeyBytes;
         if (!isLong && ValidLength(key) == key.Length) return key;
         int kept = ValidLength(key.AsSpan(0, Math.Min(key.Length, KeptChars)));
 

@@ -16,7 +16,7 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
     /// <summary>What a read or write returns instead of a number of bytes.</summary>
     public const int WouldBlock = -1, Failed = -2;
 
-    private const int MostWrittenBytes = 64 * 1024;
+    private const int MaxWrittenBytes = 64 * 1024;
     private Socket? _handshaking;
     private TlsTransport? _transport;
     private SslStream? _stream;
@@ -71,7 +71,7 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
     {
         try
         {
-            while (_transport!.TrySend() && Math.Min(output.Length, MostWrittenBytes) is > 0 and var count)
+            while (_transport!.TrySend() && Math.Min(output.Length, MaxWrittenBytes) is > 0 and var count)
             {
                 _stream!.Write(output.Written[..count]);
                 output.Consume(count);

@@ -229,7 +229,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     /// <summary>Delays all requests because the member is overloaded. The delay doubles with each consecutive refusal.</summary>
     private void BackOff() =>
-        _backoffUntil = _channel.Now + _dialer.Jitter(Math.Min(ClientLimits.LongestPauseMicros, 10_000L << Math.Min(_busyRefusals++, 10)));
+        _backoffUntil = _channel.Now + _dialer.Jitter(Math.Min(ClientLimits.MaxBackoffMicros, 10_000L << Math.Min(_busyRefusals++, 10)));
 
     private void SendRequests()
     {

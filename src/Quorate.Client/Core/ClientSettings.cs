@@ -56,20 +56,20 @@ internal static class ClientLimits
     public const string NotQuorate = "the server does not use the Quorate protocol, so the port may belong to another service";
 
     /// <summary>The maximum number of commands that are unanswered or unacknowledged. Later ones wait (primitives.md §5).</summary>
-    public const int OpenCommands = 1024;
+    public const int MaxOpenCommands = 1024;
 
     /// <summary>The maximum number of addresses that members may add to the configured ones.</summary>
-    public const int LearnedServers = 32;
+    public const int MaxLearnedServers = 32;
 
     /// <summary>The number of unsent bytes at which the client stops writing requests.</summary>
-    public const int AheadBytes = 256 * 1024;
+    public const int MaxUnsentBytes = 256 * 1024;
 
     /// <summary>The interval at which a full send buffer is checked again.</summary>
     public const long FullMicros = 5_000;
 
-    /// <summary>After this idle time the client acknowledges its last answers, if there are more than <see cref="QuietAnswers"/>.</summary>
+    /// <summary>After this idle time the client acknowledges its last answers, if there are more than <see cref="MaxIdleAnswers"/>.</summary>
     public const long QuietMicros = 1_000_000;
-    public const int QuietAnswers = 16;
+    public const int MaxIdleAnswers = 16;
 
     /// <summary>The minimum time that a member gets to respond to a handshake or a ping.</summary>
     public const long LeastPatienceMicros = 500_000;
@@ -78,5 +78,5 @@ internal static class ClientLimits
     public const long RoutePauseMicros = 100_000;
 
     /// <summary>The maximum backoff after a round of failed connection attempts, or after a member was busy.</summary>
-    public const long LongestPauseMicros = 1_000_000;
+    public const long MaxBackoffMicros = 1_000_000;
 }

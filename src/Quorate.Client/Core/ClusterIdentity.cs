@@ -9,7 +9,7 @@ namespace Quorate.Client.Core;
 /// </summary>
 internal sealed class ClusterIdentity
 {
-    private const int MostAddresses = 256;
+    private const int MaxAddresses = 256;
 
     /// <summary>The addresses at which the cluster has served this client, or that it has reported as those of its members.</summary>
     private string[] _addresses = [];
@@ -69,14 +69,14 @@ internal sealed class ClusterIdentity
         if (Id == 0) Id = id;
         _members = members.Split(',');
         _reached.RemoveAll(server => !_members.Contains(server));
-        _addresses = [.. addresses.Union(_addresses).Take(MostAddresses)];
+        _addresses = [.. addresses.Union(_addresses).Take(MaxAddresses)];
     }
 
     /// <summary>Records that another cluster has answered at an address.</summary>
     /// <returns><see langword="true"/> if this has changed <see cref="Mismatch"/>.</returns>
     public bool OnOtherAnswered(string server, ulong id)
     {
-        if (!_others.Contains(server) && _others.Count < MostAddresses) _others.Add(server);
+        if (!_others.Contains(server) && _others.Count < MaxAddresses) _others.Add(server);
         if (_mismatched.Length > 0) return false;
         string advice = Knows(server) ? "It continues there only if that cluster turns out to have replaced its own"
             : "List the members of one cluster only";

@@ -9,7 +9,7 @@ namespace Quorate.Client.Core;
 /// </summary>
 internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeouts)
 {
-    private readonly Command?[] _inFlight = new Command?[ClientLimits.OpenCommands];
+    private readonly Command?[] _inFlight = new Command?[ClientLimits.MaxOpenCommands];
     private readonly Queue<Command> _unsent = [];
     private long _firstInFlight = 1, _nextNumber = 1;
 
@@ -20,7 +20,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     public long AnsweredThrough => _firstInFlight - 1;
 
     /// <summary>Gets whether a command is queued and the window has a free slot for it.</summary>
-    public bool CanSend => _unsent.Count > 0 && _nextNumber - _firstInFlight < ClientLimits.OpenCommands;
+    public bool CanSend => _unsent.Count > 0 && _nextNumber - _firstInFlight < ClientLimits.MaxOpenCommands;
 
     /// <summary>Gets the time at which the client counts as idle and acknowledges its last answers.</summary>
     public long IdleAt { get; private set; } = Instant.Never;
@@ -72,7 +72,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         }
         if (IdleAt > channel.Now) return;
         IdleAt = Instant.Never;
-        if (AnsweredThrough - _acknowledged > ClientLimits.QuietAnswers) Enqueue(new Acknowledgment());
+        if (AnsweredThrough - _acknowledged > ClientLimits.MaxIdleAnswers) Enqueue(new Acknowledgment());
     }
 
     public void OnAnswer(long number, long zxid, AnswerCode code, ref ByteReader rest)
@@ -201,7 +201,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         channel.Send(w, frame);
     }
 
-    private ref Command? Slot(long number) => ref _inFlight[number & (ClientLimits.OpenCommands - 1)];
+    private ref Command? Slot(long number) => ref _inFlight[number & (ClientLimits.MaxOpenCommands - 1)];
 
     /// <summary>Removes a command from the window. Returns null if no command with that number is in flight.</summary>
     private Command? Take(long number)

@@ -74,7 +74,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         if (ResponseDeadline <= _now) Disconnect("the member did not respond in time");
         if (!IsServed) FailExpired();
         if (_connection is null && _unsent.Count > 0 && _dialer.DialAt <= _now) Dial();
-        while (IsServed && _unsent.Count > 0 && _connection!.Unsent < ClientLimits.AheadBytes) Send(_unsent.First().Value);
+        while (IsServed && _unsent.Count > 0 && _connection!.Unsent < ClientLimits.MaxUnsentBytes) Send(_unsent.First().Value);
         long next = _unsent.Count == 0 ? Instant.Never : IsServed ? _now + ClientLimits.FullMicros
             : Math.Min(_unsent.Values.Min(static call => call.Until), _connection is null ? _dialer.DialAt : Instant.Never);
         NextWake = Math.Min(next, ResponseDeadline);

@@ -37,7 +37,7 @@ internal sealed class MemberDialer
     {
         Failures = failed ? Failures + 1 : 0;
         long pause = Failures == 0 || Failures % Servers.Count != 0 ? 0
-            : Math.Min(ClientLimits.LongestPauseMicros, 25_000L << Math.Min(Failures / Servers.Count, 10));
+            : Math.Min(ClientLimits.MaxBackoffMicros, 25_000L << Math.Min(Failures / Servers.Count, 10));
         DialAt = now + Jitter(pause);
     }
 

@@ -47,7 +47,7 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         {
             if (!registration.IsDelayed) registration.OnDelayed(rest.Text());
             registration.IsDelayed = true;
-            RetryAt = Math.Min(RetryAt, channel.Now + ClientLimits.LongestPauseMicros);
+            RetryAt = Math.Min(RetryAt, channel.Now + ClientLimits.MaxBackoffMicros);
             return;
         }
         registration.IsDelayed = false;

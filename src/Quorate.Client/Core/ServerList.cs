@@ -34,7 +34,7 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
         foreach (string address in addresses)
         {
             if (all.Contains(address)) continue;
-            if (all.Count == given.Count + ClientLimits.LearnedServers)
+            if (all.Count == given.Count + ClientLimits.MaxLearnedServers)
             {
                 int outdated = all.FindIndex(given.Count, known => !addresses.Contains(known));
                 if (outdated < 0) break;

@@ -47,7 +47,7 @@ internal sealed class SessionChannel(ClusterIdentity identity)
     public bool IsServed => Phase == SessionPhase.Serving;
 
     /// <summary>Gets whether the connection's send buffer accepts more requests.</summary>
-    public bool HasCapacity => Connection!.Unsent < ClientLimits.AheadBytes;
+    public bool HasCapacity => Connection!.Unsent < ClientLimits.MaxUnsentBytes;
 
     public void Observe(long zxid) => Zxid = Math.Max(Zxid, zxid);
 

@@ -56,7 +56,7 @@ internal sealed class ConnectedSemaphore(ClientLine line) : QuorateSemaphore
 /// <summary>Implements an election over a wait queue, whose holder is the leader.</summary>
 internal sealed partial class ConnectedElection(PartitionClient client, ClientLine line) : QuorateElection
 {
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(10);
 
     public override string Name => line.Name;
 
@@ -73,7 +73,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, ClientLi
         {
             // Back off, so that work that always fails does not rotate the leadership in a tight loop.
             var pause = TimeSpan.FromMilliseconds(failures == 0 ? 0 : 100 << Math.Min(failures, 7));
-            await Task.Delay(pause < s_longestPause ? pause : s_longestPause, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(pause < s_maxPause ? pause : s_maxPause, cancellationToken).ConfigureAwait(false);
             if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term) continue;
             await using var given = term.ConfigureAwait(false);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Lost);

@@ -73,7 +73,7 @@ internal sealed class FenceLine
 /// <summary>Caches the fences of a partition client. An evicted fence is simply registered again.</summary>
 internal sealed class FenceLines
 {
-    private const int Most = 1024;
+    private const int MaxEntries = 1024;
     private readonly Lock _gate = new();
     private readonly Dictionary<string, FenceLine> _newest = [];
 
@@ -82,7 +82,7 @@ internal sealed class FenceLines
         lock (_gate)
         {
             if (_newest.TryGetValue(fence.Name, out var known) && known.Is(fence) && known.Generation == generation) return known;
-            if (_newest.Count >= Most) _newest.Clear();
+            if (_newest.Count >= MaxEntries) _newest.Clear();
             return _newest[fence.Name] = new FenceLine(fence, generation);
         }
     }

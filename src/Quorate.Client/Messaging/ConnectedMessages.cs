@@ -33,18 +33,18 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     public override async Task<TReply> AskAsync<TRequest, TReply>(
         string topic, TRequest request, string? to = null, TimeSpan? patience = null, CancellationToken cancellationToken = default)
     {
-        var most = patience ?? s_patience;
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(most, TimeSpan.Zero, nameof(patience));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(most, TimeSpan.FromDays(1), nameof(patience));
+        var max = patience ?? s_patience;
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(max, TimeSpan.Zero, nameof(patience));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(max, TimeSpan.FromDays(1), nameof(patience));
         ulong whom = NumberOf(to);
         byte[] question = Arguments(topic, request, w =>
         {
             w.UInt64(whom);
-            w.Int32((int)Math.Ceiling(most.TotalMilliseconds));
+            w.Int32((int)Math.Ceiling(max.TotalMilliseconds));
         });
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Ask, question)
-            .RunAsync(client.Messaging.Questions, most + client.OperationTimeout, cancellationToken).ConfigureAwait(false);
-        if (FailureOf(answer, topic, to, "handler", most) is { } failure) throw failure;
+            .RunAsync(client.Messaging.Questions, max + client.OperationTimeout, cancellationToken).ConfigureAwait(false);
+        if (FailureOf(answer, topic, to, "handler", max) is { } failure) throw failure;
         return client.Values.Read<TReply>(answer.AsSpan(1), RowsOf(topic)).Value;
     }
 
@@ -69,7 +69,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         ArgumentNullException.ThrowIfNull(handler);
         client.Own.Of(topic);
-        using var subscription = new Subscription(client, topic, TopicRole.Answerer, most: 1);
+        using var subscription = new Subscription(client, topic, TopicRole.Answerer, max: 1);
         while (true)
         {
             byte[] asked = await subscription.TakeAsync(isAhead: false, cancellationToken).ConfigureAwait(false);
@@ -137,7 +137,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
             byte[] reason = Encoding.UTF8.GetBytes(failure.Message); // the member refuses a longer reply, which would end the answering
-            return (MessageEnd.Failed, reason[..Math.Min(reason.Length, MessageLimits.MostBytes)]);
+            return (MessageEnd.Failed, reason[..Math.Min(reason.Length, MessageLimits.MaxBytes)]);
         }
     }
 
@@ -173,8 +173,8 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         client.Own.Of(topic); // checks the name
         byte[] bytes = client.Values.BytesOf(value);
-        return bytes.Length <= MessageLimits.MostBytes ? bytes : throw new ArgumentException(
-            $"The message has {bytes.Length} bytes. The limit is {MessageLimits.MostBytes}. Store it in a map and send its key.",
+        return bytes.Length <= MessageLimits.MaxBytes ? bytes : throw new ArgumentException(
+            $"The message has {bytes.Length} bytes. The limit is {MessageLimits.MaxBytes}. Store it in a map and send its key.",
             nameof(value));
     }
 

@@ -93,9 +93,9 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 /// Limits the messages that a client has in flight, so that they do not delay its other calls. Further messages wait here in order. Used
 /// only on the client's thread.
 /// </summary>
-/// <param name="mostBytes">The byte limit. A single larger message is still sent.</param>
-/// <param name="most">The message limit.</param>
-internal sealed class MessageWindow(int mostBytes, int most)
+/// <param name="maxBytes">The byte limit. A single larger message is still sent.</param>
+/// <param name="max">The message limit.</param>
+internal sealed class MessageWindow(int maxBytes, int max)
 {
     private readonly Queue<MessageCall> _waiting = new();
     private readonly HashSet<MessageCall> _open = [];
@@ -131,7 +131,7 @@ internal sealed class MessageWindow(int mostBytes, int most)
 
     private void GoOn()
     {
-        while (_waiting.TryPeek(out var next) && (_open.Count == 0 || (_open.Count < most && _bytes + next.Bytes <= mostBytes)))
+        while (_waiting.TryPeek(out var next) && (_open.Count == 0 || (_open.Count < max && _bytes + next.Bytes <= maxBytes)))
         {
             _waiting.Dequeue();
             if (next.IsOver) continue; // its caller gave up

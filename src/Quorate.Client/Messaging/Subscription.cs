@@ -11,8 +11,8 @@ namespace Quorate.Client;
 /// <param name="client">The client.</param>
 /// <param name="topic">The topic.</param>
 /// <param name="role">Whether it receives messages or requests.</param>
-/// <param name="most">The maximum number of messages per poll.</param>
-internal sealed class Subscription(ConnectedClient client, string topic, TopicRole role, int most) : IDisposable
+/// <param name="max">The maximum number of messages per poll.</param>
+internal sealed class Subscription(ConnectedClient client, string topic, TopicRole role, int max) : IDisposable
 {
     private readonly ulong _number = client.Messaging.NextNumber();
     private MessageCall? _call;
@@ -54,7 +54,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
         w.UInt64(_number);
         w.Byte((byte)role);
         w.Bool(begins);
-        w.Int32(most);
+        w.Int32(max);
         return w.Written.ToArray();
     }
 

@@ -8,14 +8,14 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class ConnectedIdGenerator : QuorateIdGenerator
 {
-    private const long SmallestBlock = 16, LargestBlock = 1 << 20;
+    private const long MinBlock = 16, MaxBlock = 1 << 20;
     private static readonly TimeSpan s_short = TimeSpan.FromSeconds(1), s_long = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly DataRows _rows;
     private readonly SharedWork _fetching;
     private Block _present, _spare;
-    private long _size = SmallestBlock, _fetchedAt;
+    private long _size = MinBlock, _fetchedAt;
     private bool _isAhead;
 
     public ConnectedIdGenerator(DataRows rows)
@@ -72,8 +72,8 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
             DropOutdated();
             if (!_spare.IsEmpty) return;
             var since = Stopwatch.GetElapsedTime(_fetchedAt);
-            if (_fetchedAt != 0 && since < s_short) _size = Math.Min(_size * 4, LargestBlock);
-            else if (since > s_long) _size = Math.Max(_size / 4, SmallestBlock);
+            if (_fetchedAt != 0 && since < s_short) _size = Math.Min(_size * 4, MaxBlock);
+            else if (since > s_long) _size = Math.Max(_size / 4, MinBlock);
             (size, _fetchedAt) = (_size, Stopwatch.GetTimestamp());
         }
         int generation = _rows.Client.Generation;

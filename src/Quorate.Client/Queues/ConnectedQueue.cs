@@ -11,7 +11,7 @@ namespace Quorate.Client;
 [Experimental("QUORATE001")]
 internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, int capacity) : QuorateQueue<T>
 {
-    private const int MostBytes = Limits.LargestRequestBytes - 1024;
+    private const int MaxBytes = Limits.LargestRequestBytes - 1024;
 
     private static readonly WorkQueueOptions s_options =
         new() { MaxAttempts = int.MaxValue, RetryDelay = TimeSpan.Zero, MaxDuration = Timeout.InfiniteTimeSpan };
@@ -35,8 +35,8 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
     public override async Task EnqueueAsync(T item, CancellationToken cancellationToken = default)
     {
         byte[] value = rows.Values.BytesOf(item);
-        if (value.Length > MostBytes)
-            throw new ArgumentException($"The item has {value.Length} bytes. The limit is {MostBytes}.", nameof(item));
+        if (value.Length > MaxBytes)
+            throw new ArgumentException($"The item has {value.Length} bytes. The limit is {MaxBytes}.", nameof(item));
         await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
         var place = new RoomPlace(client, rows, capacity, value)
         {

@@ -5,7 +5,7 @@ namespace Quorate.Client;
 /// <summary>Runs workers, and completes or retries their items.</summary>
 internal sealed partial class ConnectedWorkQueue<T>
 {
-    private const int LongestPauseMillis = 10_000;
+    private const int MaxPauseMillis = 10_000;
 
     public override async Task RunAsync(
         int parallelism, Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken cancellationToken = default)
@@ -107,7 +107,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     /// <summary>Waits for the next item, and retries while the cluster cannot hand one out.</summary>
     private async Task<HeldItem<T>> TakeNextAsync(CancellationToken stopping)
     {
-        for (int pause = 100; ; pause = Math.Min(pause * 2, LongestPauseMillis))
+        for (int pause = 100; ; pause = Math.Min(pause * 2, MaxPauseMillis))
         {
             try
             {

@@ -316,7 +316,7 @@ internal sealed class DataCalls(PartitionClient client)
     {
         lock (_gate)
         {
-            if (_free.Count < ClientLimits.OpenCommands) _free.Push(call);
+            if (_free.Count < ClientLimits.MaxOpenCommands) _free.Push(call);
         }
     }
 }

@@ -10,7 +10,7 @@ internal delegate T RowReader<T>(ReadOnlySpan<byte> key, long version, ReadOnlyS
 internal static class RowPages
 {
     /// <summary>Pages start small and grow, so that reading only the first entry is cheap.</summary>
-    private const int FirstRows = 32, MostRows = 2048;
+    private const int FirstRows = 32, MaxRows = 2048;
 
     public static async IAsyncEnumerable<T> ReadAsync<T>(
         DataRows rows, KeyRange range, bool withValues, string told, RowReader<T> read,
@@ -19,22 +19,22 @@ internal static class RowPages
         var items = new List<T>();
         var rest = range;
         rows = rows.InThisCluster();
-        for (int most = FirstRows; rest is not null; most = Math.Min(most * 4, MostRows))
+        for (int max = FirstRows; rest is not null; max = Math.Min(max * 4, MaxRows))
         {
             items.Clear();
-            rest = await ReadPageAsync(rows, rest, withValues, most, told, read, items, cancellationToken).ConfigureAwait(false);
+            rest = await ReadPageAsync(rows, rest, withValues, max, told, read, items, cancellationToken).ConfigureAwait(false);
             foreach (var item in items) yield return item;
         }
     }
 
     /// <summary>Reads one page, and returns the remaining range or null.</summary>
     public static async Task<KeyRange?> ReadPageAsync<T>(
-        DataRows rows, KeyRange range, bool withValues, int most, string told, RowReader<T> read, List<T> into,
+        DataRows rows, KeyRange range, bool withValues, int max, string told, RowReader<T> read, List<T> into,
         CancellationToken cancellationToken)
     {
         if (range.IsEmpty) range = KeyRange.None; // the member still checks the fence and the permissions
         var call = rows.Begin();
-        Ask(call.Arguments, range, withValues, most);
+        Ask(call.Arguments, range, withValues, max);
         await rows.RunAsync(call, DataOperation.Read, told, cancellationToken).ConfigureAwait(false);
         if (!TryRead(call.Bytes, ref range, read, into, out bool hasMore)) throw rows.Unreadable();
         call.Recycle();
@@ -57,13 +57,13 @@ internal static class RowPages
         }
     }
 
-    private static void Ask(ByteWriter into, KeyRange range, bool withValues, int most)
+    private static void Ask(ByteWriter into, KeyRange range, bool withValues, int max)
     {
         into.Sized(range.First);
         into.Sized(range.End);
         into.Bool(range.IsBackwards);
         into.Bool(withValues);
-        into.Int32(most);
+        into.Int32(max);
     }
 
     private static bool TryRead<T>(ByteWriter page, ref KeyRange range, RowReader<T> read, List<T> items, out bool hasMore)

@@ -8,7 +8,7 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class Contention(ReservationGate gate)
 {
-    internal const int LongestPauseMillis = 128;
+    internal const int MaxPauseMillis = 128;
 
     /// <summary>
     /// The attempts after which a transaction goes to the end of the queue. One that keeps failing, such as against writes outside
@@ -28,7 +28,7 @@ internal sealed class Contention(ReservationGate gate)
     public long Ticket { get; private set; }
 
     /// <summary>Gets the longest pause after so many conflicts, in milliseconds.</summary>
-    internal static int PauseLimit(int conflicts) => Math.Min(1 << Math.Min(conflicts, 30), LongestPauseMillis);
+    internal static int PauseLimit(int conflicts) => Math.Min(1 << Math.Min(conflicts, 30), MaxPauseMillis);
 
     /// <summary>Waits until the next attempt may begin.</summary>
     /// <param name="rows">The rows that the failed attempt used.</param>
@@ -44,7 +44,7 @@ internal sealed class Contention(ReservationGate gate)
         _ticketAttempts++;
         _rows ??= [];
         foreach (var (name, row) in rows)
-            if (row.UsedBy is not null && _rows.Count < TransactionLog.MostReservedRows) _rows.TryAdd(name, row);
+            if (row.UsedBy is not null && _rows.Count < TransactionLog.MaxReservedRows) _rows.TryAdd(name, row);
         try
         {
             // A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.

@@ -12,7 +12,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     private const int Attempts = 4;
 
     /// <summary>The number of transactions that one Settle command names. It stays well within the members' row budget.</summary>
-    private const int MostSettled = 1_000;
+    private const int MaxSettled = 1_000;
 
     /// <summary>How long to ask for a lost decision. The members keep it for longer (OutcomeMillis).</summary>
     private static readonly TimeSpan s_known = TimeSpan.FromMinutes(5);
@@ -329,7 +329,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     {
         lock (_gate)
         {
-            TransactionId[] over = [.. _over.Take(MostSettled)];
+            TransactionId[] over = [.. _over.Take(MaxSettled)];
             _over.RemoveRange(0, over.Length);
             _isSettling = over.Length > 0;
             return over;

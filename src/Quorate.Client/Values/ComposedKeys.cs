@@ -55,7 +55,7 @@ internal sealed class TupleKeys(Type type, KeyFormat[] elements, KeyFamily famil
         if (!type.IsGenericType || !s_tuples.Contains(type.GetGenericTypeDefinition())) return null;
         KeyFormat[] elements = [.. type.GenericTypeArguments.Select(find).OfType<KeyFormat>()];
         KeyPart[] parts = [.. elements.SelectMany(static element => element.Family.Parts)];
-        return elements.Length == type.GenericTypeArguments.Length && parts.Length <= KeyFamily.MostParts
+        return elements.Length == type.GenericTypeArguments.Length && parts.Length <= KeyFamily.MaxParts
             ? new(type, elements, KeyFamily.Of(parts)) : null;
     }
 

@@ -13,7 +13,7 @@ internal readonly record struct TermedEntry(ulong Term, Entry Entry);
 internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
 {
     private const byte NewTerm = 0x80;
-    private const int LeastEntryBytes = 9;
+    private const int MinEntryBytes = 9;
     private TermedEntry[] _entries = [];
     private int _used;
 
@@ -23,14 +23,14 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
     /// <param name="first">The first index.</param>
     /// <param name="last">The last index.</param>
     /// <param name="term">The term of the entry before the first.</param>
-    /// <param name="most">The term of the message. An entry of a higher term was written later, by another leader.</param>
-    public static EntryRead Write(ByteWriter w, IEntrySource entries, long first, long last, ulong term, ulong most)
+    /// <param name="max">The term of the message. An entry of a higher term was written later, by another leader.</param>
+    public static EntryRead Write(ByteWriter w, IEntrySource entries, long first, long last, ulong term, ulong max)
     {
         w.Int32((int)(last - first + 1));
         for (long i = first; i <= last; i++)
         {
             if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term > most || e.Term < term) return EntryRead.Gone; // overwritten since by another leader's: the range is gone
+            if (e.Term > max || e.Term < term) return EntryRead.Gone; // overwritten since by another leader's: the range is gone
             w.Byte((byte)((byte)e.Kind | (e.Term == term ? 0 : NewTerm)));
             if (e.Term != term) w.UInt64(term = e.Term);
             w.UInt32(e.Checksum);
@@ -40,26 +40,26 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
     }
 
     /// <summary>Reads a run of entries, or returns false if the bytes are malformed.</summary>
-    public bool TryRead(ref ByteReader r, ulong term, ulong most, PayloadChunks chunks, out ReadOnlyMemory<TermedEntry> run)
+    public bool TryRead(ref ByteReader r, ulong term, ulong max, PayloadChunks chunks, out ReadOnlyMemory<TermedEntry> run)
     {
         run = default;
-        int count = r.Count(LeastEntryBytes);
-        if (r.Failed || term > most) return false;
+        int count = r.Count(MinEntryBytes);
+        if (r.Failed || term > max) return false;
         var entries = Room(count);
         for (int i = 0; i < count; i++)
-            if (!TryRead(ref r, ref term, most, chunks, out entries[i])) return false;
+            if (!TryRead(ref r, ref term, max, chunks, out entries[i])) return false;
         run = entries.AsMemory(0, count);
         return true;
     }
 
-    private bool TryRead(ref ByteReader r, ref ulong term, ulong most, PayloadChunks chunks, out TermedEntry entry)
+    private bool TryRead(ref ByteReader r, ref ulong term, ulong max, PayloadChunks chunks, out TermedEntry entry)
     {
         entry = default;
         byte kind = r.Byte();
         if ((kind & NewTerm) != 0)
         {
             ulong next = r.UInt64();
-            if (next <= term || next > most) return false;
+            if (next <= term || next > max) return false;
             term = next;
         }
         uint checksum = r.UInt32();

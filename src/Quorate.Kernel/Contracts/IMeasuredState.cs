@@ -20,7 +20,7 @@ internal interface IMeasuredState
     bool Compact();
 
     /// <summary>Releases the scratch buffers that have grown beyond the specified size. Call it only between two requests.</summary>
-    void TrimBuffers(int most)
+    void TrimBuffers(int max)
     {
     }
 }

@@ -7,12 +7,12 @@ namespace Quorate.Kernel;
 internal interface ISlicedMachine
 {
     /// <summary>
-    /// Runs <see cref="IStateMachine.PrepareSessionEnd"/> for about <paramref name="most"/> items. Returns true after the last slice.
+    /// Runs <see cref="IStateMachine.PrepareSessionEnd"/> for about <paramref name="max"/> items. Returns true after the last slice.
     /// </summary>
-    bool PrepareSessionEnd(long sequence, long session, int most);
+    bool PrepareSessionEnd(long sequence, long session, int max);
 
     /// <summary>
-    /// Runs <see cref="IStateMachine.ApplySessionEnd"/> for about <paramref name="most"/> items. Returns true after the last slice.
+    /// Runs <see cref="IStateMachine.ApplySessionEnd"/> for about <paramref name="max"/> items. Returns true after the last slice.
     /// </summary>
-    bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int most);
+    bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max);
 }

@@ -36,7 +36,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
     private async Task IdleAsync(DevVictims members, CancellationToken cancelled)
     {
         var groups = new List<(string Name, int Partitions)>();
-        foreach (int held in new[] { 0, 1, 32, Placement.MostReplicas })
+        foreach (int held in new[] { 0, 1, 32, Placement.MaxReplicas })
         {
             int more = held - groups.Sum(static g => g.Partitions);
             if (more > 0)
@@ -61,8 +61,8 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         await Task.Delay(TimeSpan.FromSeconds(pause), cancelled).ConfigureAwait(false);
         double[] before = members.ProcessorSeconds();
         await Task.Delay(TimeSpan.FromSeconds(Idle), cancelled).ConfigureAwait(false);
-        double most = members.ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
-        tell(new($"CPU of the busiest idle member, {what}", 100 * most / Idle, "%"));
+        double max = members.ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
+        tell(new($"CPU of the busiest idle member, {what}", 100 * max / Idle, "%"));
     }
 
     private async Task SetsAsync(DevVictims members, CancellationToken cancelled)

@@ -50,8 +50,8 @@ internal static class MemoryCommand
         return command;
     }
 
-    private static string Line(int member, long empty, long full, long most) => string.Create(
-        CultureInfo.InvariantCulture, $"member {member}: {full / 1e6:0} MB resident, {most / 1e6:0} at most; {empty / 1e6:0} when empty");
+    private static string Line(int member, long empty, long full, long max) => string.Create(
+        CultureInfo.InvariantCulture, $"member {member}: {full / 1e6:0} MB resident, {max / 1e6:0} at most; {empty / 1e6:0} when empty");
 
     private static long[] Each(DevVictims members, Func<Process, long> figure) => [.. Enumerable.Range(0, members.Servers.Count).Select(i =>
     {

@@ -148,7 +148,7 @@ internal static class ProtocolsBench
     private static async Task ThroughProxiesAsync(ProtocolRow row, CancellationToken cancelled)
     {
         string directory = Directory.CreateTempSubdirectory("quorate-protocols-").FullName;
-        int members = GroupProtocol.Find(row.Name, new AgreementOptions())!.MembersForOne;
+        int members = GroupProtocol.Find(row.Name, new AgreementOptions())!.MinMembersForOneFault;
         try
         {
             using var ensemble = new QuorateEnsemble(members, directory, row.Name);

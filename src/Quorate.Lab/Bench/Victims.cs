@@ -76,7 +76,7 @@ internal sealed class DevVictims : IVictims
     /// <param name="settings">NAME=VALUE each, beside the protocol.</param>
     public DevVictims(string protocol, params string[] settings)
     {
-        int count = GroupProtocol.Find(protocol, new AgreementOptions())!.MembersForOne;
+        int count = GroupProtocol.Find(protocol, new AgreementOptions())!.MinMembersForOneFault;
         var (zookeeper, peer, http) = LocalCluster.FreePorts(count);
         _cluster = new LocalCluster(count, System.IO.Directory.CreateTempSubdirectory("quorate-failover-").FullName, zookeeper, peer, http,
             ["protocol=" + protocol, .. settings]);

@@ -49,9 +49,9 @@ internal static class ChaosCommand
         command.SetAction(parsed =>
         {
             CommandException.Unless(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
-            int least = GroupProtocol.Find(parsed.GetValue(protocol)!, new AgreementOptions())!.MembersForOne, more = (2 * least) - 1; // that bear two
-            int count = parsed.GetValue(nodes) ?? least;
-            if (count != least && count != more) throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"--nodes: must be {least} or {more}"));
+            int min = GroupProtocol.Find(parsed.GetValue(protocol)!, new AgreementOptions())!.MinMembersForOneFault, more = (2 * min) - 1; // that bear two
+            int count = parsed.GetValue(nodes) ?? min;
+            if (count != min && count != more) throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"--nodes: must be {min} or {more}"));
             if (parsed.GetValue(kills) is < 1) throw new CommandException("--kills: must be more than 0");
             if (parsed.GetValue(seconds) is <= 0) throw new CommandException("--seconds: must be more than 0");
             if (parsed.GetValue(clients) is < 1 or > 200) throw new CommandException("--clients: must be from 1 to 200");

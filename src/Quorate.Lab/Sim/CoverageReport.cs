@@ -102,8 +102,8 @@ internal static class CoverageReport
             }
             for (int answer = 0; answer < names.Count; answer++)
             {
-                int most = roles.Max(role => tally.SeedsOf(kind, (Role)role, answer));
-                if (most > 0) answers.Add($"{(answer == 0 ? "none" : names[answer])} {PlantedBuild.Text(most)}");
+                int max = roles.Max(role => tally.SeedsOf(kind, (Role)role, answer));
+                if (max > 0) answers.Add($"{(answer == 0 ? "none" : names[answer])} {PlantedBuild.Text(max)}");
             }
             Console.WriteLine($"| {names[kind]} | {string.Join(" | ", cells)} | {string.Join(", ", answers)} |");
         }

@@ -80,7 +80,7 @@ internal static class ExploreCommand
         {
             Protocol = protocol, Members = IsOpen(o.Members) ? 4 : Within(o.Members, 1, 5), Proposals = UpTo(o.Proposals), Crashes = UpTo(o.Crashes), Timeouts = IsOpen(o.Timeouts) ? 0 : UpTo(o.Timeouts), Beats = UpTo(o.Beats), Doubles = UpTo(o.Doubles),
             Snapshots = UpTo(o.Snapshots), Reads = UpTo(o.Reads), Changes = UpTo(o.Changes), Transfers = UpTo(o.Transfers), Resets = UpTo(o.Resets), Led = parsed.GetValue(o.Led), Depth = Within(o.Depth, 1, 1_000_000), Reductions = reductions,
-            States = parsed.GetValue(o.States) is var most and > 0 ? most : throw new CommandException("--states: must be more than 0"),
+            States = parsed.GetValue(o.States) is var max and > 0 ? max : throw new CommandException("--states: must be more than 0"),
         };
         return bounds.Meaningless is not { } nothing ? bounds : throw new CommandException($"--{nothing}: does not apply to {protocol}");
     }

@@ -13,12 +13,12 @@ namespace Quorate.Lab.Sim;
 /// </summary>
 internal sealed class SimFailures(DirectoryInfo folder, double seconds, CancellationToken cancelled)
 {
-    private const int MostTries = 20_000, MostShrunk = 5;
+    private const int MaxTries = 20_000, MaxShrunk = 5;
     private readonly Lock _lock = new();
     private readonly SortedSet<string> _seen = new(StringComparer.Ordinal);
 
     /// <summary>Makes one smaller; tests put others in its place.</summary>
-    internal Func<SimOutcome, SimOptions, Func<bool>, Action<WorldSize, int>, Shrunk?> Shrink { get; init; } = (broken, options, enough, progress) => Shrinker.Shrink(broken, options, MostTries, enough, progress);
+    internal Func<SimOutcome, SimOptions, Func<bool>, Action<WorldSize, int>, Shrunk?> Shrink { get; init; } = (broken, options, enough, progress) => Shrinker.Shrink(broken, options, MaxTries, enough, progress);
 
     public static string CommandOf(SimOutcome outcome, SimOptions options) =>
         string.Create(CultureInfo.InvariantCulture, $"./quorate sim {SimWorlds.FlagsOf(options)} --seed {outcome.Seed}{(options.FaultMicros == 3_000_000 ? "" : $" --fault-seconds {options.FaultMicros / 1e6:0.######}")}");
@@ -35,7 +35,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
         tell($"  to reproduce: {CommandOf(outcome, options)}");
         if (seconds == 0) return;
         lock (_lock)
-            if (_seen.Count >= MostShrunk || !_seen.Add($"{options.World} {outcome.Broken}")) return;
+            if (_seen.Count >= MaxShrunk || !_seen.Add($"{options.World} {outcome.Broken}")) return;
         try
         {
             MakeSmaller(outcome, options, tell, doing);

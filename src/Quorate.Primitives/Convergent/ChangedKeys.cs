@@ -8,10 +8,10 @@ namespace Quorate.Primitives.Convergent;
 internal sealed class ChangedKeys(long first)
 {
     /// <summary>The number of changes that are kept.</summary>
-    public const int Most = 8 * 1024;
+    public const int Max = 8 * 1024;
 
     /// <summary>The most bytes of long keys that are kept. Beyond it, fewer changes are kept.</summary>
-    public const int MostLongBytes = 1024 * 1024;
+    public const int MaxLongBytes = 1024 * 1024;
 
     private const int ShortKeyBytes = 128;
 
@@ -25,24 +25,24 @@ internal sealed class ChangedKeys(long first)
     /// <summary>Starts recording changes.</summary>
     public void Begin()
     {
-        if (_keys.Length == 0) _keys = new (byte[], int)[Most];
+        if (_keys.Length == 0) _keys = new (byte[], int)[Max];
     }
 
     public void Add(ReadOnlySpan<byte> key)
     {
         if (_keys.Length == 0) return;
-        if (End - _first == Most) DropOldest();
-        ref var slot = ref _keys[End++ % Most];
+        if (End - _first == Max) DropOldest();
+        ref var slot = ref _keys[End++ % Max];
         if (slot.Bytes is null || slot.Bytes.Length < key.Length) slot.Bytes = new byte[Math.Max(key.Length, 32)];
         key.CopyTo(slot.Bytes);
         slot.Length = key.Length;
         if (key.Length > ShortKeyBytes) _longBytes += key.Length;
-        while (_longBytes > MostLongBytes) DropOldest();
+        while (_longBytes > MaxLongBytes) DropOldest();
     }
 
     private void DropOldest()
     {
-        ref var slot = ref _keys[_first++ % Most];
+        ref var slot = ref _keys[_first++ % Max];
         if (slot.Length <= ShortKeyBytes) return;
         _longBytes -= slot.Length;
         slot = default;
@@ -56,5 +56,5 @@ internal sealed class ChangedKeys(long first)
         return _keys.Length > 0 && position >= first && position <= End;
     }
 
-    public ReadOnlySpan<byte> this[long position] => _keys[position % Most].Bytes.AsSpan(0, _keys[position % Most].Length);
+    public ReadOnlySpan<byte> this[long position] => _keys[position % Max].Bytes.AsSpan(0, _keys[position % Max].Length);
 }

@@ -19,7 +19,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     public const int MaxKeyBytes = SpaceKeys.MaxKeyBytes;
 
     /// <summary>The maximum number of siblings that local writes may leave in an entry.</summary>
-    public const int MostSiblings = 100;
+    public const int MaxSiblings = 100;
 
     private readonly RowTable _rows = MakeRows();
     private readonly List<Dot> _replaced = [];
@@ -86,7 +86,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         if (over is null) return true;
         int left = Sibling.DotsOf(Find(key)).Count(d => !over.Contains(d));
         Mutants.Swap(Mutant.SiblingsWithoutEnd, ref left, 0);
-        return left < MostSiblings;
+        return left < MaxSiblings;
     }
 
     /// <summary>Returns the bytes that the entry's siblings would have after such a write.</summary>

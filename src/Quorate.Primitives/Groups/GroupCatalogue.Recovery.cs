@@ -49,7 +49,7 @@ internal sealed partial class GroupCatalogue
         highest = Math.Max(highest, CatalogueRows.HighestEpochOfAll(rows));
         uint next = highest + epochs;
         Mutants.Swap(Mutant.RecoveredEpochsGoOn, ref next, highest);
-        if (next >= MostEpoch / 2) throw new FunctionException("the versions of this cluster's groups are used up");
+        if (next >= MaxEpoch / 2) throw new FunctionException("the versions of this cluster's groups are used up");
         var head = CatalogueRows.Head(rows);
         head.Take(leftOut);
         CatalogueRows.Put(rows, head);

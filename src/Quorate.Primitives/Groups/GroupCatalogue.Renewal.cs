@@ -42,7 +42,7 @@ internal sealed partial class GroupCatalogue
             throw new FunctionException($"partition {at.Number} of \"{group.Name}\" may still serve: its members must end it first");
         uint epoch = Math.Max(CatalogueRows.HighestEpoch(rows, group.Name), group.LastEpochOf(at)) + 1;
         Mutants.Swap(Mutant.RenewedInOldEpoch, ref epoch, group.EpochOf(at));
-        if (epoch >= MostEpoch - group.EpochsAhead)
+        if (epoch >= MaxEpoch - group.EpochsAhead)
             throw new FunctionException($"the versions of \"{group.Name}\" are used up: take another group");
         var head = CatalogueRows.Head(rows);
         CatalogueRows.RemoveOffer(rows, group);
@@ -67,7 +67,7 @@ internal sealed partial class GroupCatalogue
         uint epoch = r.UInt32();
         if (r.Failed || CatalogueRows.Find(rows, partition) is not { } group) return AnswerCode.No;
         var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
-        if (epoch >= MostEpoch - group.EpochsAhead || epoch + group.EpochsAhead / 2 <= group.LastEpochOf(at)) return AnswerCode.No;
+        if (epoch >= MaxEpoch - group.EpochsAhead || epoch + group.EpochsAhead / 2 <= group.LastEpochOf(at)) return AnswerCode.No;
         Change(rows, group, at with { LastEpoch = epoch + group.EpochsAhead });
         return AnswerCode.Done;
     }
@@ -76,7 +76,7 @@ internal sealed partial class GroupCatalogue
     private static void KeepEpochs(Rows rows, GroupRow group)
     {
         if (!group.IsForgetful) return;
-        uint last = Math.Min(group.Partitions.Max(p => group.LastEpochOf(p)), MostEpoch);
+        uint last = Math.Min(group.Partitions.Max(p => group.LastEpochOf(p)), MaxEpoch);
         if (last > CatalogueRows.HighestEpoch(rows, group.Name)) CatalogueRows.PutEpoch(rows, group.Name, last);
     }
 

@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Groups;
 internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimitive
 {
     /// <summary>The upper half of a version, which is never below 0.</summary>
-    private const uint MostEpoch = int.MaxValue;
+    private const uint MaxEpoch = int.MaxValue;
 
     public static IReadOnlyList<string> Protocols { get; } = ["raft", "multi-paxos", "zab", GroupRow.PrimaryBackup, GroupRow.Gossip];
 
@@ -79,11 +79,11 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         if (wanted.IsAsynchronous && protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{protocol} waits for most replicas, always: only {GroupRow.PrimaryBackup} can be asynchronous");
         if (CatalogueRows.Find(rows, name) is { } other) throw new FunctionException(Taken(other));
-        if (head.Groups >= GroupRow.MostGroups)
-            throw new FunctionException($"a cluster has at most {GroupRow.MostGroups} groups: delete one that nobody needs");
+        if (head.Groups >= GroupRow.MaxGroups)
+            throw new FunctionException($"a cluster has at most {GroupRow.MaxGroups} groups: delete one that nobody needs");
         uint highest = CatalogueRows.HighestEpoch(rows, name);
         Mutants.Swap(Mutant.CatalogueEpochBack, ref highest, 0u);
-        if (highest >= MostEpoch) throw new FunctionException($"the versions of groups named \"{name}\" are used up: take another name");
+        if (highest >= MaxEpoch) throw new FunctionException($"the versions of groups named \"{name}\" are used up: take another name");
         head.Groups++;
         CatalogueRows.Put(rows, head);
         if (protocol == GroupRow.Gossip)
@@ -107,17 +107,17 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     /// <summary>Returns the reason why a group with these settings is invalid, or null if it is valid.</summary>
     internal static string? Refusal(string name, string protocol, int partitions, int replicas)
     {
-        bool isName = name.Length is > 0 and <= GroupRow.MostNameBytes;
+        bool isName = name.Length is > 0 and <= GroupRow.MaxNameBytes;
         if (!isName || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
-            return $"a group's name has 1 to {GroupRow.MostNameBytes} letters, digits, \"-\", \"_\" and \".\": take such a name";
+            return $"a group's name has 1 to {GroupRow.MaxNameBytes} letters, digits, \"-\", \"_\" and \".\": take such a name";
         if (name.Equals(GroupRow.DefaultName, StringComparison.OrdinalIgnoreCase))
             return $"\"{GroupRow.DefaultName}\" is the group that every cluster has: take another name";
         if (!Protocols.Contains(protocol))
             return $"a group's protocol is one of {string.Join(", ", Protocols)}, and not \"{protocol}\"";
-        if (partitions is < 1 or > GroupRow.MostPartitions)
-            return $"a group has 1 to {GroupRow.MostPartitions} partitions, and not {partitions}";
-        return replicas is >= 0 and <= GroupRow.MostReplicas ? null
-            : $"a partition has 1 to {GroupRow.MostReplicas} replicas, and not {replicas}; 0 is three, or as many as there are members";
+        if (partitions is < 1 or > GroupRow.MaxPartitions)
+            return $"a group has 1 to {GroupRow.MaxPartitions} partitions, and not {partitions}";
+        return replicas is >= 0 and <= GroupRow.MaxReplicas ? null
+            : $"a partition has 1 to {GroupRow.MaxReplicas} replicas, and not {replicas}; 0 is three, or as many as there are members";
     }
 
     internal static string? RefusalOf(string storage) => storage switch
@@ -210,7 +210,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             return AnswerCode.Done;
         }
         bool all = said.Partitions.All(p => p.Formed.Members.All(m => p.Said.Contains(m.Id.Value)));
-        Mutants.Swap(Mutant.CatalogueListedEarly, ref all, said.Partitions.All(p => p.MostHaveSaid));
+        Mutants.Swap(Mutant.CatalogueListedEarly, ref all, said.Partitions.All(p => p.HasMajorityReport));
         Change(rows, all ? said with { State = GroupState.Listed, Trouble = "" } : said);
         return AnswerCode.Done;
     }
@@ -229,7 +229,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         }
         if (group.Partitions[CatalogueRows.IndexOf(group, partition)].StateIn(group) != GroupState.Leaving)
             throw new FunctionException($"partition {partition} belongs to the group \"{group.Name}\", which was not deleted");
-        if (epoch > MostEpoch) throw new FunctionException($"{epoch} is no epoch");
+        if (epoch > MaxEpoch) throw new FunctionException($"{epoch} is no epoch");
         if ((Say(group, partition, member, directory) ?? SayEmptied(group, partition, member)) is not { } said) return AnswerCode.No;
         uint highest = CatalogueRows.HighestEpoch(rows, group.Name), named = Math.Max(epoch, group.Epoch);
         if (named > highest) CatalogueRows.PutEpoch(rows, group.Name, named);
@@ -263,7 +263,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         // Its epochs are no longer reported, and replicas that are cut off may still start new ones.
         uint highest = CatalogueRows.HighestEpoch(rows, group.Name);
         foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
-        CatalogueRows.PutEpoch(rows, group.Name, Math.Min(highest + UnknownEpochs, MostEpoch));
+        CatalogueRows.PutEpoch(rows, group.Name, Math.Min(highest + UnknownEpochs, MaxEpoch));
         Change(rows, group, group.Partitions[CatalogueRows.IndexOf(group, partition)].Abandoned);
         return AnswerCode.Done;
     }

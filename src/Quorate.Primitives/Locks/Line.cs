@@ -12,7 +12,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
     /// <summary>
     /// The maximum number of grants in one transaction. The next transaction continues; 100,000 readers may wait for one writer.
     /// </summary>
-    private const int MostAtOnce = 500;
+    private const int MaxAtOnce = 500;
 
     /// <summary>The capacity of a read-write lock and the weight of a writer. A reader weighs 1.</summary>
     private const long Everybody = long.MaxValue;
@@ -20,7 +20,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
     private const int MaxWhoBytes = 1024;
 
     /// <summary>The maximum size of a list of holders. A larger frame would break the client's connection on every retry.</summary>
-    private const int MostHoldersBytes = 1024 * 1024;
+    private const int MaxHoldersBytes = 1024 * 1024;
 
     private readonly ByteWriter _entry = new(128);
 
@@ -131,7 +131,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
             {
                 answer.Bytes(entry.Value);
                 count++;
-                if (answer.Length - at > MostHoldersBytes) throw new FunctionException("one answer has no room for all who hold it");
+                if (answer.Length - at > MaxHoldersBytes) throw new FunctionException("one answer has no room for all who hold it");
             }
             found = rows.TryGetAfter(next.Key, out next);
         }
@@ -143,9 +143,9 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
     private void LetIn(ref LineHead head, Rows rows)
     {
         Span<byte> from = stackalloc byte[LineKeys.PlaceBytes];
-        for (int most = MostAtOnce; head.Waiting > 0 && head.Held < head.Capacity; most--)
+        for (int max = MaxAtOnce; head.Waiting > 0 && head.Held < head.Capacity; max--)
         {
-            if (most == 0)
+            if (max == 0)
             {
                 rows.Continue(default);
                 return;

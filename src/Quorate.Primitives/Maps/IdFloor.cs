@@ -18,7 +18,7 @@ internal sealed class IdFloor(RowTable applied)
         if ((PrimitiveKind)rows.Scope[0] != PrimitiveKind.IdGenerator) return long.MinValue;
         // A leader replicates the sum. Without a leader each member computes it, so all must know this rule.
         if (!rows.IsLed && rows.Level < RulesLevel.V1) return long.MinValue;
-        uint epoch = FirstEpoch > GroupRow.FewestEpochsAhead ? FirstEpoch : 0;
+        uint epoch = FirstEpoch > GroupRow.MinEpochsAhead ? FirstEpoch : 0;
         if (applied.Find(SpaceKeys.RecoveredEpoch) is not 0 and var row)
             epoch = Math.Max(epoch, BinaryPrimitives.ReadUInt32LittleEndian(applied.Value(row)));
         return epoch == 0 ? long.MinValue : (long)epoch << 32;

@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Maps;
 internal sealed partial class KeyedData
 {
     /// <summary>Rows that one answer counts: about a millisecond.</summary>
-    private const int MostCounted = 50_000;
+    private const int MaxCounted = 50_000;
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
@@ -40,8 +40,8 @@ internal sealed partial class KeyedData
     {
         ReadOnlySpan<byte> first = r.Sized(), until = r.Sized();
         bool backwards = r.Bool(), values = r.Bool();
-        int most = r.Int32(), start = answer.Length, count = 0;
-        if (most < 1) return Refuse(answer, "a page has at least one row");
+        int max = r.Int32(), start = answer.Length, count = 0;
+        if (max < 1) return Refuse(answer, "a page has at least one row");
         answer.Int32(0);
         var scan = backwards ? rows.ScanBack(until) : rows.Scan(first);
         bool more = false;
@@ -53,7 +53,7 @@ internal sealed partial class KeyedData
             var value = values ? row.Value : default;
             int bytes = sizeof(int) + row.Key.Length + sizeof(long) + sizeof(int) + value.Length;
             bool fits = answer.Length - start + bytes < rows.SpaceLimits.PageBytes; // one more byte says whether there are more
-            more = count == most || (count > 0 && !fits);
+            more = count == max || (count > 0 && !fits);
             if (more) break;
             answer.Sized(row.Key);
             answer.Int64(row.Version);
@@ -73,7 +73,7 @@ internal sealed partial class KeyedData
         while (scan.TryNext(out var row) && IsBefore(row.Key, until))
         {
             if (count == 0) rows.ThrowIfLocked(row);
-            if (count == MostCounted || row.IsLocked)
+            if (count == MaxCounted || row.IsLocked)
             {
                 rest = row.Key;
                 break;

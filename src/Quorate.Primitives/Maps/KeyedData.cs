@@ -10,7 +10,7 @@ namespace Quorate.Primitives.Maps;
 internal sealed partial class KeyedData : IPrimitive
 {
     /// <summary>The maximum number of rows that one RemoveRange deletes, which bounds the watch events of one version.</summary>
-    private const int MostRemoved = 5_000;
+    private const int MaxRemoved = 5_000;
 
     /// <summary>A thousand years.</summary>
     private const long LongestLifeMillis = 1_000L * 365 * 24 * 60 * 60 * 1000;
@@ -155,7 +155,7 @@ internal sealed partial class KeyedData : IPrimitive
     {
         int removed = 0;
         bool found = rows.TryGetFrom(change.Key, out var row);
-        while (found && IsBefore(row.Key, change.Value) && removed < MostRemoved && rows.HasRoom)
+        while (found && IsBefore(row.Key, change.Value) && removed < MaxRemoved && rows.HasRoom)
         {
             if (row.IsLocked && removed > 0) break; // the next command removes the rest
             rows.Delete(row.Key);

@@ -10,7 +10,7 @@ namespace Quorate.Primitives.Queues;
 internal sealed class BarrierLine : IPrimitive
 {
     /// <summary>The maximum number of participants. One transaction releases a whole phase, so none can leave partway through.</summary>
-    private const int MostParticipants = 1_000;
+    private const int MaxParticipants = 1_000;
 
     private const byte Head = 1, Arrival = 2, Place = 3;
     private const int HeadBytes = sizeof(long) + sizeof(int), ArrivalBytes = 1 + 8 + 8, PlaceBytes = 1 + 8;
@@ -34,7 +34,7 @@ internal sealed class BarrierLine : IPrimitive
 
     private static AnswerCode Arrive(int participants, Rows rows, ByteWriter answer)
     {
-        if (participants is < 1 or > MostParticipants) return Refuse(answer, $"a barrier has 1 to {MostParticipants} participants");
+        if (participants is < 1 or > MaxParticipants) return Refuse(answer, $"a barrier has 1 to {MaxParticipants} participants");
         Span<byte> key = stackalloc byte[ArrivalBytes], place = stackalloc byte[PlaceBytes], phase = stackalloc byte[sizeof(long)];
         WriteArrival(key, rows.Session, rows.Number);
         WritePlace(place, rows.Version);

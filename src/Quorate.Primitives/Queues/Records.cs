@@ -13,7 +13,7 @@ internal sealed class Records(KeyedData data, bool keepsAll) : IPrimitive
     private const int NumberBytes = sizeof(long);
     private readonly ByteWriter _record = new(256);
 
-    public void TrimBuffers(int most) => _record.Trim(most);
+    public void TrimBuffers(int max) => _record.Trim(max);
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {

@@ -8,13 +8,13 @@ internal sealed partial class WorkQueue
     /// <summary>
     /// The maximum number of assignments in one transaction. Items accumulate while the end of the first waiter's session is unreported.
     /// </summary>
-    private const int MostAtOnce = 500;
+    private const int MaxAtOnce = 500;
 
     /// <summary>Bytes of the largest value that comes with its item. Larger ones are not written a second time for each attempt.</summary>
-    private const int LargestInRow = 4 * 1024;
+    private const int MaxInlineValueBytes = 4 * 1024;
 
     /// <summary>Delays are doubled up to here.</summary>
-    private const long LongestPauseMillis = 24L * 60 * 60 * 1000;
+    private const long MaxBackoffMillis = 24L * 60 * 60 * 1000;
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
@@ -63,9 +63,9 @@ internal sealed partial class WorkQueue
     /// <summary>Assigns available items to waiting consumers, both in FIFO order.</summary>
     private void GiveOut(ref QueueHead head, QueuePart part, Rows rows)
     {
-        for (int most = MostAtOnce; head.Ready > 0 && head.Waiting > 0; most--)
+        for (int max = MaxAtOnce; head.Ready > 0 && head.Waiting > 0; max--)
         {
-            if (most == 0 || !rows.HasRoom)
+            if (max == 0 || !rows.HasRoom)
             {
                 Continue(part, rows);
                 return;
@@ -92,7 +92,7 @@ internal sealed partial class WorkQueue
         SetState(terms.Part, id, state, rows);
         QueueKeys.WriteValue(key, id);
         rows.TryGet(key[..QueueKeys.ValueBytes], out var value);
-        bool isSmall = value.Value.Length <= LargestInRow;
+        bool isSmall = value.Value.Length <= MaxInlineValueBytes;
         Encode(new TakenItem
         {
             Token = state.Token, Id = id, Attempt = state.Attempts, HasValue = isSmall, Value = isSmall ? value.Value : default,
@@ -126,7 +126,7 @@ internal sealed partial class WorkQueue
 
     private static long PauseBefore(int attempt, long retryMillis)
     {
-        long longest = Math.Max(LongestPauseMillis, retryMillis);
+        long longest = Math.Max(MaxBackoffMillis, retryMillis);
         int doublings = Math.Min(attempt - 2, 62);
         Mutants.Swap(Mutant.QueueRetriesInStep, ref doublings, 0);
         return retryMillis > longest >> doublings ? longest : retryMillis << doublings;

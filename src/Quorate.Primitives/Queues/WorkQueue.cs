@@ -10,16 +10,16 @@ namespace Quorate.Primitives.Queues;
 internal sealed partial class WorkQueue : IPrimitive
 {
     /// <summary>Items that one Clear removes.</summary>
-    private const int MostCleared = 1_000;
+    private const int MaxCleared = 1_000;
 
     /// <summary>A thousand years.</summary>
-    private const long LongestMillis = 1_000L * 365 * 24 * 60 * 60 * 1000;
+    private const long MaxMillis = 1_000L * 365 * 24 * 60 * 60 * 1000;
 
     private const string NoPart = "the leader's release does not know this part of a queue";
 
     private readonly ByteWriter _taken = new(256);
 
-    public void TrimBuffers(int most) => _taken.Trim(most);
+    public void TrimBuffers(int max) => _taken.Trim(max);
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
@@ -60,7 +60,7 @@ internal sealed partial class WorkQueue : IPrimitive
         long delay = r.Int64();
         var value = r.Sized();
         if (part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
-        if (delay is < 0 or > LongestMillis) return Refuse(answer, $"a delay has 0 to {LongestMillis} milliseconds");
+        if (delay is < 0 or > MaxMillis) return Refuse(answer, $"a delay has 0 to {MaxMillis} milliseconds");
         AddItem(part, delay, value, rows);
         answer.Int64(rows.Version);
         return AnswerCode.Done;
@@ -83,8 +83,8 @@ internal sealed partial class WorkQueue : IPrimitive
     private AnswerCode Take(in TakeTerms terms, in FenceMark fence, Rows rows, ByteWriter answer)
     {
         if (terms.Part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
-        if (terms.MaxAttempts < 1 || terms.LifeMillis is < 0 or > LongestMillis || terms.RetryMillis is < 0 or > LongestMillis)
-            return Refuse(answer, $"attempts are counted from 1, and times have 0 to {LongestMillis} milliseconds");
+        if (terms.MaxAttempts < 1 || terms.LifeMillis is < 0 or > MaxMillis || terms.RetryMillis is < 0 or > MaxMillis)
+            return Refuse(answer, $"attempts are counted from 1, and times have 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, rows.Session, rows.Number);
         var head = HeadOf(terms.Part, rows);
@@ -165,7 +165,7 @@ internal sealed partial class WorkQueue : IPrimitive
     private AnswerCode Retry(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         long id = r.Int64(), token = r.Int64(), delay = r.Int64();
-        if (delay is < 0 or > LongestMillis) return Refuse(answer, $"a delay has 0 to {LongestMillis} milliseconds");
+        if (delay is < 0 or > MaxMillis) return Refuse(answer, $"a delay has 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         if (!TryFindTaker(id, token, key, rows, out var row)) return AnswerCode.No;
         rows.Delete(key);
@@ -188,12 +188,12 @@ internal sealed partial class WorkQueue : IPrimitive
     {
         if (part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
         var head = HeadOf(part, rows);
-        int left = MostCleared;
+        int left = MaxCleared;
         Clear(ref head, QueueRow.Ready, part, ref left, rows);
         Clear(ref head, QueueRow.State, part, ref left, rows);
         SetHead(part, head, rows);
-        if (left < MostCleared) LetIn(rows);
-        answer.Int64(MostCleared - left);
+        if (left < MaxCleared) LetIn(rows);
+        answer.Int64(MaxCleared - left);
         return AnswerCode.Done;
     }
 

@@ -25,7 +25,7 @@ internal interface IPrimitive
     void Ended(in Row row, Rows rows);
 
     /// <summary>Releases its scratch buffers that have grown beyond the specified size.</summary>
-    void TrimBuffers(int most)
+    void TrimBuffers(int max)
     {
     }
 }

@@ -60,11 +60,11 @@ internal sealed partial class RowSpace
     }
 
     /// <summary>Deletes a bounded number of a session's rows and kept responses, in key order. Returns true if none is left.</summary>
-    internal bool ApplySessionEnd(in ApplyContext context, long session, int most)
+    internal bool ApplySessionEnd(in ApplyContext context, long session, int max)
     {
-        for (; FirstOf(session) is not 0 and var row; most--)
+        for (; FirstOf(session) is not 0 and var row; max--)
         {
-            if (most <= 0) return false;
+            if (max <= 0) return false;
             bool stays = LockVersionOf(_rows.Key(row)) != 0;
             Mutants.Swap(Mutant.LockedRowEnds, ref stays, false);
             if (stays)

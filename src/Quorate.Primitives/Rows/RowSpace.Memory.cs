@@ -13,11 +13,11 @@ internal sealed partial class RowSpace : IMeasuredState
     /// <summary>A snapshot in progress remembers rows by their numbers, so no row is renumbered until it is complete.</summary>
     public bool Compact() => _rows.Compact() || (!_snapshotting && _rows.Shrink());
 
-    public void TrimBuffers(int most)
+    public void TrimBuffers(int max)
     {
-        _answer.Trim(most);
-        _pending.Rows.Trim(most);
+        _answer.Trim(max);
+        _pending.Rows.Trim(max);
         foreach (var kind in KindsWithBuffers)
-            _primitives.GetValueOrDefault(kind)?.TrimBuffers(most);
+            _primitives.GetValueOrDefault(kind)?.TrimBuffers(max);
     }
 }

@@ -17,10 +17,10 @@ internal sealed partial class RowSpace
     /// <summary>
     /// The largest step without a leader. A new time to live is extended by this much, because the logged value may be that old.
     /// </summary>
-    private const long LongestStepMillis = 2_000;
+    private const long MaxStepMillis = 2_000;
 
     /// <summary>Rows that end in one transaction.</summary>
-    private const int MostEnded = 1_000;
+    private const int MaxEnded = 1_000;
 
     private const int EndedBytes = 16;
 
@@ -76,7 +76,7 @@ internal sealed partial class RowSpace
         if (_asked.Clock == 0) return clockMillis;
         if (_isLed) return written == _asked.Running ? _asked.Clock : clockMillis;
         long counted = _asked.Running + clockMillis - _asked.Clock;
-        bool goesOn = written > _askedBefore && written <= counted && counted - _askedBefore <= LongestStepMillis;
+        bool goesOn = written > _askedBefore && written <= counted && counted - _askedBefore <= MaxStepMillis;
         return goesOn ? clockMillis - (counted - written) : clockMillis;
     }
 
@@ -84,7 +84,7 @@ internal sealed partial class RowSpace
     private long BeginOfLife(in PrepareContext context)
     {
         _isLed = context.ClockMillis != 0;
-        long begin = _isLed ? RunningAt(context.ClockMillis) : WrittenRunning + LongestStepMillis;
+        long begin = _isLed ? RunningAt(context.ClockMillis) : WrittenRunning + MaxStepMillis;
         Mutants.Swap(Mutant.LifeByWallClock, ref begin, context.TimeMillis);
         return begin;
     }
@@ -127,7 +127,7 @@ internal sealed partial class RowSpace
         _isLed = context.ClockMillis != 0;
         long written = WrittenRunning, now = asked;
         if (!_isLed && before != written) now = written;
-        else if (!_isLed) now = Math.Clamp(Witnessed(context, asked), written, written + LongestStepMillis);
+        else if (!_isLed) now = Math.Clamp(Witnessed(context, asked), written, written + MaxStepMillis);
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
         if (_isLed || before == written) WriteTime(context, now); // otherwise, the time since that write is lost
@@ -144,9 +144,9 @@ internal sealed partial class RowSpace
         bool metLock = _resumeEnds != 0;
         var place = metLock ? _rows.SeekEnding(_resumeEnds, _resumeKey.Written) : _rows.FirstEnding;
         _resumeEnds = 0;
-        for (int most = MostEnded; _rows.AtEnding(place) is not 0 and var row && _rows[row].Ends <= now; place = _rows.NextEnding(place))
+        for (int max = MaxEnded; _rows.AtEnding(place) is not 0 and var row && _rows[row].Ends <= now; place = _rows.NextEnding(place))
         {
-            if (most-- == 0 || bytes < 0)
+            if (max-- == 0 || bytes < 0)
             {
                 if (metLock) ResumeAt(row);
                 return;

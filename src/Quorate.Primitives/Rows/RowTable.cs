@@ -10,10 +10,10 @@ internal sealed class RowTable : IMeasuredState
     private const int SlotMemory = 64, IndexMemory = 24, RowMemory = SlotMemory + IndexMemory;
 
     /// <summary>Shrinking begins when the free slots exceed a quarter of the rows by this number.</summary>
-    private const int LeastFreeSlots = 1_024;
+    private const int MinFreeSlots = 1_024;
 
     /// <summary>The slots that one step of shrinking releases, and the most rows whose indexes it rebuilds.</summary>
-    private const int SlotsPerStep = 2_048, MostReindexed = 8_192;
+    private const int SlotsPerStep = 2_048, MaxReindexed = 8_192;
 
     /// <summary>The bytes that a table takes for its first row.</summary>
     private const int FirstBytes = 128 * 1024;
@@ -80,18 +80,18 @@ internal sealed class RowTable : IMeasuredState
     /// <returns><see langword="false"/> if there was nothing to do.</returns>
     public bool Shrink()
     {
-        if (!_isShrinking && FreeSlots <= Count / 4 + LeastFreeSlots) return false;
+        if (!_isShrinking && FreeSlots <= Count / 4 + MinFreeSlots) return false;
         _indexed = Math.Max(_indexed, Limit);
         for (int left = Math.Min(SlotsPerStep, FreeSlots); left > 0; left--) RemoveLastSlot();
         _isShrinking = FreeSlots > 0;
-        if (!_isShrinking && Count <= MostReindexed && _indexed > 2 * Limit + SlotsPerStep) Reindex();
+        if (!_isShrinking && Count <= MaxReindexed && _indexed > 2 * Limit + SlotsPerStep) Reindex();
         return true;
     }
 
     /// <summary>Releases the memory of an empty table that has grown by more than the specified bytes.</summary>
-    public void Trim(int most)
+    public void Trim(int max)
     {
-        if (Count == 0 && _bytes.Reserved + (long)Limit * RowMemory - FirstBytes > most) Clear();
+        if (Count == 0 && _bytes.Reserved + (long)Limit * RowMemory - FirstBytes > max) Clear();
     }
 
     private void RemoveLastSlot()

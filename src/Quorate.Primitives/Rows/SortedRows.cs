@@ -13,7 +13,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
 {
     private const int LeafWidth = 64;
     private const int Fanout = 32;
-    private const int MostLevels = 16;
+    private const int MaxLevels = 16;
     private readonly Nodes _nodes = new();
     private int _root, _free, _levels;
 
@@ -120,7 +120,7 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
         (node.Slots[Fanout], node.Slots[Fanout + 1]) = (FirstBelow(_root, _levels), FirstBelow(sibling, _levels));
         _root = root;
         _levels++;
-        Invariant.That(_levels < MostLevels, "Space.Order", "the order is too deep");
+        Invariant.That(_levels < MaxLevels, "Space.Order", "the order is too deep");
     }
 
     /// <summary>Called while the row still has the group and the key that it was added with.</summary>
@@ -164,9 +164,9 @@ internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs by
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
-        const int MostInlineBytes = 32;
+        const int MaxInlineBytes = 32;
         int last = Math.Min(left.Length, right.Length) - sizeof(ulong);
-        if ((uint)last > MostInlineBytes) return left.SequenceCompareTo(right);
+        if ((uint)last > MaxInlineBytes) return left.SequenceCompareTo(right);
         for (int at = 0; ; at = Math.Min(at + sizeof(ulong), last))
         {
             ulong a = BinaryPrimitives.ReadUInt64BigEndian(left[at..]), b = BinaryPrimitives.ReadUInt64BigEndian(right[at..]);

@@ -17,7 +17,7 @@ namespace Quorate.Primitives.Transactions;
 internal sealed class Decisions(TransactionParts parts)
 {
     /// <summary>The number of partitions, other than the root, that one transaction may span.</summary>
-    public const int MostPartitions = 4_096;
+    public const int MaxPartitions = 4_096;
 
     public const int IdBytes = 1 + 16;
 
@@ -90,8 +90,8 @@ internal sealed class Decisions(TransactionParts parts)
     /// </summary>
     private bool IsAnyGone(ReadOnlySpan<byte> partitions, Rows rows)
     {
-        if (partitions.Length > MostPartitions * sizeof(int))
-            throw new FunctionException($"a transaction spans at most {MostPartitions} partitions, not {partitions.Length / sizeof(int)}");
+        if (partitions.Length > MaxPartitions * sizeof(int))
+            throw new FunctionException($"a transaction spans at most {MaxPartitions} partitions, not {partitions.Length / sizeof(int)}");
         _partitions.Clear();
         for (var r = new ByteReader(partitions); !r.AtEnd;) _partitions.Add(r.Int32());
         _partitions.Sort();

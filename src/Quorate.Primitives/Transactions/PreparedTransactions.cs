@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Transactions;
 internal sealed class PreparedTransactions(TransactionParts parts)
 {
     /// <summary>The size of the largest part in one partition. Any single change of it fits into a log entry with room to spare.</summary>
-    private const int MostBytes = Limits.MaxEntryBytes / 4;
+    private const int MaxBytes = Limits.MaxEntryBytes / 4;
 
     public AnswerCode Prepare(ref ByteReader r, Rows rows, ByteWriter answer)
     {
@@ -18,8 +18,8 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         bool waits = r.Bool(), locksQueues = rows.Level >= RulesLevel.V1; // an older leader would never release such a lock
         var rest = r;
         var bytes = rest.Bytes(rest.Remaining);
-        if (bytes.Length > MostBytes)
-            throw new FunctionException($"a transaction over several partitions has at most {MostBytes} bytes in each, not {bytes.Length}");
+        if (bytes.Length > MaxBytes)
+            throw new FunctionException($"a transaction over several partitions has at most {MaxBytes} bytes in each, not {bytes.Length}");
         if (rows.Locks!.TryGet(rows, id, out _, out _)) throw new FunctionException($"the transaction {id} is prepared already");
         var code = parts.Run(ref r, rows, answer, waits);
         if (code != AnswerCode.Done || r.Failed) return code;

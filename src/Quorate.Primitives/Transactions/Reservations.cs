@@ -21,7 +21,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     public const long LifeMillis = 2_000;
 
     /// <summary>A session that was refused this often and never reserved has an older client. It would starve, so it is let pass.</summary>
-    public const int MostRefusals = 8;
+    public const int MaxRefusals = 8;
 
     /// <summary>The first byte of a reservation's key.</summary>
     public const byte Reservation = 1;
@@ -71,7 +71,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         own.BeginOwn(rows, SpaceKeys.Reservations);
         if (!own.TryGetFrom([Reservation], out var any) || any.Key[0] != Reservation) return -1;
         byte refusals = RefusalsOf(rows.Session);
-        if (refusals == MostRefusals) return -1;
+        if (refusals == MaxRefusals) return -1;
         for (int i = 0, count = parts.Int32(); i < count && parts.Ok; i++)
         {
             _rows.Clear();
@@ -110,8 +110,8 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         _rows.Clear();
         for (int left = r.Int32(); left > 0 && r.Ok; left--) AddRows(TransactionPart.Read(ref r));
         long ticket = r.Int64();
-        if (ticket < 0 || _rows.Count is 0 or > TransactionLog.MostReservedRows)
-            throw new FunctionException($"a reservation needs 1 to {TransactionLog.MostReservedRows} rows and a ticket of 0 or more");
+        if (ticket < 0 || _rows.Count is 0 or > TransactionLog.MaxReservedRows)
+            throw new FunctionException($"a reservation needs 1 to {TransactionLog.MaxReservedRows} rows and a ticket of 0 or more");
         own.BeginOwn(rows, SpaceKeys.Reservations);
         return ticket;
     }

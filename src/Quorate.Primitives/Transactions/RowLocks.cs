@@ -216,11 +216,11 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         if (!Any(asker)) return;
         own.BeginOwn(asker, SpaceKeys.Locks);
         var scan = own.Scan([Prepared]);
-        while (into.Count < MostCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
+        while (into.Count < MaxCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
             if (row.Version <= newest) into.Add(ReadId(row.Key[1..]));
     }
 
-    private const int MostCollected = 1_000;
+    private const int MaxCollected = 1_000;
 
     private bool TryGet(Rows asker, ReadOnlySpan<byte> key, out bool alone, out ReadOnlySpan<byte> holders)
     {

@@ -75,5 +75,5 @@ internal sealed class Transaction : IPrimitive
 
     public void Ended(in Row row, Rows rows) => Decisions.Forget(row, rows);
 
-    public void TrimBuffers(int most) => _parts.TrimBuffers(most);
+    public void TrimBuffers(int max) => _parts.TrimBuffers(max);
 }

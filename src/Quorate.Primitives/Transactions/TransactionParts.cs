@@ -9,10 +9,10 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
 {
     private readonly ByteWriter _answer = new(256), _arguments = new(256);
 
-    public void TrimBuffers(int most)
+    public void TrimBuffers(int max)
     {
-        _answer.Trim(most);
-        _arguments.Trim(most);
+        _answer.Trim(max);
+        _arguments.Trim(max);
     }
 
     /// <param name="r">Int32 a count, then each <see cref="TransactionPart"/>; optionally Int64 a ticket.</param>

@@ -11,9 +11,9 @@ namespace Quorate.Primitives.Transactions;
 internal sealed class UnfinishedDecisions(RowSpace root)
 {
     /// <summary>The rows that one call examines, in about a millisecond.</summary>
-    public const int MostExamined = 20_000;
+    public const int MaxExamined = 20_000;
 
-    private const int MostCollected = 1_000;
+    private const int MaxCollected = 1_000;
 
     private readonly byte[] _key = new byte[Decisions.IdBytes];
     private readonly HashSet<int> _named = [];
@@ -25,9 +25,9 @@ internal sealed class UnfinishedDecisions(RowSpace root)
         Decisions.WriteKey(_key, _next);
         _next = default;
         var scan = root.RowsOf(PrimitiveKind.Transaction, TransactionLog.Key).Scan(_key);
-        for (int left = MostExamined; scan.TryNext(out var row) && Decisions.TryReadKey(row.Key, out var id); left--)
+        for (int left = MaxExamined; scan.TryNext(out var row) && Decisions.TryReadKey(row.Key, out var id); left--)
         {
-            if (left == 0 || into.Count >= MostCollected)
+            if (left == 0 || into.Count >= MaxCollected)
             {
                 Mutants.Swap(Mutant.DecisionScanRestarts, ref id, default);
                 _next = id;
@@ -35,7 +35,7 @@ internal sealed class UnfinishedDecisions(RowSpace root)
             }
             if (row.Version > newest) continue;
             var partitions = Decisions.UnfinishedIn(row.Value);
-            int count = Math.Min(partitions.Length / sizeof(int), Decisions.MostPartitions); // older releases stored any list
+            int count = Math.Min(partitions.Length / sizeof(int), Decisions.MaxPartitions); // older releases stored any list
             _named.Clear();
             for (int i = 0; i < count; i++)
             {

@@ -18,7 +18,7 @@ internal sealed partial class ByteSlabs
     private const int StepBytes = 1024 * 1024, VisitBytes = 128;
 
     /// <summary>A round begins when more than a sixth of the slabs, plus this many bytes or the live bytes if fewer, is free.</summary>
-    private const int LeastWaste = 256 * 1024;
+    private const int MinWaste = 256 * 1024;
 
     private readonly uint[] _unfiltered = new uint[Classes];
     private int _nextRow; // 0: no round is running
@@ -68,7 +68,7 @@ internal sealed partial class ByteSlabs
         if (_current < 0) return false;
         if (_slabs[_current].Length > Math.Max(SmallSlabBytes, 2 * _pieceBytes)) NextSlab(); // so that the oversized one can drain
         long size = _slabBytes - _slabs[_current].Length, live = _pieceBytes - _states[_current].Live;
-        if (size - live <= size / 6 + Math.Min(LeastWaste, _pieceBytes)) return false;
+        if (size - live <= size / 6 + Math.Min(MinWaste, _pieceBytes)) return false;
         var sparse = new List<(int Permille, int Slab)>();
         for (int slab = 0; slab < _slabs.Length; slab++)
             if (slab != _current && _slabs[slab] is { } bytes && _states[slab].Live <= bytes.Length / 8 * 7)

@@ -39,10 +39,10 @@ internal sealed partial class DataTree
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) =>
         ApplySessionEnd(context, session, sink, int.MaxValue);
 
-    public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int most)
+    public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max)
     {
         if (_ended == _endingCount) BeginSessionEnd(session);
-        for (; _ended < _endingCount && most > 0; _ended++, most--) Remove(context, _ending[_ended], ScratchPath(_ending[_ended]), sink);
+        for (; _ended < _endingCount && max > 0; _ended++, max--) Remove(context, _ending[_ended], ScratchPath(_ending[_ended]), sink);
         return _ended == _endingCount;
     }
 

@@ -41,10 +41,10 @@ internal sealed partial class DataTree
 
     private int _preparedTo; // of the owned nodes of a session whose end is being prepared; 0: none is
 
-    public bool PrepareSessionEnd(long sequence, long session, int most)
+    public bool PrepareSessionEnd(long sequence, long session, int max)
     {
         int node = _preparedTo == 0 ? _owned.First(session) : _preparedTo;
-        for (; node != 0 && most > 0; node = _owned.Next(node), most--) EndOwned(ScratchPath(node), _rows[node].PathHash, session);
+        for (; node != 0 && max > 0; node = _owned.Next(node), max--) EndOwned(ScratchPath(node), _rows[node].PathHash, session);
         _preparedTo = node;
         if (node != 0) return false;
         for (int entry = _pending.FirstOwned(session); entry != 0; entry = _pending.NextOwned(entry))

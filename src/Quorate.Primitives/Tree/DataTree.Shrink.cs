@@ -4,10 +4,10 @@ namespace Quorate.Primitives.Tree;
 internal sealed partial class DataTree
 {
     /// <summary>Shrinking begins when the free slots exceed a quarter of the used ones by this number.</summary>
-    private const int LeastFreeSlots = 1_024;
+    private const int MinFreeSlots = 1_024;
 
     /// <summary>The slots that one step releases or visits, and the most nodes whose index it rebuilds.</summary>
-    private const int SlotsPerStep = 2_048, MostReindexed = 8_192;
+    private const int SlotsPerStep = 2_048, MaxReindexed = 8_192;
 
     private int _indexed; // the highest limit before shrinking: the index keeps that size until it is rebuilt
     private bool _isShrinking;
@@ -21,14 +21,14 @@ internal sealed partial class DataTree
 
     private bool Shrink()
     {
-        bool isDue = _isShrinking || FreeRows + FreeSides > (_nodes + _sideCount) / 4 + LeastFreeSlots;
+        bool isDue = _isShrinking || FreeRows + FreeSides > (_nodes + _sideCount) / 4 + MinFreeSlots;
         if (!isDue || !MayRenumber) return false;
         _indexed = Math.Max(_indexed, _rows.Limit);
         int left = SlotsPerStep;
         while (left > 0 && FreeRows > 0) left -= RemoveLastRow();
         for (; left > 0 && FreeSides > 0; left--) RemoveLastSide();
         _isShrinking = FreeRows + FreeSides > 0;
-        if (_isShrinking || _nodes > MostReindexed || _indexed <= 2 * _rows.Limit + SlotsPerStep) return true;
+        if (_isShrinking || _nodes > MaxReindexed || _indexed <= 2 * _rows.Limit + SlotsPerStep) return true;
         _index.Clear();
         for (int node = Root; node < _rows.Limit; node++) _index.Add(node);
         _indexed = 0;

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Broadcast;
 internal static class TreeCodec
 {
     private const byte Format = 1;
-    private const int LeastRangeBytes = 31;
+    private const int MinRangeBytes = 31;
 
     /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte
@@ -51,7 +51,7 @@ internal static class TreeCodec
         var kind = (Kind)r.Byte();
         if (kind is Kind.Have or Kind.Answer)
         {
-            var ranges = new TreeRange[r.Count(LeastRangeBytes)];
+            var ranges = new TreeRange[r.Count(MinRangeBytes)];
             for (int i = 0; i < ranges.Length; i++) ranges[i] = ReadRange(ref r);
             return r.Ok && r.AtEnd ? new TreeHave(ranges, kind == Kind.Answer) : null;
         }

@@ -89,7 +89,7 @@ internal sealed partial class TreeCore
     /// <summary>One after the other (rule 5).</summary>
     private void Ask(TreeFlow flow)
     {
-        if (flow.Asks >= _options.MostAsks)
+        if (flow.Asks >= _options.MaxGrafts)
         {
             GiveUp(flow);
             return;
@@ -185,9 +185,9 @@ internal sealed partial class TreeCore
     /// <summary>A source has so many at most; a relay has room for everybody who asks it.</summary>
     private bool TakesOn(TreeFlow flow)
     {
-        int most = flow == S.Own ? _options.MostDirect : int.MaxValue;
-        Mutants.Swap(Mutant.TreeSendsToAll, ref most, int.MaxValue);
-        return flow.Eager.Count < most;
+        int max = flow == S.Own ? _options.MaxDirect : int.MaxValue;
+        Mutants.Swap(Mutant.TreeSendsToAll, ref max, int.MaxValue);
+        return flow.Eager.Count < max;
     }
 
     private void Answer(ReplicaId to, TreeFlow flow, long first) =>

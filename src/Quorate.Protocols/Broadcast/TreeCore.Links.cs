@@ -123,7 +123,7 @@ internal sealed partial class TreeCore
     /// <summary>Who has the own messages for a member that they do not go to: each of the eager ones has its share (rule 9).</summary>
     private ReplicaId Deputy(ReplicaId of)
     {
-        if (S.Own.Eager.Has(of) || S.Own.Eager.Count < _options.MostDirect) return ReplicaId.None;
+        if (S.Own.Eager.Has(of) || S.Own.Eager.Count < _options.MaxDirect) return ReplicaId.None;
         int turn = of.Value % S.Own.Eager.Count;
         foreach (var peer in S.Own.Eager)
             if (turn-- == 0) return peer;

@@ -29,7 +29,7 @@ internal static class TreeInvariants
         }
         Invariant.That(!isWhole || kept == s.KeptBytes, "BoundedMemory", $"{kept} bytes kept, {s.KeptBytes} counted");
         Invariant.That(s.KeptBytes <= core.Options.KeepBytes, "BoundedMemory", $"{s.KeptBytes} bytes kept");
-        Invariant.That(s.Own.Eager.Count <= core.Options.MostDirect, "BoundedFan", $"{s.Self} sends to {s.Own.Eager}");
+        Invariant.That(s.Own.Eager.Count <= core.Options.MaxDirect, "BoundedFan", $"{s.Self} sends to {s.Own.Eager}");
         Invariant.That(early == s.EarlyBytes && early <= core.Options.EarlyBytes, "BoundedMemory",
             $"{early} bytes came early, {s.EarlyBytes} counted");
         Invariant.That(count == s.Order.Count, "BoundedMemory", $"{count} kept, {s.Order.Count} in their order");

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Broadcast;
 internal sealed record TreeOptions
 {
     /// <summary>The maximum number of members that a source sends to directly.</summary>
-    public int MostDirect { get; init; } = 30;
+    public int MaxDirect { get; init; } = 30;
 
     /// <summary>How long announcements are batched.</summary>
     public long TellMicros { get; init; } = 20_000;
@@ -19,7 +19,7 @@ internal sealed record TreeOptions
     public long AskMicros { get; init; } = 100_000;
 
     /// <summary>The number of requests after which a message is abandoned. A count, unlike a time, is unaffected by pauses.</summary>
-    public int MostAsks { get; init; } = 16;
+    public int MaxGrafts { get; init; } = 16;
 
     /// <summary>How long messages are retained for repair. It must exceed <see cref="AskingMicros"/>.</summary>
     public long KeepMicros { get; init; } = 30_000_000;
@@ -39,7 +39,7 @@ internal sealed record TreeOptions
         get
         {
             long micros = WaitMicros;
-            for (int ask = 0; ask < MostAsks; ask++) micros += AskMicros << ask / 4;
+            for (int ask = 0; ask < MaxGrafts; ask++) micros += AskMicros << ask / 4;
             return micros;
         }
     }
@@ -47,7 +47,7 @@ internal sealed record TreeOptions
     /// <summary>Throws <see cref="ArgumentException"/> if the settings would violate a guarantee.</summary>
     public void Check()
     {
-        if (MostDirect < 1) throw new ArgumentException($"{nameof(MostDirect)} must be at least 1, but is {MostDirect}");
+        if (MaxDirect < 1) throw new ArgumentException($"{nameof(MaxDirect)} must be at least 1, but is {MaxDirect}");
         if (KeepMicros <= AskingMicros)
             throw new ArgumentException(
                 $"messages are kept for {KeepMicros} µs but requested for up to {AskingMicros} µs: keep them longer");

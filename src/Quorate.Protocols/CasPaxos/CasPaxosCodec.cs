@@ -142,7 +142,7 @@ internal sealed class CasPaxosCodec : IProtocolCodec
         var confirmed = Ballot.Read(ref r);
         var ages = RegisterAges.Read(ref r);
         if (step is < CollectStep.Ask or > CollectStep.Erase) r.Fail();
-        return new CollectRequest(key, epoch, token, step, confirmed, ages.Least);
+        return new CollectRequest(key, epoch, token, step, confirmed, ages.Min);
     }
 
     private static RescanReply ReadRescan(ref ByteReader r)

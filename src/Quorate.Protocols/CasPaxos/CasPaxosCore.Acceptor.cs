@@ -10,7 +10,7 @@ internal sealed partial class CasPaxosCore
     {
         if (S.LogSpaceLow) return;
         var register = RegisterOf(m.Key);
-        if (m.Age < S.Ages.LeastOf(from) || !register.Acceptor.MayPromise(m.Ballot))
+        if (m.Age < S.Ages.MinOf(from) || !register.Acceptor.MayPromise(m.Ballot))
         {
             _out.Send(from, new RegisterConflict(m.Key, m.Ballot, register.Acceptor.Promised));
             return;
@@ -35,7 +35,7 @@ internal sealed partial class CasPaxosCore
             _out.Send(from, new RegisterVote(m.Key, m.Ballot), register.Ticket);
             return;
         }
-        if (m.Age < S.Ages.LeastOf(from) || !register.Acceptor.MayAccept(m.Ballot))
+        if (m.Age < S.Ages.MinOf(from) || !register.Acceptor.MayAccept(m.Ballot))
         {
             _out.Send(from, new RegisterConflict(m.Key, m.Ballot, register.Acceptor.Promised));
             return;

@@ -23,7 +23,7 @@ internal sealed partial class CasPaxosCore
         }
         print.Add(S.Ages.Age);
         print.Add(S.Ages.Floor);
-        foreach (var (id, age) in S.Ages.Least)
+        foreach (var (id, age) in S.Ages.Min)
         {
             print.Add((ulong)id.Value);
             print.Add(age);

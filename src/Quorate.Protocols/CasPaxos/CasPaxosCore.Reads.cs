@@ -48,24 +48,24 @@ internal sealed partial class CasPaxosCore
     {
         var round = proposer.Round!;
         round.Reports.Add(from, accepted, state);
-        int most = 0;
+        int max = 0;
         PromiseGiven agreed = default;
         foreach (var g in round.Reports.Given)
         {
             int same = 0;
             foreach (var o in round.Reports.Given)
                 if (o.Accepted == g.Accepted) same++;
-            if (same > most) (most, agreed) = (same, g);
+            if (same > max) (max, agreed) = (same, g);
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.RegisterReadFromPhaseOne) && round.Reports.Count >= Quorum) (most, agreed) = (Quorum, new PromiseGiven(from, round.Reports.Highest, round.Reports.Value));
+        if (Mutants.On(Mutant.RegisterReadFromPhaseOne) && round.Reports.Count >= Quorum) (max, agreed) = (Quorum, new PromiseGiven(from, round.Reports.Highest, round.Reports.Value));
 #endif
-        if (most >= Quorum)
+        if (max >= Quorum)
         {
             if (!S.Votes) KeepCopy(key, agreed.Accepted, agreed.Value);
             AnswerRound(key, proposer, agreed.Value);
         }
-        else if (most + S.Voters - round.Reports.Count < Quorum) ReadByChange(key, proposer);
+        else if (max + S.Voters - round.Reports.Count < Quorum) ReadByChange(key, proposer);
     }
 
     private void AnswerRound(string key, Proposer proposer, in Payload bytes)

@@ -42,7 +42,7 @@ internal static class CasPaxosInvariants
         if (s.Epoch.Number > shadow.Epoch) shadow.Ages = RegisterAges.None; // they are of one epoch
         shadow.Epoch = s.Epoch.Number;
         Invariant.That(s.Ages.Age >= shadow.Ages.Age && s.Ages.Floor >= shadow.Ages.Floor, "AgesGrow", $"{shadow.Ages}, then {s.Ages}");
-        foreach (var (id, age) in shadow.Ages.Least) Invariant.That(s.Ages.LeastOf(id) >= age, "AgesGrow", $"listened to {id} from age {age} on, then from {s.Ages.LeastOf(id)}");
+        foreach (var (id, age) in shadow.Ages.Min) Invariant.That(s.Ages.MinOf(id) >= age, "AgesGrow", $"listened to {id} from age {age} on, then from {s.Ages.MinOf(id)}");
         shadow.Ages = s.Ages;
         Invariant.That(s.Delivered <= s.Log.Last, "DeliverInOrder", $"delivered {s.Delivered}, last {s.Log.Last}");
         Invariant.That(s.Aside is null || !shadow.Aside || shadow.Touched.Count == 0, "AsideIsSilent", "it promises or votes, and may have forgotten what it promised");

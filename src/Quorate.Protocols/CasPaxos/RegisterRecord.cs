@@ -56,14 +56,14 @@ internal static class RegisterRecord
 /// <param name="Epoch">The epoch's number.</param>
 /// <param name="Age">Rises with each collection; stands in every Prepare and Accept.</param>
 /// <param name="Floor">No own ballot of a register without a record is at or below this round.</param>
-/// <param name="Least">By proposer, sorted: the age that its messages must have at least.</param>
-internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId Id, long Age)[] Least)
+/// <param name="Min">By proposer, sorted: the age that its messages must have at least.</param>
+internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId Id, long Age)[] Min)
 {
     public static RegisterAges None { get; } = new(0, 0, 0, []);
 
-    public long LeastOf(ReplicaId id)
+    public long MinOf(ReplicaId id)
     {
-        foreach (var l in Least)
+        foreach (var l in Min)
             if (l.Id == id) return l.Age;
         return 0;
     }
@@ -72,9 +72,9 @@ internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId
     public RegisterAges WithLeast(IReadOnlyList<(ReplicaId Id, long Age)> ages)
     {
         var all = new SortedDictionary<ReplicaId, long>();
-        foreach (var (id, age) in Least) all[id] = age;
+        foreach (var (id, age) in Min) all[id] = age;
         foreach (var (id, age) in ages) all[id] = Math.Max(age, all.GetValueOrDefault(id));
-        return this with { Least = [.. all.Select(p => (p.Key, p.Value))] };
+        return this with { Min = [.. all.Select(p => (p.Key, p.Value))] };
     }
 
     public void Write(ByteWriter into)
@@ -82,8 +82,8 @@ internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId
         into.Int64(Epoch);
         into.Int64(Age);
         into.Int64(Floor);
-        into.Int32(Least.Length);
-        foreach (var (id, age) in Least)
+        into.Int32(Min.Length);
+        foreach (var (id, age) in Min)
         {
             into.Byte(id.Value);
             into.Int64(age);
@@ -93,8 +93,8 @@ internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId
     public static RegisterAges Read(ref ByteReader from)
     {
         long epoch = from.Int64(), age = from.Int64(), floor = from.Int64();
-        var least = new (ReplicaId, long)[from.Count(9)];
-        for (int i = 0; i < least.Length; i++) least[i] = (new ReplicaId(from.Byte()), from.Int64());
-        return new RegisterAges(epoch, age, floor, least);
+        var min = new (ReplicaId, long)[from.Count(9)];
+        for (int i = 0; i < min.Length; i++) min[i] = (new ReplicaId(from.Byte()), from.Int64());
+        return new RegisterAges(epoch, age, floor, min);
     }
 }

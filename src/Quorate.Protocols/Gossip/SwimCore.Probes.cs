@@ -83,7 +83,7 @@ internal sealed partial class SwimCore
     private void Feel(int worse)
     {
         Mutants.Swap(Mutant.SwimFeelsWell, ref worse, 0);
-        S.Health = Math.Clamp(S.Health + worse, 0, _options.WorstHealth);
+        S.Health = Math.Clamp(S.Health + worse, 0, _options.MaxHealthScore);
     }
 
     private void OnAck(Ack message)

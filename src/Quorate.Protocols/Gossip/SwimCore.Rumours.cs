@@ -9,7 +9,7 @@ internal sealed partial class SwimCore
     private readonly List<Rumour> _riding = []; // of one message; empty between steps
 
     /// <summary>How often each peer sends a rumour: enough that all but certainly everybody hears it.</summary>
-    private int MostSends => _options.Repeats * ((Logarithm.OfTen(S.Here + 1) + 999) / 1000);
+    private int MaxSends => _options.Repeats * ((Logarithm.OfTen(S.Here + 1) + 999) / 1000);
 
     /// <summary>The row has news: they take the place of the older ones about that peer (rule 16).</summary>
     private void Spread(SwimPeer peer, PeerId by)
@@ -43,8 +43,8 @@ internal sealed partial class SwimCore
     private void AddFreshest(SwimPeer? introduced)
     {
         S.Hot.Sort(s_freshFirst);
-        int room = _options.RumourBytes, most = MostSends;
-        Mutants.Swap(Mutant.SwimRumoursNeverEnd, ref most, int.MaxValue);
+        int room = _options.RumourBytes, max = MaxSends;
+        Mutants.Swap(Mutant.SwimRumoursNeverEnd, ref max, int.MaxValue);
         foreach (var peer in S.Hot)
         {
             if (peer == introduced) continue;
@@ -53,7 +53,7 @@ internal sealed partial class SwimCore
             if (room < 0) break;
             _riding.Add(word);
             peer.Sends++;
-            if (peer.Sends >= most) peer.Hot = false;
+            if (peer.Sends >= max) peer.Hot = false;
         }
         S.Hot.RemoveAll(p => !p.Hot);
     }

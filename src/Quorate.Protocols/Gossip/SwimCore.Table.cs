@@ -38,7 +38,7 @@ internal sealed partial class SwimCore
         if (!IsPlausible(rumour, peer?.Incarnation)) return;
         if (peer is null)
         {
-            if (rumour.By != rumour.Id && S.Peers.Count >= _options.MostPeers) return;
+            if (rumour.By != rumour.Id && S.Peers.Count >= _options.MaxPeers) return;
             peer = new SwimPeer(rumour.Id);
             S.Peers.Insert(~S.IndexOf(rumour.Id), peer);
         }
@@ -166,11 +166,11 @@ internal sealed partial class SwimCore
     /// <summary>From the longest to the shortest, by the logarithm of the confirmations.</summary>
     private long SuspicionMicros(int confirmed)
     {
-        long least = _options.ShortestSuspicionMicros(S.Here);
+        long min = _options.ShortestSuspicionMicros(S.Here);
         int wanted = Confirmations;
-        if (wanted == 0 || confirmed >= wanted) return least;
-        long most = least * _options.LongestSuspicionFactor;
-        return most - (most - least) * Logarithm.OfTen(confirmed + 1) / Logarithm.OfTen(wanted + 1);
+        if (wanted == 0 || confirmed >= wanted) return min;
+        long max = min * _options.LongestSuspicionFactor;
+        return max - (max - min) * Logarithm.OfTen(confirmed + 1) / Logarithm.OfTen(wanted + 1);
     }
 
     private void SetDeadline(SwimPeer peer, long at)

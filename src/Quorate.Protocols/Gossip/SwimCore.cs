@@ -172,9 +172,9 @@ internal sealed partial class SwimCore
     private void Enter(Instant now, SwimOutbox outbox)
     {
         _out = outbox;
-        long micros = Math.Max(now.Micros, S.LastMicros), most = _options.MaxJudgedGapMicros;
-        Mutants.Swap(Mutant.SwimSleepCounts, ref most, long.MaxValue);
-        S.Now += Math.Min(micros - S.LastMicros, most); // rule 15
+        long micros = Math.Max(now.Micros, S.LastMicros), max = _options.MaxJudgedGapMicros;
+        Mutants.Swap(Mutant.SwimSleepCounts, ref max, long.MaxValue);
+        S.Now += Math.Min(micros - S.LastMicros, max); // rule 15
         S.LastMicros = micros;
     }
 

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Gossip;
 internal sealed class SwimShadow
 {
     internal readonly List<(PeerId Id, PeerState State, Incarnation Incarnation)> Rows = [];
-    internal int MostHere;
+    internal int MaxParticipants;
     internal bool Leaving;
     internal Incarnation Own;
 }
@@ -15,7 +15,7 @@ internal static class SwimInvariants
     public static void CheckLocal(SwimCore core, SwimShadow shadow)
     {
         var s = core.State;
-        shadow.MostHere = Math.Max(shadow.MostHere, s.Here);
+        shadow.MaxParticipants = Math.Max(shadow.MaxParticipants, s.Here);
         CheckOrder(s, shadow);
         CheckRumours(core, s, shadow);
         if (shadow.Leaving)
@@ -48,12 +48,12 @@ internal static class SwimInvariants
     /// <summary>M7: one rumour a peer, and each has an end.</summary>
     private static void CheckRumours(SwimCore core, SwimState s, SwimShadow shadow)
     {
-        int most = core.Options.Repeats * ((Logarithm.OfTen(shadow.MostHere + 1) + 999) / 1000);
+        int max = core.Options.Repeats * ((Logarithm.OfTen(shadow.MaxParticipants + 1) + 999) / 1000);
         int hot = 0;
         foreach (var peer in s.Peers)
         {
             if (peer.Hot) hot++;
-            Invariant.That(peer.Sends <= most, "BoundedBuffers", $"{peer.Id} was spread {peer.Sends} times, {most} are allowed");
+            Invariant.That(peer.Sends <= max, "BoundedBuffers", $"{peer.Id} was spread {peer.Sends} times, {max} are allowed");
         }
         Invariant.That(hot == s.Hot.Count, "BoundedBuffers", $"{s.Hot.Count} rumours about {hot} peers");
     }

@@ -19,7 +19,7 @@ internal sealed record SwimOptions
     public int SuspicionFactor { get; init; } = 2;
 
     /// <summary>The minimum suspicion timeout, which lets small groups tolerate process pauses.</summary>
-    public long LeastSuspicionMicros { get; init; } = 1_000_000;
+    public long MinSuspicionMicros { get; init; } = 1_000_000;
 
     /// <summary>The ratio of the longest suspicion timeout to the shortest.</summary>
     public int LongestSuspicionFactor { get; init; } = 4;
@@ -28,7 +28,7 @@ internal sealed record SwimOptions
     public int Confirmations { get; init; } = 2;
 
     /// <summary>The worst score of local health: intervals and timeouts are (score + 1) times as long.</summary>
-    public int WorstHealth { get; init; } = 7;
+    public int MaxHealthScore { get; init; } = 7;
 
     /// <summary>The time a client has to reconnect after its member fails. Otherwise the shortest suspicion timeout applies.</summary>
     public long MoveMicros { get; init; } = 5_000_000;
@@ -55,7 +55,7 @@ internal sealed record SwimOptions
     public long LoadMicros { get; init; } = 300_000;
 
     /// <summary>The maximum table size. Further clients are not tracked, so that a table always fits in one frame.</summary>
-    public int MostPeers { get; init; } = 3_000;
+    public int MaxPeers { get; init; } = 3_000;
 
     /// <summary>The maximum size of the rumors piggybacked on one message.</summary>
     public int RumourBytes { get; init; } = 1_200;
@@ -65,5 +65,5 @@ internal sealed record SwimOptions
 
     /// <summary>Returns the minimum time that a suspect has to refute in a group of the given size.</summary>
     public long ShortestSuspicionMicros(int peers) =>
-        Math.Max(LeastSuspicionMicros, SuspicionFactor * ProbeMicros * Math.Max(1000, Logarithm.OfTen(peers)) / 1000);
+        Math.Max(MinSuspicionMicros, SuspicionFactor * ProbeMicros * Math.Max(1000, Logarithm.OfTen(peers)) / 1000);
 }

@@ -12,7 +12,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
 {
     public const byte Format = 1;
     private const byte NewStamp = 0x80;
-    private const int LeastEntryBytes = 9, RunBytes = 25;
+    private const int MinEntryBytes = 9, RunBytes = 25;
     private StampedEntry[] _entries = [];
     private int _used;
 
@@ -181,14 +181,14 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
 
     // ---- Entries
 
-    private static EntryRead WriteEntries(ByteWriter w, IEntrySource entries, long first, long last, ulong most)
+    private static EntryRead WriteEntries(ByteWriter w, IEntrySource entries, long first, long last, ulong max)
     {
         w.Int32((int)(last - first + 1));
         ulong stamp = 0;
         for (long i = first; i <= last; i++)
         {
             if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term > most) return EntryRead.Gone; // overwritten since in a higher ballot: the range is gone
+            if (e.Term > max) return EntryRead.Gone; // overwritten since in a higher ballot: the range is gone
             w.Byte((byte)((byte)e.Kind | (e.Term == stamp ? 0 : NewStamp)));
             if (e.Term != stamp) w.UInt64(stamp = e.Term);
             w.UInt32(e.Checksum);
@@ -206,9 +206,9 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         return _entries;
     }
 
-    private ReadOnlyMemory<StampedEntry> ReadEntries(ref ByteReader r, PayloadChunks chunks, ulong most)
+    private ReadOnlyMemory<StampedEntry> ReadEntries(ref ByteReader r, PayloadChunks chunks, ulong max)
     {
-        int count = r.Count(LeastEntryBytes);
+        int count = r.Count(MinEntryBytes);
         if (r.Failed) return default;
         var entries = Room(count);
         ulong stamp = 0;
@@ -219,7 +219,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
             uint checksum = r.UInt32();
             var payload = r.Sized();
             var entryKind = (EntryKind)(kind & ~NewStamp);
-            bool sound = r.Ok && stamp > 0 && stamp <= most && payload.Length <= maxEntryBytes && entryKind is >= EntryKind.Command and <= EntryKind.Noop
+            bool sound = r.Ok && stamp > 0 && stamp <= max && payload.Length <= maxEntryBytes && entryKind is >= EntryKind.Command and <= EntryKind.Noop
                 && Crc32C.Of(payload) == checksum; // made where it entered the cluster: nothing rotten is passed on
             if (!sound)
             {

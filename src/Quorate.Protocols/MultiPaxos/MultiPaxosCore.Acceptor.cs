@@ -57,11 +57,11 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>Lists the accepted ranges from a slot on. Damaged entries are included, because they are still votes.</summary>
-    private AcceptedRun[] RunsFrom(long first, int most)
+    private AcceptedRun[] RunsFrom(long first, int max)
     {
         var runs = new List<AcceptedRun>();
         int mark = 0;
-        for (long slot = Math.Max(first, S.Log.First); slot <= S.Log.Last && runs.Count < most;)
+        for (long slot = Math.Max(first, S.Log.First); slot <= S.Log.Last && runs.Count < max;)
         {
             S.Log.TryTermOf(slot, out ulong ballot);
             long last = S.Log.LastOfTermAt(slot);

@@ -12,11 +12,11 @@ internal sealed partial class MultiPaxosCore
     // ---- Timers and roles
 
     /// <summary>A fresh draw each time. Who is no voter has no timer; who is short of room, or has damage that others need not repair, lets others go first.</summary>
-    private void ArmElection(long least = -1)
+    private void ArmElection(long min = -1)
     {
-        if (least < 0) least = _options.ElectionTimeoutMicros;
-        if (S.LogSpaceLow || S.Mark.Count > 0) least += _options.ElectionSpreadMicros;
-        S.ElectionDeadline = S.SelfVotes ? S.Judged + least + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
+        if (min < 0) min = _options.ElectionTimeoutMicros;
+        if (S.LogSpaceLow || S.Mark.Count > 0) min += _options.ElectionSpreadMicros;
+        S.ElectionDeadline = S.SelfVotes ? S.Judged + min + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>A ballot was lost: it waits a random time, from a width that doubles, so that two candidates do not overtake each other for ever.</summary>
@@ -32,8 +32,8 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Somebody else stands: he gets time to finish, and no more. One who fails again and again must not hold up the only one who reaches enough.</summary>
     private void LetStand()
     {
-        long least = S.Judged + _options.ElectionTimeoutMicros / 2 + S.Chance.Below(_options.ElectionSpreadMicros);
-        if (S.SelfVotes) S.ElectionDeadline = S.ElectionDeadline == Instant.Never ? least : Math.Max(S.ElectionDeadline, least);
+        long min = S.Judged + _options.ElectionTimeoutMicros / 2 + S.Chance.Below(_options.ElectionSpreadMicros);
+        if (S.SelfVotes) S.ElectionDeadline = S.ElectionDeadline == Instant.Never ? min : Math.Max(S.ElectionDeadline, min);
     }
 
     private bool MayStand => S.SelfVotes && !S.BaseLost && !S.Retiring;

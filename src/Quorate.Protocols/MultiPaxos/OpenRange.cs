@@ -72,20 +72,20 @@ internal static class OpenRange
             (best, holder) = (run.Ballot, r.From);
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.SlotsValueByCount)) (best, holder) = MostReported(reports, slot, best, holder);
+        if (Mutants.On(Mutant.SlotsValueByCount)) (best, holder) = MaxReported(reports, slot, best, holder);
 #endif
         return new Choice(slot, last, best, holder);
     }
 
 #if MUTANTS
     /// <summary>Paxos.md, bug 5: the most frequent value instead of the highest ballot's.</summary>
-    private static (ulong Ballot, ReplicaId Holder) MostReported(IReadOnlyList<Report> reports, long slot, ulong best, ReplicaId holder)
+    private static (ulong Ballot, ReplicaId Holder) MaxReported(IReadOnlyList<Report> reports, long slot, ulong best, ReplicaId holder)
     {
-        int most = 1;
+        int max = 1;
         foreach (var r in reports)
         {
             int same = reports.Count(o => r.TryRunAt(slot, out var mine, out _) && o.TryRunAt(slot, out var run, out _) && run.Ballot == mine.Ballot && !run.Lost);
-            if (same > most && r.TryRunAt(slot, out var most1, out _)) (most, best, holder) = (same, most1.Ballot, r.From);
+            if (same > max && r.TryRunAt(slot, out var most1, out _)) (max, best, holder) = (same, most1.Ballot, r.From);
         }
         return (best, holder);
     }

@@ -65,12 +65,12 @@ internal sealed class PromiseTally
     /// <summary>Paxos.md, bug 5: the most frequent value instead of the highest ballot's.</summary>
     private void CountValues()
     {
-        int most = 0;
+        int max = 0;
         foreach (var g in _given)
         {
             int same = _given.FindAll(o => o.Accepted == g.Accepted).Count;
-            if (g.Accepted.IsNone || same <= most) continue;
-            most = same;
+            if (g.Accepted.IsNone || same <= max) continue;
+            max = same;
             (Highest, Value) = (g.Accepted, g.Value);
         }
     }

@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed class PreparedCertificate(View view, long slot, Digest digest, Seal primary, Seal[] backups)
 {
-    public const int LeastBytes = 8 + 8 + Digest.Bytes + Seal.LeastBytes + 4;
+    public const int MinBytes = 8 + 8 + Digest.Bytes + Seal.MinBytes + 4;
 
     public View View { get; } = view;
     public long Slot { get; } = slot;

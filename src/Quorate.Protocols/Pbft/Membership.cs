@@ -8,7 +8,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed class Electorate
 {
-    public const int LeastBytes = 4 + 8 + 4;
+    public const int MinBytes = 4 + 8 + 4;
 
     public Electorate(uint number, long above, ClusterConfiguration configuration)
     {
@@ -115,7 +115,7 @@ internal sealed class Membership
 
     public static Membership? Read(ref ByteReader r)
     {
-        var electorates = new Electorate[r.Count(Electorate.LeastBytes)];
+        var electorates = new Electorate[r.Count(Electorate.MinBytes)];
         if (electorates.Length is 0 or > Kept) return null;
         for (int i = 0; i < electorates.Length; i++)
         {

@@ -52,17 +52,17 @@ internal sealed class Pace
 
     private void Judge(View view, long executed, long waited, long patience)
     {
-        long mostExecuted = 0, leastWaited = long.MaxValue;
+        long maxExecuted = 0, minWaited = long.MaxValue;
         bool compared = false;
         foreach (var b in _best)
         {
             if (b.Waited == 0) continue;
             compared |= b.View != view;
-            mostExecuted = Math.Max(mostExecuted, b.Executed);
-            leastWaited = Math.Min(leastWaited, b.Waited);
+            maxExecuted = Math.Max(maxExecuted, b.Executed);
+            minWaited = Math.Min(minWaited, b.Waited);
         }
         // A beat's worth of noise is nobody's fault.
-        bool slow = leastWaited != long.MaxValue && executed < mostExecuted * 9 / 10 && waited > 4 * leastWaited + 20_000;
+        bool slow = minWaited != long.MaxValue && executed < maxExecuted * 9 / 10 && waited > 4 * minWaited + 20_000;
         _slow = slow || (!compared && waited > patience) ? _slow + 1 : 0;
         ref var mine = ref _best[(int)(view.Number % (ulong)_best.Length)];
         if (mine.View != view) mine = new Best(view, executed, waited);

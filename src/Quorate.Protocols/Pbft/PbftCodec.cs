@@ -208,7 +208,7 @@ internal sealed class PbftCodec : IProtocolCodec
         var view = View.Read(ref r);
         StableCheckpoint? stable = null;
         if (r.Bool() && (stable = StableCheckpoint.Read(ref r)) is null) return null;
-        var prepared = new PreparedCertificate[r.Count(PreparedCertificate.LeastBytes)];
+        var prepared = new PreparedCertificate[r.Count(PreparedCertificate.MinBytes)];
         for (int i = 0; i < prepared.Length; i++) prepared[i] = PreparedCertificate.Read(ref r);
         return r.Ok ? new ViewChange(view, stable, prepared) : null;
     }
@@ -216,13 +216,13 @@ internal sealed class PbftCodec : IProtocolCodec
     private static NewView? ReadNewViewStatement(ref ByteReader r)
     {
         var view = View.Read(ref r);
-        var changes = new Signed<ViewChange>[r.Count(13 + Seal.LeastBytes)];
+        var changes = new Signed<ViewChange>[r.Count(13 + Seal.MinBytes)];
         for (int i = 0; i < changes.Length; i++)
         {
             if (ReadViewChange(ref r) is not { } change) return null;
             changes[i] = new Signed<ViewChange>(change, Seal.Read(ref r));
         }
-        var orders = new Signed<PrePrepare>[r.Count(48 + Seal.LeastBytes)];
+        var orders = new Signed<PrePrepare>[r.Count(48 + Seal.MinBytes)];
         for (int i = 0; i < orders.Length; i++) orders[i] = new Signed<PrePrepare>(PrePrepare.Read(ref r), Seal.Read(ref r));
         return r.Ok ? new NewView(view, changes, orders) : null;
     }

@@ -59,7 +59,7 @@ internal sealed class StableRecord(Electorate[] membership, StableCheckpoint? la
 
     internal static StableRecord? Read(ref ByteReader r)
     {
-        var membership = new Electorate[r.Count(Electorate.LeastBytes)];
+        var membership = new Electorate[r.Count(Electorate.MinBytes)];
         for (int i = 0; i < membership.Length; i++)
         {
             if (Electorate.Read(ref r) is not { } e) return null;

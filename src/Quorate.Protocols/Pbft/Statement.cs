@@ -31,7 +31,7 @@ internal readonly record struct Signer(ReplicaId Id, ulong Directory) : ICompara
 internal readonly record struct Seal(Signer By, ReadOnlyMemory<byte> Signature)
 {
     /// <summary>The smallest that can stand in a message.</summary>
-    public const int LeastBytes = 10;
+    public const int MinBytes = 10;
 
     public bool IsSealed => Signature.Length > 0;
 
@@ -56,7 +56,7 @@ internal readonly record struct Seal(Signer By, ReadOnlyMemory<byte> Signature)
 
     public static Seal[] ReadAll(ref ByteReader r)
     {
-        var seals = new Seal[r.Count(LeastBytes)];
+        var seals = new Seal[r.Count(MinBytes)];
         for (int i = 0; i < seals.Length; i++) seals[i] = Read(ref r);
         return seals;
     }

@@ -78,7 +78,7 @@ internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 
     }
 
     /// <summary>Who lacks least of those that speak, where nobody has everything; none: nobody speaks that has anything.</summary>
-    public Seat LeastBehind(long now, View row)
+    public Seat MinBehind(long now, View row)
     {
         var best = Seat.None;
         ViewRequest? bests = null;

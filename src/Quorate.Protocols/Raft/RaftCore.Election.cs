@@ -8,18 +8,18 @@ internal sealed partial class RaftCore
     // ---- Timers and roles
 
     /// <summary>A fresh draw each time: fixed ones collide for ever (raft.md §4.1). Who is no voter has no timer.</summary>
-    private void ArmElection(long least = -1)
+    private void ArmElection(long min = -1)
     {
-        if (least < 0) least = _options.ElectionTimeoutMicros;
-        if (S.LogSpaceLow) least += _options.ElectionSpreadMicros; // without room it would win and stall: let others go first (raft.md §15.3.3)
+        if (min < 0) min = _options.ElectionTimeoutMicros;
+        if (S.LogSpaceLow) min += _options.ElectionSpreadMicros; // without room it would win and stall: let others go first (raft.md §15.3.3)
 #if MUTANTS
         if (Mutants.On(Mutant.NonVoterCampaigns) && !S.Electable)
         {
-            S.ElectionDeadline = S.Judged + least + S.Chance.Below(_options.ElectionSpreadMicros);
+            S.ElectionDeadline = S.Judged + min + S.Chance.Below(_options.ElectionSpreadMicros);
             return;
         }
 #endif
-        S.ElectionDeadline = S.Electable ? S.Judged + least + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
+        S.ElectionDeadline = S.Electable ? S.Judged + min + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>It may campaign: it is electable by its own log's configurations, nothing of its log is damaged, it is not about to stop.</summary>

@@ -262,14 +262,14 @@ internal sealed partial class RaftCore : IProtocolCore
         if (Mutants.On(Mutant.VoteForgottenAtRestart)) S.VotedFor = ReplicaId.None;
         if (Mutants.On(Mutant.TermForgottenAtRestart)) (S.Term, S.VotedFor) = (0, ReplicaId.None);
 #endif
-        ulong least = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
-        if (least > S.Term)
+        ulong min = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
+        if (min > S.Term)
         {
             // Writes complete in order, so a term is durable before its entries. Only a damaged log can get here.
-            S.Term = least;
+            S.Term = min;
             PersistPromise(RaftState.NobodyAtAll, 0);
             Rules.Reached(Rule.TermRaisedToTheLogs);
-            _out.Note("term raised to the log's", (long)least);
+            _out.Note("term raised to the log's", (long)min);
         }
     }
 

@@ -290,7 +290,7 @@ internal readonly struct BallotValues(RaftState state, bool granted) : IVoterVal
 }
 
 /// <summary>Supplies 1 for each voter that never had the entry. The requesting replica is not counted (storage.md §2.4).</summary>
-internal readonly struct NeverHadValues(RaftState state, DamagedEntry entry, LossWord least) : IVoterValues
+internal readonly struct NeverHadValues(RaftState state, DamagedEntry entry, LossWord min) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
@@ -302,7 +302,7 @@ internal readonly struct NeverHadValues(RaftState state, DamagedEntry entry, Los
         {
             if (a.Id != voter.Id || a.Directory != voter.Directory) continue;
             int at = Array.IndexOf(a.Answer.Entries, entry);
-            return at >= 0 && a.Answer.Words[at] >= least ? 1 : 0;
+            return at >= 0 && a.Answer.Words[at] >= min ? 1 : 0;
         }
         return 0;
     }

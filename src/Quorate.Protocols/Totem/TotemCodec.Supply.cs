@@ -55,7 +55,7 @@ internal sealed partial class TotemCodec
         long prev = r.Int64();
         ulong prevTerm = r.UInt64();
         long decided = r.Int64();
-        int count = r.Count(LeastEntryBytes);
+        int count = r.Count(MinEntryBytes);
         if (r.Failed || prev < 0 || decided < 0 || (!matches && count > 0)) return null;
         var entries = Room(count);
         ulong term = prevTerm;

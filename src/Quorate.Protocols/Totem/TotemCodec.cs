@@ -11,7 +11,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     /// <summary>Members of one ring.</summary>
     public const int MaxMembers = 128;
 
-    private const int LeastEntryBytes = 9, LeastSeatBytes = 2;
+    private const int MinEntryBytes = 9, MinMemberInfoBytes = 2;
     private const byte NewTerm = 0x80;
     private TermedEntry[] _entries = [];
     private int _used;
@@ -143,7 +143,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
             if (inner || ReadRegular(ref r, chunks, inner: true) is not { } old) return null; // one within one, never more
             return new Regular { Ring = ring, Seq = seq, Origin = origin, Content = content, Old = old };
         }
-        var entries = new Entry[r.Count(LeastEntryBytes)];
+        var entries = new Entry[r.Count(MinEntryBytes)];
         for (int i = 0; i < entries.Length; i++)
         {
             var kind = (EntryKind)r.Byte();
@@ -293,7 +293,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     {
         var ring = ReadRing(ref r);
         int hop = r.Int32();
-        int count = r.Count(LeastSeatBytes);
+        int count = r.Count(MinMemberInfoBytes);
         if (r.Failed || ring.IsNone || count is < 2 or > MaxMembers || hop < 1 || hop > 2 * count) return null;
         var seats = new Seat[count];
         for (int i = 0; i < count; i++)

@@ -270,7 +270,7 @@ internal sealed partial class ZabCore : IProtocolCore
         S.HighestAccepted = S.Accepted;
 
         // Writes complete in order, so an accepted epoch is durable before its entries. Only a damaged log can violate this.
-        ulong least = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
-        if (least > S.Accepted) Accept(least, ZabState.NobodyAtAll, 0);
+        ulong min = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
+        if (min > S.Accepted) Accept(min, ZabState.NobodyAtAll, 0);
     }
 }

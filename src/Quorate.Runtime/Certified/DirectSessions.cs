@@ -19,7 +19,7 @@ internal sealed class DirectSessions
     /// Longer read results are not kept, because small requests could fill every member's state with them. A retry reads again
     /// (<see cref="Again"/>).
     /// </summary>
-    private const int KeptRead = 4096;
+    private const int MaxKeptReadBytes = 4096;
 
     private readonly SessionHost _sessions;
     private readonly SortedDictionary<ulong, DirectClient> _clients = [];
@@ -53,7 +53,7 @@ internal sealed class DirectSessions
         long number = Do(kind, what, stamp, known, answer);
         byte[] result = DirectAnswer.End(answer, session: true, number);
         known = Find(envelope.Origin)!; // it may have closed its session
-        _clients[envelope.Origin] = known with { Sequence = asked.Sequence, Result = kind == DirectKind.Read && result.Length > KeptRead ? [] : result };
+        _clients[envelope.Origin] = known with { Sequence = asked.Sequence, Result = kind == DirectKind.Read && result.Length > MaxKeptReadBytes ? [] : result };
         return result;
     }
 

@@ -19,7 +19,7 @@ internal sealed class Backlog(ServingLimits options)
     private const int Share = 8;
 
     private readonly List<PacedConnection> _clients = [];
-    private readonly long _most = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
+    private readonly long _maxBytes = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
     private long _nextLook, _written;
 
     /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
@@ -40,7 +40,7 @@ internal sealed class Backlog(ServingLimits options)
     /// <summary>Gets a value indicating whether this turn has no memory left even for events that cannot wait.</summary>
     public bool IsOverrun => _written > 2 * FloodBytes;
 
-    private long FloodBytes => Math.Max(_most, 2L * Limits.TurnBytes);
+    private long FloodBytes => Math.Max(_maxBytes, 2L * Limits.TurnBytes);
 
     /// <summary>Counts bytes that this turn has written for any client.</summary>
     public void Wrote(int bytes) => _written += bytes;
@@ -74,8 +74,8 @@ internal sealed class Backlog(ServingLimits options)
         }
         _clients.RemoveRange(kept, _clients.Count - kept);
         Bytes = total;
-        Room = Math.Clamp((_most - total) / Share, 0, options.MaxAheadBytes);
-        while (total > _most && Longest() is { } client)
+        Room = Math.Clamp((_maxBytes - total) / Share, 0, options.MaxAheadBytes);
+        while (total > _maxBytes && Longest() is { } client)
         {
             total -= client.UnreadBytes;
             client.HangUp(2, ClosingReasons.Crowded);

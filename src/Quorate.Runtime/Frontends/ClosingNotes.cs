@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Frontends;
 /// </summary>
 internal sealed class ClosingNotes(INotes notes)
 {
-    private const int Alone = 3, Named = 3;
+    private const int MaxSingleLines = 3, MaxNamedClients = 3;
     private const long SpanMicros = 10_000_000;
 
     private sealed class Group(string reason)
@@ -38,7 +38,7 @@ internal sealed class ClosingNotes(INotes notes)
     {
         var group = GroupOf(reason);
         group.Level = Math.Max(group.Level, level);
-        if (group.Count++ >= Alone) return;
+        if (group.Count++ >= MaxSingleLines) return;
         string name = session == 0 ? client : string.Create(CultureInfo.InvariantCulture, $"{client} (session 0x{session:x})");
         group.Names.Add(name);
         group.Lines.Add($"client {name} was disconnected: {reason}{detail}");
@@ -70,7 +70,7 @@ internal sealed class ClosingNotes(INotes notes)
 
     private void Say(Group group, Instant now)
     {
-        bool many = group.IsQuiet || group.Said + group.Count > Alone;
+        bool many = group.IsQuiet || group.Said + group.Count > MaxSingleLines;
         if (many) notes.Note(NoteKind.ConnectionClosed, group.Level, Summary(group));
         else
             foreach (string line in group.Lines) notes.Note(NoteKind.ConnectionClosed, group.Level, line);
@@ -87,8 +87,8 @@ internal sealed class ClosingNotes(INotes notes)
         var text = new StringBuilder();
         string clients = group.Count == 1 ? "client was" : "clients were";
         text.Append(CultureInfo.InvariantCulture, $"{group.Count:N0} {clients} disconnected: {group.Reason}: ");
-        text.AppendJoin(", ", group.Names.Take(Named));
-        if (group.Count > Named) text.Append(CultureInfo.InvariantCulture, $" and {group.Count - Named:N0} more");
+        text.AppendJoin(", ", group.Names.Take(MaxNamedClients));
+        if (group.Count > MaxNamedClients) text.Append(CultureInfo.InvariantCulture, $" and {group.Count - MaxNamedClients:N0} more");
         return text.ToString();
     }
 

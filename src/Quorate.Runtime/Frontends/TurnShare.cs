@@ -12,7 +12,7 @@ internal sealed class TurnShare(ServingLimits options)
     /// <summary>
     /// The maximum number of connections that one turn sends to. A widely watched change is delivered over several turns.
     /// </summary>
-    public const int Sends = 1024;
+    public const int MaxSends = 1024;
 
     private readonly Queue<PacedConnection> _line = new(), _long = new(), _unsent = new();
     private long _spent;
@@ -33,7 +33,7 @@ internal sealed class TurnShare(ServingLimits options)
     /// <summary>Determines whether a connection may send in this turn. Otherwise, queues it for a later one.</summary>
     public bool MaySend(PacedConnection client)
     {
-        if (_sends < Sends)
+        if (_sends < MaxSends)
         {
             _sends++;
             return true;
@@ -50,7 +50,7 @@ internal sealed class TurnShare(ServingLimits options)
     {
         long left = options.TurnBytes / 2;
         for (int n = _long.Count; n > 0 && left > 0; n--) left -= _long.Dequeue().TakeLongTurn();
-        for (; _unsent.Count > 0 && _sends < Sends; _sends++) _unsent.Dequeue().Send();
+        for (; _unsent.Count > 0 && _sends < MaxSends; _sends++) _unsent.Dequeue().Send();
         _sends = 0;
         _spent = 0;
         while (_line.Count > 0 && _spent < options.TurnBytes) _spent += _line.Dequeue().Call();

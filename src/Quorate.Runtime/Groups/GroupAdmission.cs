@@ -64,8 +64,8 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     /// <summary>Deleted groups free their capacity, so it counts as usable.</summary>
     private string? WhyNotCreated(ref ByteReader r, IReadOnlyList<GroupRow> groups)
     {
-        if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 and <= GroupRow.MostPartitions } wanted) return null;
-        if (wanted.Replicas is < 0 or > GroupRow.MostReplicas || wanted.Protocol == GroupRow.Gossip) return null;
+        if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 and <= GroupRow.MaxPartitions } wanted) return null;
+        if (wanted.Replicas is < 0 or > GroupRow.MaxReplicas || wanted.Protocol == GroupRow.Gossip) return null;
         if (groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase))) return null;
         wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
         var staying = WithPlans(groups.Where(static g => g.State != GroupState.Leaving));
@@ -99,18 +99,18 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     /// <summary>Assumes that the other members have the same budget as this one.</summary>
     private string? WhyNoMemory(string name, Plan plan, List<GroupRow> others)
     {
-        int most = member.PartitionLimits.MostPartitions;
+        int max = member.PartitionLimits.MaxPartitions;
         var all = others.SelectMany(static g => g.Partitions).Select(static p => p.Wanted).Concat(plan.Partitions).ToList();
         int held = plan.Partitions.SelectMany(static p => p.Members).Max(m => all.Count(p => p.Find(m.Id) is not null));
-        if (held <= most) return null;
+        if (held <= max) return null;
         return $"cannot create group \"{name}\": a member would hold {held} partitions, and a memory budget of "
-            + $"{MemoryLimits.Text(member.Options.Memory.Data)} allows {most}. Use fewer partitions, add members, or raise memoryBudget";
+            + $"{MemoryLimits.Text(member.Options.Memory.Data)} allows {max}. Use fewer partitions, add members, or raise memoryBudget";
     }
 
     private string? WhyNotResized(string name, int replicas, IReadOnlyList<GroupRow> groups)
     {
         string? why = member.Rules.WhyNot(RulesLevel.V1);
-        if (why is null && replicas is > 0 and <= GroupRow.MostReplicas
+        if (why is null && replicas is > 0 and <= GroupRow.MaxReplicas
             && groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
             why = new Moves(WithPlans(groups), Members).WhyNotGrown(group with { Replicas = replicas });
         return why is null ? null : $"cannot change the replicas of group \"{name}\": {why}";

@@ -253,7 +253,7 @@ internal sealed class GroupPlanner(
         group.Protocol == GroupRow.PrimaryBackup ? primaries.IsLeft(group, p) : p.IsLeft;
 
     /// <summary>Gets the longest time for which a client can hold a lock after the last response of a quorum.</summary>
-    private long LongestHold => member.Options.Sessions.LongestTimeoutMillis * Instant.MicrosPerMilli
+    private long LongestHold => member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli
         + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
 
     private bool LastsFor(Instant now, GroupRow group, string state, long micros) => LastsFor(now, group.Name, state, micros);

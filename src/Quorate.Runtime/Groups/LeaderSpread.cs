@@ -12,7 +12,7 @@ internal sealed class LeaderSpread(Member member)
     private const long SettleMicros = 2_000_000;
 
     /// <summary>Entries that the next leader may lack.</summary>
-    private const long MostBehind = 1_000;
+    private const long MaxBehind = 1_000;
 
     private readonly Dictionary<int, long> _handOverAt = [];
 
@@ -57,6 +57,6 @@ internal sealed class LeaderSpread(Member member)
         bool isClosed = member.Groups!.WhyClosed(heir, partition.Number) is not null;
         Mutants.Swap(Mutant.HandedToWhoIsClosed, ref isClosed, false);
         return !isClosed && member.Facts.Of(heir) is not { LowSpace: true }
-            && partition.Sessions.ReportOf(heir).Applied + MostBehind >= partition.Sessions.AppliedIndex;
+            && partition.Sessions.ReportOf(heir).Applied + MaxBehind >= partition.Sessions.AppliedIndex;
     }
 }

@@ -6,8 +6,8 @@ namespace Quorate.Runtime.Groups;
 /// Shares a congested link between partitions in round-robin order, preferring those with clients (partitions.md §5). In a fixed order, the
 /// first partition would fill the link until it had caught up, and the clients of the last one would be disconnected.
 /// </summary>
-/// <param name="mostFetched">The most messages to one peer, of all partitions, whose entries are read ahead from the disk.</param>
-internal sealed class LinkTurns(int mostFetched)
+/// <param name="maxFetched">The most messages to one peer, of all partitions, whose entries are read ahead from the disk.</param>
+internal sealed class LinkTurns(int maxFetched)
 {
     private readonly List<Partition> _line = [], _sent = [];
     private int _passed; // consecutive rounds in which partitions without clients came last
@@ -26,7 +26,7 @@ internal sealed class LinkTurns(int mostFetched)
         int fetched = sends.FetchedFor(to);
         foreach (var partition in _line)
             if (partition.Broken is null && partition.Host!.Sends != sends) fetched += partition.Host.Sends.FetchedFor(to);
-        return fetched < mostFetched;
+        return fetched < maxFetched;
     }
 
     /// <summary>

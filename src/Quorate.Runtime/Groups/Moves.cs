@@ -45,7 +45,7 @@ internal readonly record struct MembersNow(ClusterConfiguration Root, Func<Repli
 internal sealed class Moves
 {
     /// <summary>The maximum number of concurrent moves. Each reads a whole state from a leader that is serving clients.</summary>
-    private const int AtOnce = 4;
+    private const int MaxConcurrent = 4;
 
     private readonly IReadOnlyList<GroupRow> _groups;
     private readonly MembersNow _members;
@@ -67,7 +67,7 @@ internal sealed class Moves
     }
 
     /// <summary>Returns the next move, or <see langword="null"/> if none is needed or possible.</summary>
-    public Move? Next() => CalledOff() ?? (_moving >= AtOnce ? null : Shrunk() ?? Emptied() ?? Grown() ?? Balanced());
+    public Move? Next() => CalledOff() ?? (_moving >= MaxConcurrent ? null : Shrunk() ?? Emptied() ?? Grown() ?? Balanced());
 
     /// <summary>Nothing moves, and no move would make it more even.</summary>
     public bool IsEven => _moving == 0 && Balanced() is null;
@@ -215,7 +215,7 @@ internal sealed class Moves
     private Move? Balanced()
     {
         Move? best = null;
-        var least = (Unsuited: 0, Zone: 0, Rack: 0, Host: 0, Load: 0);
+        var min = (Unsuited: 0, Zone: 0, Rack: 0, Host: 0, Load: 0);
         foreach (var (group, p) in Serving)
         {
             if (!group.Balances || p.IsMoving) continue;
@@ -230,7 +230,7 @@ internal sealed class Moves
                     var then = Shared(coming, p, m.Id);
                     int load = _load[coming.Id.Value] - _load[m.Id.Value] + 1; // one replica more is as even as one less
                     var change = (suits, then.Zone - now.Zone, then.Rack - now.Rack, then.Host - now.Host, load);
-                    if (change.CompareTo(least) < 0) (best, least) = (new Move(p, Joining(p, coming), m.Id), change);
+                    if (change.CompareTo(min) < 0) (best, min) = (new Move(p, Joining(p, coming), m.Id), change);
                 }
             }
         }
@@ -241,12 +241,12 @@ internal sealed class Moves
     private ConfiguredMember? Newcomer(GroupRow group, GroupPartition partition, ReplicaId going)
     {
         ConfiguredMember? best = null;
-        ((int, int, int), int) least = default;
+        ((int, int, int), int) min = default;
         foreach (var m in _members.Of(group).Members)
         {
             if (!MayCome(group, partition, m)) continue;
             var cost = (Shared(m, partition, going), _load[m.Id.Value]);
-            if (best is null || cost.CompareTo(least) < 0) (best, least) = (m, cost);
+            if (best is null || cost.CompareTo(min) < 0) (best, min) = (m, cost);
         }
         return best is null ? null : Joining(partition, best);
     }
@@ -261,7 +261,7 @@ internal sealed class Moves
         bool isThere = partition.Names(m.Id);
         Mutants.Swap(Mutant.MoveToWhoHasOne, ref isThere, false);
         return m.Directory != 0 && !isThere && !IsBarred(partition, m) && _members.AwayFor(m.Id) == 0
-            && !group.Drained.Contains(m.Id.Value) && _held[m.Id.Value] < Placement.MostReplicas && _sites.Suits(group, m.Id);
+            && !group.Drained.Contains(m.Id.Value) && _held[m.Id.Value] < Placement.MaxReplicas && _sites.Suits(group, m.Id);
     }
 
     /// <summary>Replicas in the zone, in the rack and on the host of this member when one has gone.</summary>
@@ -292,6 +292,6 @@ internal sealed class Moves
         if (free.Find(m => m.Directory == 0 || _members.AwayFor(m.Id) > 0) is { } away) return head + $"start member {away.Id.Value}";
         if (free.Find(m => IsBarred(partition, m)) is { } former)
             return head + $"member {former.Id.Value} gave it up before, and can take it back when all members run release 0.2.0";
-        return head + $"all others hold {Placement.MostReplicas} replicas. Add a member";
+        return head + $"all others hold {Placement.MaxReplicas} replicas. Add a member";
     }
 }

@@ -15,7 +15,7 @@ internal readonly record struct Plan(ClusterConfiguration[] Partitions, string M
 internal sealed class Placement
 {
     /// <summary>Replicas of one member (partitions.md §1).</summary>
-    public const int MostReplicas = 64;
+    public const int MaxReplicas = 64;
 
     private readonly ConfiguredMember[] _members; // by id
     private readonly Site[] _sites; // of each
@@ -79,7 +79,7 @@ internal sealed class Placement
             placement.SpreadLeaders();
             return new([.. placement._seats.Select(placement.Configuration)], "");
         }
-        return new([], $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {MostReplicas} " +
+        return new([], $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {MaxReplicas} " +
             "replicas. Use fewer partitions, add members, or delete groups that nobody needs");
     }
 
@@ -135,13 +135,13 @@ internal sealed class Placement
     private int Next(int[] seats, int levels)
     {
         int best = -1;
-        (int, int, int, int, int) least = default;
+        (int, int, int, int, int) min = default;
         for (int m = 0; m < _members.Length; m++)
         {
-            if (_load[m] >= MostReplicas || seats.Contains(m)) continue;
+            if (_load[m] >= MaxReplicas || seats.Contains(m)) continue;
             var (zone, rack, host) = Shared(m, seats);
             var cost = (levels > 0 ? zone : 0, levels > 1 ? rack : 0, levels > 2 ? host : 0, _load[m], _leads[m]);
-            if (best < 0 || cost.CompareTo(least) < 0) (best, least) = (m, cost);
+            if (best < 0 || cost.CompareTo(min) < 0) (best, min) = (m, cost);
         }
         return best;
     }

@@ -138,7 +138,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
             1 => $"partition {partition} waits for member {whole[0]}, which alone has everything: start it",
             _ => $"partition {partition} waits for one of the members {string.Join(", ", whole)}, which have everything: start one",
         };
-        var heir = WatchOf(now, partition).LeastBehind(now.Micros, row);
+        var heir = WatchOf(now, partition).MinBehind(now.Micros, row);
         return heir.IsNone ? waits
             : $"{waits}. Only if that cannot be: quorate groups promote {group} --partition {partition} --member {heir.Id.Value}";
     }

@@ -12,14 +12,14 @@ internal static class FailureTolerance
         ReplicaId[] available = [.. configuration.Members.Where(m => m.Voter && isAvailable(m.Id)).Select(static m => m.Id)];
         if (configuration is { Rule.Kind: QuorumKind.Majority, Outgoing: [] })
             return Math.Max(-1, available.Length - Majorities.Of(configuration.VoterCount));
-        int least = available.Length + 1;
+        int min = available.Length + 1;
         // Weights and zones make some failures worse than others, so every subset is tried. There are at most nine voters.
         for (int failed = 0; failed < 1 << available.Length; failed++)
         {
             if (!Membership.Membership.CanGoOn(configuration, new Remaining(available, failed)))
-                least = Math.Min(least, int.PopCount(failed));
+                min = Math.Min(min, int.PopCount(failed));
         }
-        return least - 1;
+        return min - 1;
     }
 
     private readonly struct Remaining(ReplicaId[] available, int failed) : IVoterValues

@@ -16,7 +16,7 @@ internal readonly record struct ReplicaReport(
 /// </summary>
 internal sealed class MemberReport
 {
-    private const int LeastReplicaBytes = 26, LeastGossipBytes = 8;
+    private const int MinReplicaBytes = 26, MinGossipBytes = 8;
     private readonly ReplicaReport[] _replicas;
     private readonly (string Name, uint Epoch)[] _gossip;
     private readonly byte[] _bytes;
@@ -65,14 +65,14 @@ internal sealed class MemberReport
     {
         if (previous is not null && bytes.SequenceEqual(previous.Bytes)) return previous;
         var r = new ByteReader(bytes);
-        var replicas = new ReplicaReport[r.Count(LeastReplicaBytes)];
+        var replicas = new ReplicaReport[r.Count(MinReplicaBytes)];
         for (int i = 0; i < replicas.Length; i++)
         {
             var (partition, directory, leader, isCurrent, index) = (r.Int32(), r.UInt64(), new ReplicaId(r.Byte()), r.Bool(), r.Int64());
             if (ClusterConfiguration.Decode(r.Sized()) is not { VoterCount: <= Limits.MaxVoters } configuration) return null;
             replicas[i] = new ReplicaReport(partition, directory, leader, isCurrent, index, configuration);
         }
-        var gossip = new (string, uint)[r.Count(LeastGossipBytes)];
+        var gossip = new (string, uint)[r.Count(MinGossipBytes)];
         for (int i = 0; i < gossip.Length; i++) gossip[i] = (r.Text(), r.UInt32());
         return r.Ok ? new MemberReport(replicas, gossip, bytes.ToArray()) { HoldsUnsharedGossip = !r.AtEnd && r.Bool() } : null;
     }

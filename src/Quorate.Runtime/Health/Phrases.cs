@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Health;
 /// <summary>Formats lists for messages to operators, and keeps them short.</summary>
 internal static class Phrases
 {
-    private const int MostNumbers = 8, MostItems = 3;
+    private const int MaxNumbers = 8, MaxItems = 3;
 
     /// <summary>Formats "partition 7" or "partitions 7, 8".</summary>
     public static string Partitions(IReadOnlyList<int> numbers) => Numbered("partition", numbers);
@@ -19,11 +19,11 @@ internal static class Phrases
 
     /// <summary>Joins the first few items, and counts the rest.</summary>
     public static string Few(IReadOnlyList<string> items, string separator) =>
-        string.Join(separator, items.Take(MostItems)) + Rest(items.Count - MostItems);
+        string.Join(separator, items.Take(MaxItems)) + Rest(items.Count - MaxItems);
 
     private static string Numbered(string noun, IReadOnlyList<int> numbers) => $"{noun}{(numbers.Count == 1 ? "" : "s")} "
-        + string.Join(", ", numbers.Take(MostNumbers).Select(static n => n.ToString(CultureInfo.InvariantCulture)))
-        + Rest(numbers.Count - MostNumbers);
+        + string.Join(", ", numbers.Take(MaxNumbers).Select(static n => n.ToString(CultureInfo.InvariantCulture)))
+        + Rest(numbers.Count - MaxNumbers);
 
     private static string Rest(int count) => count <= 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" and {count} more");
 }

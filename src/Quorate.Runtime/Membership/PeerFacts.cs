@@ -85,7 +85,7 @@ internal static class MemberFeatures
 /// </summary>
 internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 {
-    private const int MaxTextBytes = 256, MaxLabelsBytes = Labels.Most * 2 * (Labels.MostChars + 1);
+    private const int MaxTextBytes = 256, MaxLabelsBytes = Labels.MaxCount * 2 * (Labels.MaxChars + 1);
     private readonly PeerFact?[] _facts = new PeerFact?[256];
     private readonly bool[] _said = new bool[256]; // since its link came up
     private readonly bool[] _dropped = new bool[256]; // the newest facts did not fit into its link

@@ -8,11 +8,11 @@ namespace Quorate.Runtime.Membership;
 internal readonly record struct WindowRoom(int WindowBytes, int MaxEntryBytes, int SegmentBytes)
 {
     /// <summary>Returns the minimum segment size for a number of members.</summary>
-    public long LeastSegmentBytes(int members) => 2L * WindowBytes * members;
+    public long MinSegmentBytes(int members) => 2L * WindowBytes * members;
 
     /// <summary>Returns an error message if the settings do not allow this many members, or <see langword="null"/>.</summary>
     public string? Why(int members) =>
         WindowBytes < MaxEntryBytes ? $"the window of numbered writes is {WindowBytes} bytes; it must hold at least one entry of {MaxEntryBytes}"
-        : LeastSegmentBytes(members) > SegmentBytes ? $"segmentBytes is {SegmentBytes}; with {members} members it must be at least {LeastSegmentBytes(members)}: their windows of {WindowBytes} bytes each must fit into half a segment"
+        : MinSegmentBytes(members) > SegmentBytes ? $"segmentBytes is {SegmentBytes}; with {members} members it must be at least {MinSegmentBytes(members)}: their windows of {WindowBytes} bytes each must fit into half a segment"
         : null;
 }

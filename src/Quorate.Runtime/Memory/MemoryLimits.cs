@@ -8,10 +8,10 @@ internal sealed record MemoryLimits(long Data, long Clients)
     public const long Mebibyte = 1024 * 1024;
 
     /// <summary>The smallest budgets that can be configured.</summary>
-    public const long LeastData = Mebibyte, LeastClients = 8 * Mebibyte;
+    public const long MinData = Mebibyte, MinClients = 8 * Mebibyte;
 
     /// <summary>The largest budget. It leaves room for sums and percentages in 64 bits.</summary>
-    public const long Most = 1L << 50;
+    public const long Max = 1L << 50;
 
     /// <summary>Bytes of unconfirmed responses that a session may add even after the reserve is used up: four small ones.</summary>
     public const int ResponseAllowance = 1024;
@@ -25,11 +25,11 @@ internal sealed record MemoryLimits(long Data, long Clients)
     /// <summary>The worst case of one HTTP event stream: events that wait, their JSON, and the response buffer.</summary>
     private const long HttpStreamBytes = 4 * Mebibyte;
 
-    public static MemoryLimits Unlimited { get; } = new(Most, Most);
+    public static MemoryLimits Unlimited { get; } = new(Max, Max);
 
     /// <summary>Returns the default budgets of a process whose heap may grow to the specified size.</summary>
     public static MemoryLimits For(long heapBytes) =>
-        new(Math.Max((heapBytes - WorkingBytes) / 5 * 2, Math.Max(heapBytes / 16, LeastData)), Math.Max(heapBytes / 4, LeastClients));
+        new(Math.Max((heapBytes - WorkingBytes) / 5 * 2, Math.Max(heapBytes / 16, MinData)), Math.Max(heapBytes / 4, MinClients));
 
     /// <summary>The usage from which the member warns.</summary>
     public long Warning => Data / 5 * 4;

@@ -17,7 +17,7 @@ internal sealed class MemoryWatch(Member member)
     private const int CopiesInMemory = 3;
 
     /// <summary>Above the budget, each turn runs one more step of compaction for so many bytes of growth, up to a limit.</summary>
-    private const int GrowthPerStep = 64 * 1024, MostSteps = 32;
+    private const int GrowthPerStep = 64 * 1024, MaxSteps = 32;
 
     private readonly ReplayLimit _replay = new(member);
     private readonly MemoryGauge _gauge = new(member.Options.Memory);
@@ -108,7 +108,7 @@ internal sealed class MemoryWatch(Member member)
         _measureAt = now.Micros + (member.Groups?.All.Count ?? 0) * MicrosPerPartition;
         var use = Measure();
         _isCompacting |= use.Held > Limits.Data / 2;
-        long steps = use.Held > Limits.Data ? Math.Clamp((use.Held - _held) / GrowthPerStep, 1, MostSteps) : 1;
+        long steps = use.Held > Limits.Data ? Math.Clamp((use.Held - _held) / GrowthPerStep, 1, MaxSteps) : 1;
         for (_held = use.Held; steps > 0 && _isCompacting; steps--) _isCompacting = Compact();
         use = _replay.Check(use);
         var before = Level;

@@ -16,12 +16,12 @@ internal readonly record struct PartitionLimits(long Budget)
     private const int RecoveredEntryBytes = 128;
 
     /// <summary>A smaller budget gets the limits of this one, so that the writes in flight always fit.</summary>
-    private const long LeastBudget = 16 * MemoryLimits.Mebibyte;
+    private const long MinBudget = 16 * MemoryLimits.Mebibyte;
 
-    private long Bytes => Math.Max(Budget, LeastBudget);
+    private long Bytes => Math.Max(Budget, MinBudget);
 
     /// <summary>Gets the number of partitions that a member has memory for.</summary>
-    public int MostPartitions => (int)Math.Min(Bytes / PartitionBytes, int.MaxValue);
+    public int MaxPartitions => (int)Math.Min(Bytes / PartitionBytes, int.MaxValue);
 
     /// <summary>Gets the number of messages to one lagging peer whose entries are read ahead from the disk.</summary>
     public int FetchedMessages => (int)Math.Min(Bytes / 4 / Limits.MaxAppendBytes, int.MaxValue);
@@ -37,7 +37,7 @@ internal readonly record struct PartitionLimits(long Budget)
     {
         RecentBytes = Math.Min(options.RecentBytes, Bytes / 4),
         MemoryLogBytes = Math.Min(options.MemoryLogBytes, Bytes / 2),
-        MostEntries = Math.Min(options.MostEntries, Bytes / RecoveredEntryBytes),
+        MaxEntries = Math.Min(options.MaxEntries, Bytes / RecoveredEntryBytes),
         ReadAheadBytes = (int)Math.Min(options.ReadAheadBytes, Bytes / 512),
     };
 }

@@ -25,11 +25,11 @@ internal interface IMessageRoutes
 internal sealed class MeshRoutes(Mesh mesh, PeerWatch peers) : IMessageRoutes
 {
     /// <summary>The unsent bytes per peer at which publishers start to wait, and at which nothing more is written.</summary>
-    private const int FewBytes = 512 * 1024, MostBytes = 4 * 1024 * 1024;
+    private const int FewBytes = 512 * 1024, MaxBytes = 4 * 1024 * 1024;
 
     public bool HasRoom(ReplicaId to) => !mesh.IsBusy(to) && mesh.Unsent(to) < FewBytes;
 
-    public ByteWriter? Begin(ReplicaId to) => mesh.Unsent(to) > MostBytes ? null : mesh.Begin(to, FrameKind.Messages);
+    public ByteWriter? Begin(ReplicaId to) => mesh.Unsent(to) > MaxBytes ? null : mesh.Begin(to, FrameKind.Messages);
 
     public void End(ReplicaId to) => mesh.End(to);
 

@@ -21,7 +21,7 @@ internal interface IMessageLine
 internal sealed class MessageClient(IMessageLine line)
 {
     /// <summary>Subscriptions of one client.</summary>
-    public const int MostListeners = 1024;
+    public const int MaxListeners = 1024;
 
     public IMessageLine Line => line;
 
@@ -67,8 +67,8 @@ internal readonly record struct QueuedMessage(
 /// </summary>
 internal sealed class Listener(MessageClient client, ulong number, Topic topic)
 {
-    public const int MostMessages = 1024;
-    public const long MostBytes = 1024 * 1024;
+    public const int MaxMessages = 1024;
+    public const long MaxBytes = 1024 * 1024;
 
     /// <summary>Bytes of one answer, but for its last message.</summary>
     private const int AnswerBytes = 128 * 1024;
@@ -83,7 +83,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     /// <summary>Gets the id of the client's pending query for messages, or 0 while it is processing the last batch.</summary>
     public long Asked { get; private set; }
 
-    private int Most { get; set; }
+    private int MaxBatchSize { get; set; }
 
     /// <summary>It waits for a message.</summary>
     public bool IsIdle => Asked != 0 && _queue.Count == 0;
@@ -101,7 +101,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
 
     public bool IsGone { get; set; }
 
-    public void Ask(long question, int most) => (Asked, Most) = (question, Math.Max(1, most));
+    public void Ask(long question, int max) => (Asked, MaxBatchSize) = (question, Math.Max(1, max));
 
     public void Add(in QueuedMessage message)
     {
@@ -110,7 +110,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     }
 
     /// <summary>Determines whether a message of this size fits without dropping the oldest one.</summary>
-    public bool HasRoomFor(int bytes) => _queue.Count == 0 || (_queue.Count < MostMessages && Bytes + bytes <= MostBytes);
+    public bool HasRoomFor(int bytes) => _queue.Count == 0 || (_queue.Count < MaxMessages && Bytes + bytes <= MaxBytes);
 
     /// <summary>Drops the oldest message and counts the loss.</summary>
     public QueuedMessage Drop()
@@ -139,7 +139,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
         Asked = 0;
         int at = w.Length, count = 0;
         w.Int32(0);
-        while (count < Most && _queue.Count > 0 && w.Length - at < AnswerBytes)
+        while (count < MaxBatchSize && _queue.Count > 0 && w.Length - at < AnswerBytes)
         {
             var message = Take();
             if (!messenger.IsWanted(message)) continue;

@@ -12,7 +12,7 @@ internal sealed partial class Messenger
     private const int SendMillis = 10_000;
 
     /// <summary>The number of members to try, because a listener may just have left.</summary>
-    private const int MostTries = 8;
+    private const int MaxTries = 8;
 
     private readonly SortedDictionary<ulong, Errand> _errands = [];
     private readonly SortedDictionary<ulong, Asked> _asked = [];
@@ -50,9 +50,9 @@ internal sealed partial class Messenger
     /// <summary>Accepts a client's reply. It is ignored unless the request was delivered to that client.</summary>
     public void Reply(MessageClient client, long question, ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
     {
-        if (value.Length > MessageLimits.MostBytes)
+        if (value.Length > MessageLimits.MaxBytes)
         {
-            client.Refuse(question, $"a reply can have at most {MessageLimits.MostBytes} bytes, but this one has {value.Length}");
+            client.Refuse(question, $"a reply can have at most {MessageLimits.MaxBytes} bytes, but this one has {value.Length}");
             return;
         }
         bool isHis = _asked.TryGetValue(ticket, out var asked) && asked.By.Client == client;
@@ -94,7 +94,7 @@ internal sealed partial class Messenger
         var before = errand.At;
         errand.At = PlaceOf(errand);
         bool isSame = errand.To > byte.MaxValue && errand.At == before; // this client was not there
-        if (errand.At.IsNone || isSame || errand.Tries++ == MostTries) End(errand, MessageEnd.Nobody, default);
+        if (errand.At.IsNone || isSame || errand.Tries++ == MaxTries) End(errand, MessageEnd.Nobody, default);
         else if (errand.At == _self) TakeOne(_self, errand.Number, errand.To, errand.Key, errand.Until, _now.WallMillis, errand.Value);
         else if (!TryWrite(errand)) End(errand, MessageEnd.Crowded, default);
     }

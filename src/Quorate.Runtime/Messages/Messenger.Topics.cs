@@ -38,9 +38,9 @@ internal sealed partial class Messenger
     {
         if (!client.Listeners.TryGetValue(wanted.Number, out var listener))
         {
-            if (client.Listeners.Count == MessageClient.MostListeners)
+            if (client.Listeners.Count == MessageClient.MaxListeners)
             {
-                client.Refuse(question, $"a client can have at most {MessageClient.MostListeners} subscriptions");
+                client.Refuse(question, $"a client can have at most {MessageClient.MaxListeners} subscriptions");
                 return;
             }
             listener = new Listener(client, wanted.Number, _topics.Get(key));
@@ -53,7 +53,7 @@ internal sealed partial class Messenger
             _beginning.Enqueue(new Beginning(listener, question, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros));
             return;
         }
-        listener.Ask(question, wanted.Most);
+        listener.Ask(question, wanted.MaxMessages);
         Tell(listener);
     }
 
@@ -242,5 +242,5 @@ internal sealed partial class Messenger
 /// <summary>The parameters of a client's query for messages.</summary>
 /// <param name="Number">The client's id for the subscription.</param>
 /// <param name="Begins">Whether the query only awaits the confirmation of the subscription.</param>
-/// <param name="Most">The maximum number of messages in one response.</param>
-internal readonly record struct Taking(ulong Number, bool Begins, int Most);
+/// <param name="MaxMessages">The maximum number of messages in one response.</param>
+internal readonly record struct Taking(ulong Number, bool Begins, int MaxMessages);

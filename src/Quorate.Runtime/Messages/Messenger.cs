@@ -10,10 +10,10 @@ namespace Quorate.Runtime.Messages;
 internal sealed partial class Messenger
 {
     /// <summary>The limit of a client's pending bytes. A client that observes <see cref="MessageLimits"/> never reaches it.</summary>
-    private const long MostClientBytes = 4L * (MessageLimits.OpenBytes + MessageLimits.MostBytes);
+    private const long MaxClientBytes = 4L * (MessageLimits.OpenBytes + MessageLimits.MaxBytes);
 
     /// <summary>The limit of queued bytes for all listeners. Beyond it, listeners with a backlog lose messages.</summary>
-    private const long MostQueuedBytes = 256L * 1024 * 1024;
+    private const long MaxQueuedBytes = 256L * 1024 * 1024;
 
     /// <summary>The memory of a message that is being sent, without its value and with the longest topic.</summary>
     private const int SendingBytes = 1536;
@@ -48,7 +48,7 @@ internal sealed partial class Messenger
     }
 
     /// <summary>The share of the member's memory for messages that wait for listeners.</summary>
-    public long QueueBudget { get; set; } = MostQueuedBytes;
+    public long QueueBudget { get; set; } = MaxQueuedBytes;
 
     /// <summary>Messages of clients that were passed on, since the start.</summary>
     public long Passed { get; private set; }
@@ -118,10 +118,10 @@ internal sealed partial class Messenger
 
     private bool Admits(MessageClient client, long question, int bytes)
     {
-        if (bytes > MessageLimits.MostBytes)
-            client.Refuse(question, $"a message can have at most {MessageLimits.MostBytes} bytes, but this one has {bytes}");
-        else if (client.Bytes > MostClientBytes) client.Refuse(question, "this client has too many pending messages");
-        else if (_sending + bytes > Math.Max(QueueBudget, MostClientBytes) * (bytes + client.Bytes <= ClientMemory.ModestBytes ? 2 : 1))
+        if (bytes > MessageLimits.MaxBytes)
+            client.Refuse(question, $"a message can have at most {MessageLimits.MaxBytes} bytes, but this one has {bytes}");
+        else if (client.Bytes > MaxClientBytes) client.Refuse(question, "this client has too many pending messages");
+        else if (_sending + bytes > Math.Max(QueueBudget, MaxClientBytes) * (bytes + client.Bytes <= ClientMemory.ModestBytes ? 2 : 1))
             client.Refuse(question, "this member's memory for messages is used up: send less at once, or raise clientMemoryBudget");
         else
         {
@@ -170,7 +170,7 @@ internal sealed partial class Messenger
     private void Add(Listener listener, in QueuedMessage message)
     {
         int bytes = message.Value.Length;
-        long budget = Math.Min(QueueBudget, MostQueuedBytes);
+        long budget = Math.Min(QueueBudget, MaxQueuedBytes);
         while (!listener.HasRoomFor(bytes) || (_queued + bytes > budget && listener.HasQueue)) DropOldest(listener);
         listener.Add(message);
         _queued += bytes;

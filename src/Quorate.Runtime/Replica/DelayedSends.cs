@@ -9,11 +9,11 @@ namespace Quorate.Runtime.Replica;
 /// </summary>
 internal sealed class DelayedSends
 {
-    private const int FetchesAtOnce = 4;
+    private const int MaxConcurrentFetches = 4;
 
     private readonly List<Waiting> _waiting = [];
-    private readonly EntryFetch[] _fetches = new EntryFetch[FetchesAtOnce];
-    private readonly Waiting?[] _owners = new Waiting?[FetchesAtOnce];
+    private readonly EntryFetch[] _fetches = new EntryFetch[MaxConcurrentFetches];
+    private readonly Waiting?[] _owners = new Waiting?[MaxConcurrentFetches];
     private readonly List<ReplicaId> _news = [], _told = [];
 
     private readonly PartitionLog _log;
@@ -30,7 +30,7 @@ internal sealed class DelayedSends
     public DelayedSends(PartitionLog log)
     {
         _log = log;
-        for (int i = 0; i < FetchesAtOnce; i++) _fetches[i] = new EntryFetch(log);
+        for (int i = 0; i < MaxConcurrentFetches; i++) _fetches[i] = new EntryFetch(log);
     }
 
     public bool Any => _waiting.Count > 0;
@@ -49,10 +49,10 @@ internal sealed class DelayedSends
         return count;
     }
 
-    public void TrimBuffers(int most)
+    public void TrimBuffers(int max)
     {
-        for (int i = 0; i < FetchesAtOnce; i++)
-            if (_owners[i] is null) _fetches[i].Trim(most);
+        for (int i = 0; i < MaxConcurrentFetches; i++)
+            if (_owners[i] is null) _fetches[i].Trim(max);
     }
 
     /// <summary>Gets a value indicating whether no message and no notification is pending.</summary>
@@ -145,8 +145,8 @@ internal sealed class DelayedSends
         {
             if (!w.Reads || Array.IndexOf(_owners, w) >= 0) continue;
             int free = 0;
-            while (free < FetchesAtOnce && (_owners[free] is not null || _fetches[free].IsReading)) free++;
-            if (free == FetchesAtOnce) return;
+            while (free < MaxConcurrentFetches && (_owners[free] is not null || _fetches[free].IsReading)) free++;
+            if (free == MaxConcurrentFetches) return;
             if (!MayRead(this, w.To)) continue;
             _owners[free] = w;
             _fetches[free].Begin(w.Message.Range.First, w.Message.Range.Last);

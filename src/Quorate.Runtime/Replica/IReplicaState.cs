@@ -63,7 +63,7 @@ internal interface IReplicaState
     void EndTurn();
 
     /// <summary>Releases the unused buffers that have grown beyond the specified size.</summary>
-    void TrimBuffers(int most)
+    void TrimBuffers(int max)
     {
     }
 

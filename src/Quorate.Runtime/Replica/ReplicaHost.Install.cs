@@ -86,10 +86,10 @@ internal partial class ReplicaHost
     /// <summary>
     /// Restores up to the specified number of bytes. Returns true once the state is complete and matches the snapshot's digest.
     /// </summary>
-    private bool RestoreSome(Restoration r, long most)
+    private bool RestoreSome(Restoration r, long max)
     {
         bool whole = true;
-        while (whole && most > 0)
+        while (whole && max > 0)
         {
             if (r.Taken == 0 && !r.Reader.ReadSlice(out _))
             {
@@ -99,7 +99,7 @@ internal partial class ReplicaHost
             }
             int before = r.Taken;
             whole = _state.RestoreSome(r.Reader.Slice, ref r.Taken, ref r.Configuration);
-            most -= Math.Max(1, r.Taken - before);
+            max -= Math.Max(1, r.Taken - before);
             if (r.Taken == r.Reader.Slice.Length) r.Taken = 0;
         }
         if (whole) return false;

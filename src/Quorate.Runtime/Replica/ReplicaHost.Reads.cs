@@ -44,8 +44,8 @@ internal partial class ReplicaHost
         var read = _applying.Read(index, out entry);
         if (read == EntryRead.Later && !_applying.IsReading && _log.MayRead)
         {
-            long most = Math.Min(_deliverTo, index + ApplyFetchEntries - 1);
-            _applying.Begin(index, Math.Min(most, _log.Map.LastWithin(index, Math.Min(ApplyFetchBytes, _log.ReadAheadBytes))));
+            long max = Math.Min(_deliverTo, index + ApplyFetchEntries - 1);
+            _applying.Begin(index, Math.Min(max, _log.Map.LastWithin(index, Math.Min(ApplyFetchBytes, _log.ReadAheadBytes))));
             read = _applying.Read(index, out entry);
         }
         if (read == EntryRead.Gone)

@@ -23,7 +23,7 @@ internal partial class ReplicaHost
     /// The first and the longest delay before a failed snapshot is retried. The delay doubles, because each attempt writes the whole state.
     /// A change in disk space retries immediately.
     /// </summary>
-    private const long RetrySnapshotMicros = 1_000_000, RetrySnapshotMostMicros = 32_000_000;
+    private const long RetrySnapshotMicros = 1_000_000, MaxRetrySnapshotMicros = 32_000_000;
     private long _snapshotPause = RetrySnapshotMicros;
     private string _snapshotFailure = "";
 
@@ -163,7 +163,7 @@ internal partial class ReplicaHost
                     break;
                 case SnapshotEventKind.Failed:
                     _retrySnapshotAt = _now.Micros + _snapshotPause;
-                    _snapshotPause = Math.Min(2 * _snapshotPause, RetrySnapshotMostMicros);
+                    _snapshotPause = Math.Min(2 * _snapshotPause, MaxRetrySnapshotMicros);
                     EndWriting();
                     if (e.Reason != _snapshotFailure) _notes.Note(NoteKind.SnapshotFailed, 2,
                         $"a snapshot failed: {e.Reason}; it will be retried");

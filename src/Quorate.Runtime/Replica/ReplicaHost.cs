@@ -273,16 +273,16 @@ internal partial class ReplicaHost
     /// <summary>Gets or sets the size up to which this partition keeps a scratch buffer from one turn to the next.</summary>
     public int BufferBytes { get; set; } = int.MaxValue;
 
-    private void TrimBuffers(int most)
+    private void TrimBuffers(int max)
     {
-        if (!_applying.Covers(_state.AppliedIndex + 1)) _applying.Trim(most);
-        _delayed.TrimBuffers(most);
+        if (!_applying.Covers(_state.AppliedIndex + 1)) _applying.Trim(max);
+        _delayed.TrimBuffers(max);
         if (_writer is null)
         {
-            _slice.Trim(most);
-            _machineSlice.Trim(most);
+            _slice.Trim(max);
+            _machineSlice.Trim(max);
         }
-        if (!IsBusy) _state.TrimBuffers(most);
+        if (!IsBusy) _state.TrimBuffers(max);
     }
 
     /// <summary>The monotonic time, in microseconds, of the next deadline; the past when something is left to do.</summary>
@@ -441,11 +441,11 @@ internal partial class ReplicaHost
         Tell(_now, new Applied(_state.AppliedIndex));
     }
 
-    private int ApplyDelivered(int most)
+    private int ApplyDelivered(int max)
     {
         if (IsBusy) return 0;
         int count = 0;
-        while (count < most && AppliedBytes < _applyUpTo && _state.AppliedIndex < _deliverTo)
+        while (count < max && AppliedBytes < _applyUpTo && _state.AppliedIndex < _deliverTo)
         {
             if (!TryNext(out var entry)) break;
             Apply(entry);

@@ -79,10 +79,10 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
 
     private long EchoedByAll()
     {
-        long least = Number;
+        long min = Number;
         foreach (var m in context.Configuration.Members)
-            if (m.Id != context.Self && context.Mesh.IsUp(m.Id)) least = Math.Min(least, EchoedBy(m.Id));
-        return least;
+            if (m.Id != context.Self && context.Mesh.IsUp(m.Id)) min = Math.Min(min, EchoedBy(m.Id));
+        return min;
     }
 
     /// <summary>Writes one frame of the current report, starting at keep-alive <paramref name="at"/>. Returns where it ended.</summary>

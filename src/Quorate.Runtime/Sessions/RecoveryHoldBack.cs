@@ -44,5 +44,5 @@ internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams str
             ? context.ExpiryMicros - holdBack.TouchedAt : 0;
 
     private long Duration(Session holdBack) =>
-        Math.Max(holdBack.TimeoutMillis, context.Options.LongestTimeoutMillis) * Instant.MicrosPerMilli + 2 * streams.LongestServing;
+        Math.Max(holdBack.TimeoutMillis, context.Options.MaxTimeoutMillis) * Instant.MicrosPerMilli + 2 * streams.LongestServing;
 }

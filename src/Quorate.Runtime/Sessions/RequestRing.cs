@@ -85,11 +85,11 @@ internal class RequestRing
     }
 
     /// <summary>Releases the buffers if they are empty and have grown beyond the specified size.</summary>
-    public void Trim(int most)
+    public void Trim(int max)
     {
         if (Count > 0) return;
-        if (_bytes.Length > Math.Max(most, FirstBytes)) _bytes = new byte[FirstBytes];
-        if (_slots.Length > Math.Max(most / SlotBytes, FirstSlots)) (_slots, _firstSlot) = (new RequestSlot[FirstSlots], 0);
+        if (_bytes.Length > Math.Max(max, FirstBytes)) _bytes = new byte[FirstBytes];
+        if (_slots.Length > Math.Max(max / SlotBytes, FirstSlots)) (_slots, _firstSlot) = (new RequestSlot[FirstSlots], 0);
     }
 
     private int Room(int length)

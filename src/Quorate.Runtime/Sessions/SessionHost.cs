@@ -343,13 +343,13 @@ internal sealed class SessionHost : ISessions, IReplicaState
     void IReplicaState.OnAnswer(long proposal, AnswerKind answer, long position, in Payload result) =>
         OnReadAnswer(proposal, answer, position);
 
-    void IReplicaState.TrimBuffers(int most)
+    void IReplicaState.TrimBuffers(int max)
     {
-        _window.Trim(most);
-        foreach (var stream in _streams.Known) stream?.Queue.Trim(most);
-        _proposals.Trim(most);
-        _applier.Trim(most);
-        (Machine as IMeasuredState)?.TrimBuffers(most);
+        _window.Trim(max);
+        foreach (var stream in _streams.Known) stream?.Queue.Trim(max);
+        _proposals.Trim(max);
+        _applier.Trim(max);
+        (Machine as IMeasuredState)?.TrimBuffers(max);
     }
 
     // ---- Apply

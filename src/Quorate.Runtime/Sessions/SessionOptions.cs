@@ -16,7 +16,7 @@ internal sealed record SessionOptions
     public int ReportFrameTouches { get; init; } = 64 * 1024;
 
     /// <summary>Gets the longest session timeout that this member grants.</summary>
-    public int LongestTimeoutMillis { get; init; }
+    public int MaxTimeoutMillis { get; init; }
 
     /// <summary>Gets the interval between sweeps of container and TTL nodes (znode.container.checkIntervalMs).</summary>
     public long SweepMicros { get; init; } = 60_000_000;

@@ -34,9 +34,9 @@ internal sealed class SessionProposals(SessionContext context)
     /// <summary>Proposes what was written since <see cref="BeginCommand"/>, and returns its size.</summary>
     public int ProposeCommand()
     {
-        var (_, least, most) = Sizes;
+        var (_, min, max) = Sizes;
         int size = _command.Length;
-        Sizes = (size, least < 0 ? size : Math.Min(least, size), Math.Max(most, size));
+        Sizes = (size, min < 0 ? size : Math.Min(min, size), Math.Max(max, size));
         bool counts = Command.TakesZxid((CommandKind)_command.Written[0]);
         Pending.Add(new Proposal(ProposalIds.Command, ProposalKind.Command, _chunks.Copy(_command.Written), Counts: counts));
         _turnBytesLeft -= size;

@@ -426,11 +426,11 @@ internal sealed class SessionTable
     /// Replaces the table's contents in steps of a limited number of sessions. <paramref name="read"/> starts at 0 and reaches the length
     /// of the bytes when the table is complete. Returns false if the bytes are malformed.
     /// </summary>
-    public bool ReadSome(ReadOnlySpan<byte> bytes, ref int read, int most)
+    public bool ReadSome(ReadOnlySpan<byte> bytes, ref int read, int max)
     {
         var r = new ByteReader(bytes[read..]);
         if (read == 0) BeginRead(ref r);
-        int count = Math.Min(_toRead, most);
+        int count = Math.Min(_toRead, max);
         for (int i = 0; i < count; i++)
         {
             long id = r.Int64();

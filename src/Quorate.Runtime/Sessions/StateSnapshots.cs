@@ -38,7 +38,7 @@ internal static class StateSnapshots
     /// Restores one slice, or continues after its first <paramref name="taken"/> bytes, because a large session table takes several calls.
     /// The host's slice also sets <paramref name="configuration"/>. Returns false if the slice is malformed.
     /// </summary>
-    public static bool Restore(SessionHost sessions, ReadOnlySpan<byte> slice, ref int taken, int most, ref ConfigurationAt? configuration)
+    public static bool Restore(SessionHost sessions, ReadOnlySpan<byte> slice, ref int taken, int max, ref ConfigurationAt? configuration)
     {
         if (slice.Length == 0) return false;
         if (slice[0] == MachineSlice)
@@ -53,7 +53,7 @@ internal static class StateSnapshots
         if (r.Failed || members is null) return false;
         configuration = new ConfigurationAt(index, members);
         int table = slice.Length - r.Remaining, read = Math.Max(0, taken - table);
-        bool well = sessions.Table.ReadSome(slice[table..], ref read, most);
+        bool well = sessions.Table.ReadSome(slice[table..], ref read, max);
         taken = table + read;
         return well;
     }

@@ -14,7 +14,7 @@ internal sealed class TreePlan
         PauseMicros = Math.Max(PauseMicros, Members * Members * 5_000L); // each message goes to all
         Options = new TreeOptions
         {
-            MostDirect = prng.Chance(0.3) ? (int)prng.Between(1, 5) : 30,
+            MaxDirect = prng.Chance(0.3) ? (int)prng.Between(1, 5) : 30,
             AskMicros = 30_000,
             KeepMicros = 8_000_000,
             AnswerBytes = (int)prng.Between(500, 10_000),

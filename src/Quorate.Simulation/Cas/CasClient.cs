@@ -9,7 +9,7 @@ namespace Quorate.Simulation.Cas;
 internal sealed class CasClient(CasWorld world, int number, ulong seed)
 {
     private const long PatienceMicros = 400_000;
-    private const int MostTries = 8;
+    private const int MaxTries = 8;
     private readonly long[] _versions = new long[world.Plan.Keys];
     private Prng _turns = new(seed), _prng; // of each turn its own, so that a turn that is let pass moves no other
     private int _lives, _target, _turn, _finalKey = -1, _tries;
@@ -132,7 +132,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
     {
         _target = AnyNode();
         world.Trace.Story?.Ends("c" + number, Picture.Stretch.Operation, world.Schedule.NowMicros, "unknown: no answer");
-        if (world.Plan.Retries && _tries < MostTries)
+        if (world.Plan.Retries && _tries < MaxTries)
         {
             Ask(operation, change);
             return;

@@ -45,7 +45,7 @@ internal readonly record struct VersionedOperation(int Client, bool Writes, long
 /// <param name="valued">False for a counter.</param>
 internal sealed class VersionedRegister(bool valued = true)
 {
-    private const int MostAhead = 1 << 20; // a version that is so far above all others is no version
+    private const int MaxAhead = 1 << 20; // a version that is so far above all others is no version
     private Row[] _rows = [new Row { Returned = long.MaxValue, FirstReturn = long.MaxValue, IsWritten = true }]; // the begin, which nobody wrote
     private int _count = 1;
     private long _first;  // the version of the first row: what stood below is settled
@@ -67,7 +67,7 @@ internal sealed class VersionedRegister(bool valued = true)
         }
         if (o.Version < 0 || !Fits(o)) Break($"{o} cannot be true by itself");
         else if (o.Version < _first) Break($"{o} saw an older version than somebody who had returned before it was called");
-        else if (o.Version > Newest + MostAhead) Break($"{o} saw a version that nobody can have made");
+        else if (o.Version > Newest + MaxAhead) Break($"{o} saw a version that nobody can have made");
         else
         {
             if (o.Version > Newest) Reach(o.Version);
@@ -184,8 +184,8 @@ internal sealed class VersionedRegister(bool valued = true)
     private long[] Deadlines()
     {
         var first = new long[_count];
-        long least = long.MaxValue;
-        for (int i = _count - 1; i >= 0; i--) first[i] = least = Math.Min(least, Math.Min(_rows[i].FirstReturn, _rows[i].Returned));
+        long min = long.MaxValue;
+        for (int i = _count - 1; i >= 0; i--) first[i] = min = Math.Min(min, Math.Min(_rows[i].FirstReturn, _rows[i].Returned));
         return first;
     }
 

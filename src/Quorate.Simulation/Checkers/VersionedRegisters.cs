@@ -37,18 +37,18 @@ internal static class VersionedRegisters
         var shown = new List<Operation>(history);
         shown.Sort(static (a, b) => a.Called.CompareTo(b.Called));
         var ended = new PriorityQueue<long, long>(); // versions, by when somebody returned with them
-        long least = 0;
+        long min = 0;
         for (int i = 0; i < shown.Count; i++)
         {
             var o = shown[i];
             if (o.Unknown) continue;
             while (ended.TryPeek(out long version, out long returned) && returned < o.Called)
             {
-                least = Math.Max(least, version);
+                min = Math.Max(min, version);
                 ended.Dequeue();
             }
             if (o is { Kind: VersionedModel.Write, Output: 0 })
-                shown[i] = o = new Operation { Client = o.Client, Key = o.Key, Kind = o.Kind, Input = o.Input, Input2 = o.Input2, Called = o.Called, Returned = o.Returned, Output2 = least == o.Input2 ? least + 1 : least };
+                shown[i] = o = new Operation { Client = o.Client, Key = o.Key, Kind = o.Kind, Input = o.Input, Input2 = o.Input2, Called = o.Called, Returned = o.Returned, Output2 = min == o.Input2 ? min + 1 : min };
             ended.Enqueue(o.Output2, o.Returned);
         }
         return shown;

@@ -53,8 +53,8 @@ internal sealed class WatchChecker(int client)
     public void Shown(string path, bool exists, in WireStat stat)
     {
         long changed = exists ? Math.Max(stat.Czxid, stat.Mzxid) : 0;
-        if (_changed.Remove(path, out long least) && exists && changed < least)
-            throw new BreachException("EventNotEarly", $"client {client} heard that {path} changed at 0x{least:x} or later, and is shown it as of 0x{changed:x}");
+        if (_changed.Remove(path, out long min) && exists && changed < min)
+            throw new BreachException("EventNotEarly", $"client {client} heard that {path} changed at 0x{min:x} or later, and is shown it as of 0x{changed:x}");
         if (_data.TryGetValue(path, out var watch) && (exists ? changed > watch.Zxid : watch.Existed))
             throw new BreachException("EventBeforeReply", $"client {client} watches {path} since 0x{watch.Zxid:x}, is shown {(exists ? $"it as of 0x{changed:x}" : "that it is gone")}, and has heard nothing");
         if (_children.TryGetValue(path, out var list) && (!exists || stat.Pzxid > list.Zxid))

@@ -204,7 +204,7 @@ internal sealed partial class CoreNode : SimMachine
         if ((_looksRound || HasStorageWork) && !Pump()) return;
         if (_looksRound || _writing is not null || Applied != _snapshotSeenAt) WriteSnapshot();
         _looksRound = false;
-        WakeAtOwn(Math.Min(_core!.NextWake, _storeWake), leastPause: 5);
+        WakeAtOwn(Math.Min(_core!.NextWake, _storeWake), minPause: 5);
         WatchDisk();
     }
 

@@ -17,11 +17,11 @@ internal readonly record struct CoreRequest(RequestKind Kind)
 internal readonly record struct Asked(RequestKind Kind, int Client, long Asking)
 {
     private const int KindBits = 2, ClientBits = 14;
-    public const int MostClients = 1 << ClientBits;
+    public const int MaxClients = 1 << ClientBits;
 
     public long Number => Asking << (ClientBits + KindBits) | (long)Client << KindBits | (long)Kind;
 
-    public static Asked Of(long number) => new((RequestKind)(number & ((1 << KindBits) - 1)), (int)(number >> KindBits) & (MostClients - 1), number >> (ClientBits + KindBits));
+    public static Asked Of(long number) => new((RequestKind)(number & ((1 << KindBits) - 1)), (int)(number >> KindBits) & (MaxClients - 1), number >> (ClientBits + KindBits));
 }
 
 /// <summary>The outcome of a client request.</summary>

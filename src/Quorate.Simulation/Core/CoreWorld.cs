@@ -24,7 +24,7 @@ internal sealed partial class CoreWorld
     private readonly LossyNetwork _network;
     private readonly CoreFaults _faults;
     private Prng _prng, _seeds;
-    private readonly long _mostSteps;
+    private readonly long _maxSteps;
     private long _order, _nextValue;
 
     public CoreWorld(ulong seed, SimOptions options)
@@ -48,7 +48,7 @@ internal sealed partial class CoreWorld
         _faults = new CoreFaults(this, _network, _nodes, NextSeed()) { Script = options.Script, Record = options.Record };
         Protocol = ProtocolUnderTest.Of(options.Protocol, this);
         Seen = new Coverage.Sightings(Protocol.Book);
-        _mostSteps = options.World == WorldKind.Core ? StepsASecond * Math.Max(10, options.FaultMicros / 1_000_000) : long.MaxValue;
+        _maxSteps = options.World == WorldKind.Core ? StepsASecond * Math.Max(10, options.FaultMicros / 1_000_000) : long.MaxValue;
     }
 
     public CorePlan Plan { get; }
@@ -214,7 +214,7 @@ internal sealed partial class CoreWorld
     private void RunUntil(long until)
     {
         while (Schedule.Step(until))
-            if (Schedule.Steps > _mostSteps) throw new BreachException("Progress", $"{_mostSteps} steps, and it is {Schedule.NowMicros} us: messages beget messages; {Standings()}");
+            if (Schedule.Steps > _maxSteps) throw new BreachException("Progress", $"{_maxSteps} steps, and it is {Schedule.NowMicros} us: messages beget messages; {Standings()}");
     }
 
     // False when so much rotted that nobody may lead, or decide.

@@ -37,11 +37,11 @@ internal sealed partial class SimDisk
     public void Submit(DiskQueue queue, DiskWork work)
     {
         var q = Of(queue);
-        var (least, most) = q == _journal ? JournalMicros : q == _reads ? ReadMicros : BackgroundMicros;
+        var (min, max) = q == _journal ? JournalMicros : q == _reads ? ReadMicros : BackgroundMicros;
         ref var chance = ref (queue == DiskQueue.Reads ? ref _readChance : ref _chance);
         work.Failure = null;
         CountStall(q);
-        q.LastDue = Math.Max(Math.Max(q.LastDue, _now), q.StalledUntil) + chance.Between(least, most + 1);
+        q.LastDue = Math.Max(Math.Max(q.LastDue, _now), q.StalledUntil) + chance.Between(min, max + 1);
         q.Works.Enqueue((work, q.LastDue));
         SeeNext();
         Submitted?.Invoke(queue, _now, q.LastDue);

@@ -16,10 +16,10 @@ internal readonly record struct Act(Deed Deed, byte Member, short Of)
 /// <summary>The remaining number of steps of each limited kind, packed into six bits each.</summary>
 internal readonly record struct Allowance(ulong Packed)
 {
-    public const int Most = 63;
+    public const int Max = 63;
     private const int Bits = 6;
 
-    public int this[Deed deed] => (int)(Packed >> Shift(deed)) & Most;
+    public int this[Deed deed] => (int)(Packed >> Shift(deed)) & Max;
 
     public Allowance With(Deed deed, int number) => new(Packed | (ulong)number << Shift(deed));
 

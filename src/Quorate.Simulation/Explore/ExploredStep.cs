@@ -63,7 +63,7 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
         _allowed = allowed;
     }
 
-    public ulong Print() => new StatePrint(_nodes, CollectionsMarshal.AsSpan(_net), _history, _allowed, protocol.Interchangeable).Least();
+    public ulong Print() => new StatePrint(_nodes, CollectionsMarshal.AsSpan(_net), _history, _allowed, protocol.Interchangeable).Min();
 
     /// <summary>Takes the step and says the print of what it leads to, which <see cref="Taken"/> makes a state: most steps lead to one that is known. False: it is left out. Throws <see cref="InvariantException"/> when a promise breaks.</summary>
     public bool Take(ExploredState state, Act act, out ulong print)

@@ -7,7 +7,7 @@ internal readonly ref struct StatePrint(ReadOnlySpan<ExploredNode> nodes, ReadOn
     private readonly ReadOnlySpan<Flying> _net = net;
 
     /// <summary>Where members are not interchangeable each has its own name. Elsewhere members are ordered by their signatures; those of one signature are tried in every order, and the least print is the state's.</summary>
-    public ulong Least()
+    public ulong Min()
     {
         Span<int> order = stackalloc int[_nodes.Length];
         Span<byte> names = stackalloc byte[256];
@@ -27,23 +27,23 @@ internal readonly ref struct StatePrint(ReadOnlySpan<ExploredNode> nodes, ReadOn
             }
             order[at] = i;
         }
-        ulong least = ulong.MaxValue;
-        TryOrders(order, 0, names, ref least);
-        return least;
+        ulong min = ulong.MaxValue;
+        TryOrders(order, 0, names, ref min);
+        return min;
     }
 
-    private void TryOrders(Span<int> order, int from, Span<byte> names, ref ulong least)
+    private void TryOrders(Span<int> order, int from, Span<byte> names, ref ulong min)
     {
         if (from == order.Length)
         {
-            least = Math.Min(least, In(order, names));
+            min = Math.Min(min, In(order, names));
             return;
         }
         ulong signature = _nodes[order[from]].Signature;
         for (int i = from; i < order.Length && _nodes[order[i]].Signature == signature; i++)
         {
             (order[from], order[i]) = (order[i], order[from]);
-            TryOrders(order, from + 1, names, ref least);
+            TryOrders(order, from + 1, names, ref min);
             (order[from], order[i]) = (order[i], order[from]);
         }
     }

@@ -118,11 +118,11 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     /// Schedules a turn by the machine's monotonic clock, at least a few microseconds from now. It is called on every turn, so the time is
     /// converted only if it is earlier than the previous request.
     /// </summary>
-    protected void WakeAtOwn(long micros, long leastPause)
+    protected void WakeAtOwn(long micros, long minPause)
     {
         if (micros >= _ownWake) return;
         _ownWake = micros;
-        WakeAt(Math.Max(schedule.NowMicros + leastPause, Clock.WorldOf(micros)));
+        WakeAt(Math.Max(schedule.NowMicros + minPause, Clock.WorldOf(micros)));
     }
 
     /// <summary>Runs the disk in true simulated time, independently of the process, and wakes the process when work completes.</summary>

@@ -29,11 +29,11 @@ internal sealed class BusyUsers
     {
         _world = world;
         var chance = new Prng(seed ^ 0xB0A);
-        int most = 16 << (int)chance.Below(4); // with more a member has too much to do, and they wait longer each time
+        int max = 16 << (int)chance.Below(4); // with more a member has too much to do, and they wait longer each time
         foreach (int partition in partitions)
         {
             _counters.Add(partition, [.. s_names.Select(static _ => new VersionedRegister(valued: false))]);
-            int window = (int)chance.Between(most / 2, most + 1);
+            int window = (int)chance.Between(max / 2, max + 1);
             for (int i = 0; i < MachinesEach; i++)
                 _users.Add(new User(this, _users.Count + 1, newClock(), partition, window, chance.Next()));
         }

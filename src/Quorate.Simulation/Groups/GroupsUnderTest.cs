@@ -225,13 +225,13 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     private GroupRow? Find(string name) => members.Where(static m => m is { Alive: true, Member.Groups: not null })
         .SelectMany(static m => m.Member.Groups!.Catalogue.Groups).FirstOrDefault(g => g.Name == name && g.State == GroupState.Listed);
 
-    private void Await(string promise, long most, Func<bool> step, Func<bool> isSo)
+    private void Await(string promise, long max, Func<bool> step, Func<bool> isSo)
     {
-        long until = world.Schedule.NowMicros + most;
+        long until = world.Schedule.NowMicros + max;
         while (!isSo())
         {
             if (world.Schedule.NowMicros > until || !step())
-                throw new BreachException(promise, $"not so after {most} us: {_founder!.Refusal} {_founder.Open} open; {Describe()}");
+                throw new BreachException(promise, $"not so after {max} us: {_founder!.Refusal} {_founder.Open} open; {Describe()}");
         }
     }
 }

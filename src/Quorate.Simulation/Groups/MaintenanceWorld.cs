@@ -34,10 +34,10 @@ internal sealed class MaintenanceWorld
     private Prng _random;
 
     public MaintenanceWorld(ulong seed, string protocol, string storage, Action<string>? line = null, bool hasGossip = false,
-        int mostMembers = 5)
+        int maxMembers = 5)
     {
         _random = new Prng(seed);
-        int members = Math.Min(_random.Chance(0.7) ? 3 : 5, mostMembers);
+        int members = Math.Min(_random.Chance(0.7) ? 3 : 5, maxMembers);
         Cluster = new NeighbourWorld(members, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
         _gossip = hasGossip ? new GossipLoad(Cluster, seed) : null;
         foreach (var member in Cluster.Members) _gossip?.Configure(member);

@@ -3,9 +3,9 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Network;
 
 /// <summary>The delay in one direction between two machines.</summary>
-/// <param name="LeastMicros">The least one-way delay.</param>
+/// <param name="MinMicros">The least one-way delay.</param>
 /// <param name="SpreadMicros">Width of its random part.</param>
-internal readonly record struct Delay(long LeastMicros, long SpreadMicros);
+internal readonly record struct Delay(long MinMicros, long SpreadMicros);
 
 /// <summary>
 /// The simulated network between all machines. Connections are ordered byte streams, as in TCP: data arrives in pieces, a blocked direction
@@ -93,7 +93,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         var d = Usual;
         foreach (var s in _slow)
             if (s.From == from && s.To == to) d = s.Delay;
-        return d.LeastMicros + _prng.Below(d.SpreadMicros);
+        return d.MinMicros + _prng.Below(d.SpreadMicros);
     }
 
     /// <summary>How many of <paramref name="bytes"/> arrive together.</summary>

@@ -224,7 +224,7 @@ internal sealed partial class PbftNode : SimMachine
         while (HearDurable());
         StoreSnapshot();
         if (Applied != _appliedTold) Tell(new Applied(_appliedTold = Applied));
-        WakeAtOwn(Math.Min(_core.NextWake, _store.NextWake), leastPause: 5);
+        WakeAtOwn(Math.Min(_core.NextWake, _store.NextWake), minPause: 5);
         WatchDisk();
     }
 

@@ -13,7 +13,7 @@ namespace Quorate.Simulation.Pbft;
 /// </summary>
 internal sealed partial class PbftWorld : IPbftWitness
 {
-    private const int MostSteps = 5_000_000;
+    private const int MaxSteps = 5_000_000;
     private readonly List<PbftNode> _nodes = []; // twins stand twice
     private readonly SortedDictionary<ReplicaId, Puppet> _puppets = [];
     private readonly SortedSet<ReplicaId> _liars = [];
@@ -156,7 +156,7 @@ internal sealed partial class PbftWorld : IPbftWitness
     private void RunUntil(long until)
     {
         while (Schedule.Step(until))
-            if (Schedule.Steps > MostSteps && !Plan.Busy) throw new BreachException("Progress", $"{MostSteps} steps, and it is {Schedule.NowMicros}: they turn in a circle\n{Describe()}");
+            if (Schedule.Steps > MaxSteps && !Plan.Busy) throw new BreachException("Progress", $"{MaxSteps} steps, and it is {Schedule.NowMicros}: they turn in a circle\n{Describe()}");
     }
 
     /// <summary>Safety was demanded so far; now a healed world owes progress, whatever the liars do.</summary>
@@ -170,11 +170,11 @@ internal sealed partial class PbftWorld : IPbftWitness
         foreach (var c in _clients)
             if (!c.Lies && !c.Core.IsIdle) throw new BreachException("EventuallyAnswered", $"client {c.Origin} waits for {c.Core.Sequence} since {c.AskedAt}, now {Schedule.NowMicros}\n{Describe()}");
         if (Answers + FastReads == answered && _clients.Exists(c => !c.Lies)) throw new BreachException("EventuallyAnswered", $"nothing was answered in a healed world\n{Describe()}");
-        long most = Voters.Max(n => n.Applied);
+        long max = Voters.Max(n => n.Applied);
         RunUntil(Schedule.NowMicros + 500_000);
         foreach (var node in Voters)
         {
-            if (node.Applied < most || node.Core.State.StateLost) throw new BreachException("EveryCorrectReplicaCatchesUp", $"n{node.Number} has {node.Applied} of {most}\n{Describe()}");
+            if (node.Applied < max || node.Core.State.StateLost) throw new BreachException("EveryCorrectReplicaCatchesUp", $"n{node.Number} has {node.Applied} of {max}\n{Describe()}");
             if (node.Core.State.MayServeUntil <= node.Now.Micros && Plan.Members > 1) throw new BreachException("EveryCorrectReplicaServes", $"n{node.Number}\n{Describe()}");
         }
         CheckAnswersStand();

@@ -13,7 +13,7 @@ namespace Quorate.Simulation.Picture;
 /// </summary>
 internal static class FrameNames
 {
-    private const int HeaderBytes = 8, MostNamed = 3;
+    private const int HeaderBytes = 8, MaxNamed = 3;
 
     public static string Of(ReadOnlySpan<byte> bytes, string protocol)
     {
@@ -28,8 +28,8 @@ internal static class FrameNames
         }
         string size = string.Create(CultureInfo.InvariantCulture, $"{bytes.Length} bytes");
         if (names.Count == 0) return size;
-        string more = names.Count > MostNamed ? string.Create(CultureInfo.InvariantCulture, $" and {names.Count - MostNamed} more") : "";
-        return $"{string.Join("; ", names.Take(MostNamed))}{more} ({size})";
+        string more = names.Count > MaxNamed ? string.Create(CultureInfo.InvariantCulture, $" and {names.Count - MaxNamed} more") : "";
+        return $"{string.Join("; ", names.Take(MaxNamed))}{more} ({size})";
     }
 
     private static string NameOf(FrameKind kind, ReadOnlySpan<byte> body, string protocol)

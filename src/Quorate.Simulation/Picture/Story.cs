@@ -36,7 +36,7 @@ internal enum Moment
 internal sealed class Story
 {
     /// <summary>More arrows are no picture.</summary>
-    public const int MostMessages = 20_000, MostStretches = 20_000, MostMoments = 4_000;
+    public const int MaxMessages = 20_000, MaxStretches = 20_000, MaxMoments = 4_000;
 
     private const long Open = -1;
     private readonly List<string> _lanes = [];
@@ -60,11 +60,11 @@ internal sealed class Story
     public long Sent(string from, string to, long micros, string text)
     {
         _messages.Add(new Message(LaneOf(from), LaneOf(to), micros, Open, text));
-        if (_messages.Count > MostMessages * 2)
+        if (_messages.Count > MaxMessages * 2)
         {
-            _messages.RemoveRange(0, MostMessages);
-            _dropped += MostMessages;
-            LeftOut += MostMessages;
+            _messages.RemoveRange(0, MaxMessages);
+            _dropped += MaxMessages;
+            LeftOut += MaxMessages;
         }
         return _dropped + _messages.Count - 1;
     }
@@ -98,17 +98,17 @@ internal sealed class Story
 
     public void Happens(string lane, Moment kind, long micros, string text)
     {
-        if (_marks.Count > MostMoments * 2) _marks.RemoveRange(0, MostMoments);
+        if (_marks.Count > MaxMoments * 2) _marks.RemoveRange(0, MaxMoments);
         _marks.Add(new Mark(LaneOf(lane), kind, micros, text));
     }
 
     private void Add(Span span)
     {
         _spans.Add(span);
-        if (_spans.Count <= MostStretches * 2) return;
-        _spans.RemoveRange(0, MostStretches);
-        _droppedSpans += MostStretches;
-        LeftOut += MostStretches;
+        if (_spans.Count <= MaxStretches * 2) return;
+        _spans.RemoveRange(0, MaxStretches);
+        _droppedSpans += MaxStretches;
+        LeftOut += MaxStretches;
     }
 
     private int LaneOf(string name)

@@ -40,13 +40,13 @@ internal sealed class OfflineRecovery : IDisposable
 
     /// <summary>Recovers the partition while the rest of the cluster runs.</summary>
     /// <returns><see langword="false"/> if it was not complete after so many steps.</returns>
-    public bool Run(ulong seed, int mostSteps)
+    public bool Run(ulong seed, int maxSteps)
     {
         _member.Disk.RunDue(_cluster.Schedule.NowMicros);
         using var recovery = new RecoveredPartitions(_survivor, [_partition], 0, _member.Disk, new SimSeed(seed), _member);
         for (int step = 0; !recovery.Pump(_member.Now); step++)
         {
-            if (step == mostSteps) return false;
+            if (step == maxSteps) return false;
             _cluster.Run(StepMicros);
             _member.Disk.RunDue(_cluster.Schedule.NowMicros);
         }

@@ -13,7 +13,7 @@ namespace Quorate.Simulation.Served;
 /// </summary>
 internal sealed class Crowd
 {
-    private const long LeastPauseMicros = 3_000, GetTag = 1, SyncTag = 2, LookTag = 3;
+    private const long MinPauseMicros = 3_000, GetTag = 1, SyncTag = 2, LookTag = 3;
     private readonly ServedWorld _world;
     private readonly SimClock _clock;
     private readonly SimNetwork _network;
@@ -78,7 +78,7 @@ internal sealed class Crowd
             wake = Math.Min(wake, client.Client.NextWake);
         }
         _network.Collect();
-        if (wake != Instant.Never) WakeAt(Math.Max(_world.Schedule.NowMicros + LeastPauseMicros, _clock.WorldOf(wake)));
+        if (wake != Instant.Never) WakeAt(Math.Max(_world.Schedule.NowMicros + MinPauseMicros, _clock.WorldOf(wake)));
     }
 
     /// <summary>One client of the crowd.</summary>

@@ -355,11 +355,11 @@ internal sealed class ServedWorld : IMemberWorld
         Data.Judge();
         Data.JudgeOver();
         if (_options.World == WorldKind.Queues) Work.Judge(_members.First(static m => m is { Alive: true, Member.Host: not null }));
-        long least = 0;
+        long min = 0;
         foreach (var client in _clients)
-            if (client is TypedClient typed) least += typed.JudgeOver();
+            if (client is TypedClient typed) min += typed.JudgeOver();
         (Sights.Grants, Sights.HandOvers) = (Holders.Grants, Holders.HandOvers);
-        if (Sights.Grants < least) throw new BreachException("SeesEnough", $"{Sights.Grants} grants, where {least} are the least");
+        if (Sights.Grants < min) throw new BreachException("SeesEnough", $"{Sights.Grants} grants, where {min} are the least");
     }
 
     private void RunUntil(long until)

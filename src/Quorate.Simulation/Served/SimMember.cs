@@ -287,7 +287,7 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         Sessions = FrameLimits with
         {
             ServeWithoutLeaderMicros = ServeMicros, MaxEntryBytes = MaxEntryBytes, StreamWindowBytes = MaxEntryBytes + 1024,
-            LongestTimeoutMillis = LongestTimeoutMillis, EndSlice = 2,
+            MaxTimeoutMillis = LongestTimeoutMillis, EndSlice = 2,
         },
     };
 }

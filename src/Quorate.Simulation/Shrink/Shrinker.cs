@@ -82,10 +82,10 @@ internal sealed class Shrinker
     private WorldPlay Play() => new(_seed, _options with { FaultMicros = _faultMicros, Script = _script }, _promise);
 
     private void LeaveOutFaults() =>
-        Reduce.Least([.. _script.Faults], rest => Shows(_script with { Faults = rest }, _faultMicros), _enough);
+        Reduce.Min([.. _script.Faults], rest => Shows(_script with { Faults = rest }, _faultMicros), _enough);
 
     private void LeaveOutClients() =>
-        Reduce.Least([.. _script.Clients!.Keys], rest => rest.Count > 0 && Shows(_script with { Clients = Only(rest) }, _faultMicros), _enough);
+        Reduce.Min([.. _script.Clients!.Keys], rest => rest.Count > 0 && Shows(_script with { Clients = Only(rest) }, _faultMicros), _enough);
 
     private void LeaveOutTurns()
     {
@@ -93,7 +93,7 @@ internal sealed class Shrinker
         foreach (var (client, turns) in _script.Clients!)
             foreach (int turn in turns) all.Add((client, turn));
         all.Sort((a, b) => a.Turn != b.Turn ? a.Turn.CompareTo(b.Turn) : a.Client.CompareTo(b.Client));
-        Reduce.Least(all, rest => Shows(_script with { Clients = Of(rest) }, _faultMicros), _enough);
+        Reduce.Min(all, rest => Shows(_script with { Clients = Of(rest) }, _faultMicros), _enough);
     }
 
     private void CalmTheNetwork()

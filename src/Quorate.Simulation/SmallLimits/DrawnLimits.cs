@@ -23,8 +23,8 @@ internal enum LimitKinds
 /// <summary>Small limits for one simulation, so that ordinary seeds reach what takes hours in production.</summary>
 internal sealed class DrawnLimits
 {
-    private const int MostMembers = 7, Kibibyte = 1024;
-    private readonly long[] _budgets = new long[MostMembers];
+    private const int MaxMembers = 7, Kibibyte = 1024;
+    private readonly long[] _budgets = new long[MaxMembers];
 
     private DrawnLimits(WorldKind world, ulong seed)
     {
@@ -40,8 +40,8 @@ internal sealed class DrawnLimits
         Frames = new SessionOptions { StreamFrameBytes = 64 << (int)prng.Below(5), ReportFrameTouches = 1 + (int)prng.Below(2) };
 
         // The data of all other clients must fit, and the partitions of groups have many more of them.
-        long least = (world == WorldKind.Groups ? 1024 : 256) * Kibibyte;
-        for (int i = 0; i < _budgets.Length; i++) _budgets[i] = prng.Between(least, least * 3 / 2);
+        long min = (world == WorldKind.Groups ? 1024 : 256) * Kibibyte;
+        for (int i = 0; i < _budgets.Length; i++) _budgets[i] = prng.Between(min, min * 3 / 2);
     }
 
     public SpaceLimits Space { get; }

@@ -88,12 +88,12 @@ internal sealed class LimitUser
     private IEnumerable<Step> ExceedRequestLimits()
     {
         List<CallResult> results = [];
-        int mostChanges = _limits.Space.RowBudget / 10;
-        foreach (var step in _map.Write(1, mostChanges + 1, 0, results)) yield return step;
+        int maxChanges = _limits.Space.RowBudget / 10;
+        foreach (var step in _map.Write(1, maxChanges + 1, 0, results)) yield return step;
         ExpectRefusal(results[^1], "too many rows", LimitKinds.RowBudget);
         foreach (var step in _map.Write(1, 1, SimMember.MaxEntryBytes, results)) yield return step;
         ExpectRefusal(results[^1], "a command may have", LimitKinds.EntryBytes);
-        foreach (var step in _map.Write(WritesAtOnce, mostChanges / WritesAtOnce, 0, results)) yield return step;
+        foreach (var step in _map.Write(WritesAtOnce, maxChanges / WritesAtOnce, 0, results)) yield return step;
     }
 
     private void ExpectRefusal(CallResult result, string reason, LimitKinds limit)

@@ -66,9 +66,9 @@ internal sealed class EntryFetch : IEntrySource
     }
 
     /// <summary>Forgets the range if its buffer has grown beyond the specified size and is not being read into.</summary>
-    public void Trim(int most)
+    public void Trim(int max)
     {
-        if (IsReading || _work.Bytes.Length <= most) return;
+        if (IsReading || _work.Bytes.Length <= max) return;
         (_work, _entries, _count) = (new ReadEntriesWork(this, _log.ReadAheadBytes), [], 0);
     }
 

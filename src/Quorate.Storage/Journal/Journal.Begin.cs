@@ -40,7 +40,7 @@ internal sealed partial class Journal
                 while (at > 0 && _ring[at - 1].LastBatch > segment.LastBatch) at--;
                 _ring.Insert(at, segment);
             }
-            else if (segment.Length == _options.SegmentBytes && _spares.Count < SparesAtMost)
+            else if (segment.Length == _options.SegmentBytes && _spares.Count < MaxSpares)
             {
                 segment.LastBatch = 0;
                 _spares.Add(segment);

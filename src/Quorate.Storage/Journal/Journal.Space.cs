@@ -6,7 +6,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed partial class Journal
 {
-    private const int SparesKept = 2, SparesAtMost = 4;
+    private const int MinSpares = 2, MaxSpares = 4;
     private const long RetryMicros = 1_000_000;
     private MakeSegment? _making;
     private ulong _nextSegment = 1;
@@ -16,7 +16,7 @@ internal sealed partial class Journal
     /// <summary>
     /// Gets whether new writes must be refused, because a segment cannot be created or the reserve cannot grow (§3.1, §3.3).
     /// </summary>
-    public bool LowSpace => (_cannotMake && _spares.Count < SparesKept) || ReserveShort;
+    public bool LowSpace => (_cannotMake && _spares.Count < MinSpares) || ReserveShort;
 
     /// <summary>
     /// Gets whether no segment can be created and the first spare is used up. A leader then prepares nothing (sessions.md §2.4).
@@ -29,12 +29,12 @@ internal sealed partial class Journal
     /// <summary>Segments that hold log, and spare ones: for metrics.</summary>
     public (int Ring, int Spare) Segments => (_ring.Count, _spares.Count);
 
-    private long RoomWake => _making is null && _spares.Count < SparesKept && _cannotMake ? _retryAt : Instant.Never;
+    private long RoomWake => _making is null && _spares.Count < MinSpares && _cannotMake ? _retryAt : Instant.Never;
 
     private void PumpRoom(Instant now)
     {
-        if (ReserveShort && _spares.Count > SparesKept && _spares[^1].Reads == 0) LetSpareGo();
-        if (_making is not null || _spares.Count >= SparesKept) return;
+        if (ReserveShort && _spares.Count > MinSpares && _spares[^1].Reads == 0) LetSpareGo();
+        if (_making is not null || _spares.Count >= MinSpares) return;
         if (_cannotMake && _retryAt == 0) _retryAt = now.Micros + RetryMicros;
         if (_cannotMake && now.Micros < _retryAt) return;
         _retryAt = 0;
@@ -92,10 +92,10 @@ internal sealed partial class Journal
         if (segment.Used + length <= segment.Length)
         {
             if (_spares.Count > 0) return true;
-            return (urgent || !_cannotMake) && segment.Used + length <= MostOfLast(batch, segment); // whether the next can be made is not known before it is
+            return (urgent || !_cannotMake) && segment.Used + length <= LastSegmentLimit(batch, segment); // whether the next can be made is not known before it is
         }
         if (_spares.Count == 0 || (_spares.Count == 1 && !urgent)) return false;
-        if (_spares.Count == 1 && length > MostOfLast(batch, _spares[0])) return false;
+        if (_spares.Count == 1 && length > LastSegmentLimit(batch, _spares[0])) return false;
         segment = _spares[0];
         return true;
     }
@@ -103,7 +103,7 @@ internal sealed partial class Journal
     /// <summary>
     /// Limits ordinary batches to half of the last spare, so that a record that shrinks the log still fits after a restart.
     /// </summary>
-    private static int MostOfLast(Batch batch, Segment last) => batch.Ordinary ? last.Length / 2 : last.Length / 4 * 3;
+    private static int LastSegmentLimit(Batch batch, Segment last) => batch.Ordinary ? last.Length / 2 : last.Length / 4 * 3;
 
     private bool UrgentWaits()
     {
@@ -126,7 +126,7 @@ internal sealed partial class Journal
             var freed = _ring[0];
             Rules.Reached(Rule.SegmentFreed);
             _ring.RemoveAt(0);
-            if (freed.Length == _options.SegmentBytes && _options.Level != StorageLevel.Memory && _spares.Count < (ReserveShort ? SparesKept : SparesAtMost))
+            if (freed.Length == _options.SegmentBytes && _options.Level != StorageLevel.Memory && _spares.Count < (ReserveShort ? MinSpares : MaxSpares))
             {
                 freed.LastBatch = 0;
                 _spares.Insert(at, freed);

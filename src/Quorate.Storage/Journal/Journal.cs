@@ -9,7 +9,7 @@ internal sealed partial class Journal
     /// <summary>Micros after the last batch at which the empty one is written (§1.6).</summary>
     private const long EmptyBatchMicros = 100_000;
     private const int FrontRoomBytes = 512;
-    private const int ChunkBytes = 1024 * 1024 + 64 * 1024, LeastChunkBytes = 20 * 1024;
+    private const int ChunkBytes = 1024 * 1024 + 64 * 1024, MinChunkBytes = 20 * 1024;
 
     private readonly IDisk _disk;
     private readonly StorageOptions _options;
@@ -46,7 +46,7 @@ internal sealed partial class Journal
         _write = new JournalWrite(options.Level == StorageLevel.Disk);
         _batchLimit = options.SegmentBytes / 4;
         _limit = new LogLimit(this);
-        _recent = new RecentBytes(options.RecentBytes, (int)Math.Min(Math.Min(ChunkBytes, options.SegmentBytes / 4 + 64 * 1024), Math.Max(options.RecentBytes / 2, LeastChunkBytes)));
+        _recent = new RecentBytes(options.RecentBytes, (int)Math.Min(Math.Min(ChunkBytes, options.SegmentBytes / 4 + 64 * 1024), Math.Max(options.RecentBytes / 2, MinChunkBytes)));
     }
 
     /// <summary>Gets the damaged entries that recovery found and that are still needed. The marks are derived from them (§2.4).</summary>
@@ -107,8 +107,8 @@ internal sealed partial class Journal
         int at = 0;
         while (at < _partitions.Count && _partitions[at].Number < number) at++;
         if (at < _partitions.Count && _partitions[at].Number == number) return _partitions[at];
-        if (LeastSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1) > _options.SegmentBytes)
-            throw new StorageRefusal($"partition {number} cannot be added: with {_partitions.Count + 1} partitions a segment must have at least {LeastSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1)} bytes, SegmentBytes is {_options.SegmentBytes}");
+        if (MinSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1) > _options.SegmentBytes)
+            throw new StorageRefusal($"partition {number} cannot be added: with {_partitions.Count + 1} partitions a segment must have at least {MinSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1)} bytes, SegmentBytes is {_options.SegmentBytes}");
         var log = new PartitionLog(this, number);
         _partitions.Insert(at, log);
         return log;
@@ -138,7 +138,7 @@ internal sealed partial class Journal
     }
 
     /// <summary>Gets the minimum segment size: four batches of the largest entry, plus an opening with both headers (§1.1).</summary>
-    internal static long LeastSegmentBytes(int maxEntryBytes, int partitions)
+    internal static long MinSegmentBytes(int maxEntryBytes, int partitions)
     {
         long opening = 2L * BatchHeader.RoundUp(BatchHeader.FixedBytes + 1024 * partitions);
         long entry = BatchHeader.RoundUp(FrontRoomBytes + EntryRecord.BytesOf(maxEntryBytes)) + Limits.BlockBytes;
@@ -315,12 +315,12 @@ internal sealed partial class Journal
     }
 
     /// <summary>
-    /// Evicts durable batches until at most <paramref name="most"/> bytes stay cached, for a caller that is about to copy the member's
+    /// Evicts durable batches until at most <paramref name="max"/> bytes stay cached, for a caller that is about to copy the member's
     /// memory.
     /// </summary>
-    public void Lighten(long most)
+    public void Lighten(long max)
     {
-        while (!IsInMemory && _recent.TakeOld(_durableNumber, most) is { } chunk)
+        while (!IsInMemory && _recent.TakeOld(_durableNumber, max) is { } chunk)
         {
             Unplace(chunk);
             _recent.ReuseEmptied(chunk);

@@ -10,7 +10,7 @@ internal sealed class LogLimit(Journal journal)
     private const long CheckMicros = 100_000;
 
     /// <summary>The fewest bytes that an entry takes in the journal.</summary>
-    private const int LeastEntryBytes = 32;
+    private const int MinEntryBytes = 32;
 
     private long _checkAt, _checkAtBytes;
 
@@ -21,7 +21,7 @@ internal sealed class LogLimit(Journal journal)
     {
         if (now.Micros < _checkAt && journal.WrittenUpTo < _checkAtBytes) return;
         _checkAt = now.Micros + CheckMicros;
-        _checkAtBytes = journal.WrittenUpTo + Math.Min(Bytes / 16, journal.Options.MostEntries / 16 * LeastEntryBytes);
+        _checkAtBytes = journal.WrittenUpTo + Math.Min(Bytes / 16, journal.Options.MaxEntries / 16 * MinEntryBytes);
         LimitEntries();
         bool limitsBytes = journal.IsInMemory;
         Mutants.Swap(Mutant.LogsInMemoryUnlimited, ref limitsBytes, false);
@@ -32,10 +32,10 @@ internal sealed class LogLimit(Journal journal)
     private void LimitEntries()
     {
         var logs = journal.Partitions;
-        long total = 0, most = journal.Options.MostEntries;
+        long total = 0, max = journal.Options.MaxEntries;
         for (int i = 0; i < logs.Count; i++) total += EntriesOf(logs[i]);
-        if (total <= most) return;
-        long share = most / logs.Count;
+        if (total <= max) return;
+        long share = max / logs.Count;
         foreach (var log in logs)
             if (!log.HoldsRecords && EntriesOf(log) > share / 2) log.WantedFirst = log.Map.Last + 1 - share / 4;
     }
@@ -49,7 +49,7 @@ internal sealed class LogLimit(Journal journal)
         {
             long age = journal.BytesSince(log.OldestBatch());
             if (age > limit / 4 * 3 && !log.HoldsRecords) log.WantedFirst = Math.Max(log.WantedFirst, log.FirstWithin(limit / 4));
-            if (age > limit) stuckBytes += log.LiveBytes + EntriesOf(log) * LeastEntryBytes;
+            if (age > limit) stuckBytes += log.LiveBytes + EntriesOf(log) * MinEntryBytes;
         }
         if (stuckBytes == 0) return;
         // A log without a quorum cannot be shortened. It is copied to the head when that releases more than it takes.

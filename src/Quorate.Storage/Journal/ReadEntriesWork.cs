@@ -10,8 +10,8 @@ internal readonly record struct ReadPiece(Segment Segment, long At, int Into, in
 /// records in it (storage.md §1.3).
 /// </summary>
 /// <param name="owner">Receives the records.</param>
-/// <param name="mostGaps">The maximum total size of the gaps that are read along with the records.</param>
-internal sealed class ReadEntriesWork(EntryFetch owner, int mostGaps) : DiskWork
+/// <param name="maxGaps">The maximum total size of the gaps that are read along with the records.</param>
+internal sealed class ReadEntriesWork(EntryFetch owner, int maxGaps) : DiskWork
 {
     /// <summary>Bytes between two records that are read along with them: the headers between two small batches.</summary>
     private const int GapBytes = 16 * 1024;
@@ -50,7 +50,7 @@ internal sealed class ReadEntriesWork(EntryFetch owner, int mostGaps) : DiskWork
     /// <summary>Adds a record to read, and returns its offset in the buffer.</summary>
     public int Add(Segment segment, long at, int length)
     {
-        if (_pieces.Count > 0 && _pieces[^1] is var last && last.Segment == segment && last.Into + last.Length == Length && at - (last.At + last.Length) is >= 0 and <= GapBytes and var gap && _gaps + gap <= mostGaps)
+        if (_pieces.Count > 0 && _pieces[^1] is var last && last.Segment == segment && last.Into + last.Length == Length && at - (last.At + last.Length) is >= 0 and <= GapBytes and var gap && _gaps + gap <= maxGaps)
         {
             _gaps += (int)gap;
             int into = Take((int)gap + length) + (int)gap;

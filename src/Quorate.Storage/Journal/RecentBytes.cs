@@ -16,10 +16,10 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
     private long _total;
     private Chunk? _current;
 
-    /// <summary>Returns a chunk with at least <paramref name="least"/> free bytes for a new batch.</summary>
-    public Chunk Begin(ulong batch, int least)
+    /// <summary>Returns a chunk with at least <paramref name="min"/> free bytes for a new batch.</summary>
+    public Chunk Begin(ulong batch, int min)
     {
-        if (_current is null || _current.Bytes.Length - _current.Used < least) _current = Next(batch, least);
+        if (_current is null || _current.Bytes.Length - _current.Used < min) _current = Next(batch, min);
         _current.LastBatch = batch;
         return _current;
     }
@@ -38,10 +38,10 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
         return _current;
     }
 
-    /// <summary>The oldest chunk, when more than <paramref name="most"/> bytes are kept and all of its batches are durable; null for none.</summary>
-    public Chunk? TakeOld(ulong durable, long most)
+    /// <summary>The oldest chunk, when more than <paramref name="max"/> bytes are kept and all of its batches are durable; null for none.</summary>
+    public Chunk? TakeOld(ulong durable, long max)
     {
-        if (_total <= most || !_inOrder.TryPeek(out var oldest) || oldest == _current || oldest.LastBatch > durable) return null;
+        if (_total <= max || !_inOrder.TryPeek(out var oldest) || oldest == _current || oldest.LastBatch > durable) return null;
         _inOrder.Dequeue();
         _total -= oldest.Bytes.Length;
         return oldest;
@@ -61,9 +61,9 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
         _free.Push(chunk);
     }
 
-    private Chunk Next(ulong batch, int least)
+    private Chunk Next(ulong batch, int min)
     {
-        var chunk = least <= chunkBytes && _free.Count > 0 ? _free.Pop() : new Chunk(Math.Max(chunkBytes, least));
+        var chunk = min <= chunkBytes && _free.Count > 0 ? _free.Pop() : new Chunk(Math.Max(chunkBytes, min));
         chunk.Used = 0;
         chunk.FirstBatch = chunk.LastBatch = batch;
         _inOrder.Enqueue(chunk);

@@ -16,7 +16,7 @@ internal sealed class RecoveredPartition(int number)
 /// </summary>
 internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options, string folder, byte[] key)
 {
-    private readonly JournalScan _scan = new(key, options.MostEntries / 8);
+    private readonly JournalScan _scan = new(key, options.MaxEntries / 8);
     private readonly List<Segment> _segments = [];
     private readonly List<StorageDamage> _damage = [];
     private readonly List<StorageDamage> _unknown = [];

@@ -27,8 +27,8 @@ internal sealed record RunBytes(uint[] Offsets, int[] Lengths);
 /// exists (storage.md §1.3). An unreadable block counts as damaged.
 /// </summary>
 /// <param name="key">The journal's key.</param>
-/// <param name="mostRecords">The number of header records to keep. <see cref="Verify"/> reads the others again.</param>
-internal sealed class JournalScan(byte[] key, long mostRecords = long.MaxValue)
+/// <param name="maxRecords">The number of header records to keep. <see cref="Verify"/> reads the others again.</param>
+internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
 {
     private const int PieceBytes = 1024 * 1024;
     private readonly SortedDictionary<ulong, FoundBatch> _found = [];
@@ -185,7 +185,7 @@ internal sealed class JournalScan(byte[] key, long mostRecords = long.MaxValue)
         {
             found = new FoundBatch(header, segment);
             _found.Add(header.Number, found);
-            if ((_records += header.Ops.Length) > mostRecords) found.Unload();
+            if ((_records += header.Ops.Length) > maxRecords) found.Unload();
         }
         else if (found.Segment != segment || found.Header.Offset != header.Offset || found.Header.Checksum != header.Checksum) return;
         if (pieceAt + block == header.Offset) found.FrontWhole = true;

@@ -73,14 +73,14 @@ internal abstract class SnapshotSink
 /// <summary>Writes a local snapshot from the host's slices. A restore receives exactly the same slices (storage.md §4.1).</summary>
 internal sealed class SnapshotWriter : SnapshotSink
 {
-    private const int LeastBlockBytes = 16 * 1024; // grows with its content: most states are small
+    private const int MinBlockBytes = 16 * 1024; // grows with its content: most states are small
     private byte[] _block;
     private int _content;
     private long _blocks, _appends;
 
     internal SnapshotWriter(SnapshotStore store, int partition, SnapshotIdentity identity, ConfigurationAt? configuration) : base(store, partition, identity)
     {
-        _block = store.TakeBlock(LeastBlockBytes);
+        _block = store.TakeBlock(MinBlockBytes);
         Append(SnapshotFormat.EncodeConfiguration(configuration));
         _appends = 0;
     }
@@ -140,7 +140,7 @@ internal sealed class SnapshotWriter : SnapshotSink
         Queue(_block, SnapshotFormat.Seal(_block, _content, Partition, Identity, _blocks, last));
         _blocks++;
         _content = 0;
-        _block = last ? [] : Store.TakeBlock(LeastBlockBytes);
+        _block = last ? [] : Store.TakeBlock(MinBlockBytes);
     }
 }
 

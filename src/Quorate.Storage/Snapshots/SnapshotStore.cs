@@ -23,7 +23,7 @@ internal readonly record struct SnapshotEvent(SnapshotEventKind Kind, int Partit
 /// </summary>
 internal sealed partial class SnapshotStore
 {
-    private const int MostWriters = 4;
+    private const int MaxWriters = 4;
 
     private readonly IDisk _disk;
     private readonly StorageOptions _options;
@@ -139,7 +139,7 @@ internal sealed partial class SnapshotStore
         {
             int writers = 0;
             foreach (var sink in _sinks) writers += sink is SnapshotWriter ? 1 : 0;
-            return writers < MostWriters;
+            return writers < MaxWriters;
         }
     }
 
@@ -221,7 +221,7 @@ internal sealed partial class SnapshotStore
         return _reserveRetryAt;
     }
 
-    internal byte[] TakeBlock(int least) => _blocks.Count > 0 ? _blocks.Pop() : new byte[least];
+    internal byte[] TakeBlock(int min) => _blocks.Count > 0 ? _blocks.Pop() : new byte[min];
 
     internal void GiveBlock(byte[] block)
     {

@@ -27,7 +27,7 @@ internal static unsafe partial class Libc
     public static partial int epoll_ctl(int epoll, int operation, int descriptor, byte* interest);
 
     [LibraryImport("libc", SetLastError = true)]
-    public static partial int epoll_wait(int epoll, byte* events, int most, int timeoutMillis);
+    public static partial int epoll_wait(int epoll, byte* events, int max, int timeoutMillis);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial nint recv(int descriptor, byte* into, nint count, int flags);

@@ -176,7 +176,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     private void LimitSpare()
     {
         CountSpare();
-        if (_spare == 0 || _network.SpareBytes <= _network.MostSpareBytes) return;
+        if (_spare == 0 || _network.SpareBytes <= _network.MaxSpareBytes) return;
         if (_held is { } held) Shrink(held);
         Shrink(Output);
         CountSpare();

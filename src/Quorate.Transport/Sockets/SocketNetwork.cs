@@ -56,7 +56,7 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     internal long SpareBytes { get; set; }
 
     /// <summary>Above this, connections release such buffers at once instead of keeping them until a sweep.</summary>
-    internal long MostSpareBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
+    internal long MaxSpareBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
 
     /// <summary>Open connections.</summary>
     public int Count { get; private set; }

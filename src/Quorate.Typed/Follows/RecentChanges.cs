@@ -11,9 +11,9 @@ namespace Quorate.Typed;
 /// Each change is stored as its Event frame, so it is encoded once for all followers. A position consists of a segment number and an
 /// offset, and positions only grow.
 /// </summary>
-internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, int segmentBytes = 1024 * 1024)
+internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int segmentBytes = 1024 * 1024)
 {
-    public const long MostBytes = 64 * 1024 * 1024;
+    public const long MaxBytes = 64 * 1024 * 1024;
 
     /// <summary>The offsets in a frame of the follow's ID and of the flag that marks the last change of a version.</summary>
     public const int IdAt = 5, LastAt = VersionAt + 8;
@@ -27,7 +27,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
     private const int MaxTableSize = 64 * 1024;
 
     /// <summary>The minimum segment size under a limit. A segment takes a quarter of the limit, and the table an eighth.</summary>
-    private const int LeastSegmentBytes = 16 * 1024;
+    private const int MinSegmentBytes = 16 * 1024;
 
     private readonly Queue<Segment> _free = new();
     private Segment[] _segments = [];
@@ -53,7 +53,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
     /// <summary>Gets the bytes that it holds.</summary>
     public long Bytes => _bytes + _lastPositions.Length * sizeof(long);
 
-    private int SegmentBytes => (int)Math.Min(segmentBytes, Math.Max(LeastSegmentBytes, _limit / 4));
+    private int SegmentBytes => (int)Math.Min(segmentBytes, Math.Max(MinSegmentBytes, _limit / 4));
 
     private Segment Newest => Of(_next - 1);
 
@@ -63,7 +63,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
         if (IsOn) return;
         (IsOn, Since) = (true, version);
         if (_segments.Length > 0) return;
-        _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(mostBytes / segmentBytes) + 1)];
+        _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(maxBytes / segmentBytes) + 1)];
         ResizeTable();
     }
 
@@ -126,7 +126,7 @@ internal sealed class RecentChanges(long mostBytes = RecentChanges.MostBytes, in
     private void AddSegment(int length, long version)
     {
         int bytes = Math.Max(length, SegmentBytes);
-        while (_first < _next && (_bytes + bytes > Math.Min(mostBytes, _limit) || _next - _first == _segments.Length)) Drop();
+        while (_first < _next && (_bytes + bytes > Math.Min(maxBytes, _limit) || _next - _first == _segments.Length)) Drop();
         if (bytes > SegmentBytes || !_free.TryDequeue(out var segment)) segment = new Segment(bytes);
         segment.FirstVersion = version;
         _bytes += segment.Bytes.Capacity;

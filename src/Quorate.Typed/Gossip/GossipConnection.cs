@@ -12,12 +12,12 @@ namespace Quorate.Typed.Gossip;
 /// </summary>
 internal sealed class GossipConnection(Member member, ClientShares shares, GossipPort port, Connection own) : IConnectionOwner, IGatedClient
 {
-    private const int MostUnsent = 1 << 20, MostInTurn = 256;
+    private const int MaxUnsent = 1 << 20, MaxFramesPerTurn = 256;
 
     /// <summary>The size limit of a value. A change to it must fit into one frame between members.</summary>
-    private const int MostBytes = 1 << 20;
+    private const int MaxValueBytes = 1 << 20;
 
-    private const int MostWaitMillis = 60_000, MostWatches = 4_096;
+    private const int MaxWaitMillis = 60_000, MaxWatches = 4_096;
 
     private readonly ByteWriter _key = new(256);
     private ClientAccess _access = null!;
@@ -57,9 +57,9 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         int used = _rewritten = 0;
-        for (int left = MostInTurn; !_isGone && !_access.IsLoggingIn; left--)
+        for (int left = MaxFramesPerTurn; !_isGone && !_access.IsLoggingIn; left--)
         {
-            if (left == 0 || _rewritten > Limits.TurnBytes || connection.Unsent > MostUnsent)
+            if (left == 0 || _rewritten > Limits.TurnBytes || connection.Unsent > MaxUnsent)
             {
                 connection.Again();
                 break;
@@ -138,7 +138,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         if (r.Failed) return false;
         CountWatches(1);
         port.Begin(new GossipWatch(this, id, _key.Written[..Scope].ToArray(), position,
-            Groups!.Now.Micros + Math.Clamp(millis, 0, MostWaitMillis) * 1_000L));
+            Groups!.Now.Micros + Math.Clamp(millis, 0, MaxWaitMillis) * 1_000L));
         return true;
     }
 
@@ -149,7 +149,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     }
 
     /// <summary>Gets a value indicating whether watches must wait because too much output is unread.</summary>
-    internal bool IsBehind => own.Unsent > MostUnsent || shares.Backlog.IsFlooded;
+    internal bool IsBehind => own.Unsent > MaxUnsent || shares.Backlog.IsFlooded;
 
     /// <summary>Answers a watch.</summary>
     internal void Answer(long id, Action<ByteWriter> write)
@@ -277,12 +277,12 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         Scope = _key.Length;
         _key.Bytes(r.Sized());
         int cursorBytes = frame == GossipFrame.List ? 1 : 0; // a page begins at the previous page's last key plus a zero byte
-        if (_key.Length > ConvergentState.MaxKeyBytes + cursorBytes || r.Remaining > MostBytes)
+        if (_key.Length > ConvergentState.MaxKeyBytes + cursorBytes || r.Remaining > MaxValueBytes)
             return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value less than 1 MiB");
         if (Groups?.WhyUnavailable(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
         if (Core is null) return new(AnswerCode.No, Deleted);
-        if (frame == GossipFrame.Watch && _watches >= MostWatches)
-            return new(AnswerCode.Invalid, $"a client has at most {MostWatches} watches and follows in a group at once");
+        if (frame == GossipFrame.Watch && _watches >= MaxWatches)
+            return new(AnswerCode.Invalid, $"a client has at most {MaxWatches} watches and follows in a group at once");
         bool isModest = _watches * ClientMemory.FollowBytes < ClientMemory.ModestBytes;
         if (frame == GossipFrame.Watch && !shares.Memory.Admits(ClientMemory.FollowBytes, isModest))
             return new(AnswerCode.Invalid, ClientMemory.WatchesFull);

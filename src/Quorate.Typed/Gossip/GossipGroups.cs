@@ -133,7 +133,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         var r = new ByteReader(body);
         string name = r.Text();
         uint epoch = r.UInt32();
-        if (r.Failed || name.Length > GroupRow.MostNameBytes) return false;
+        if (r.Failed || name.Length > GroupRow.MaxNameBytes) return false;
         var message = r.Bytes(r.Remaining);
         if (_groups.GetValueOrDefault(name) is not { Core: { } core } group || group.Epoch != epoch)
         {

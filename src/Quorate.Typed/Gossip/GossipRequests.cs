@@ -67,7 +67,7 @@ internal static class GossipRequests
         if (ConvergentState.IsCounter(request.Key)) return Invalid("a gossip counter cannot be written: add to it instead");
         if (WhyNotReplace(core.State, over) is { } refusal) return refusal;
         if (!core.State.HasRoom(request.Key, over))
-            return Invalid($"the entry has {ConvergentState.MostSiblings} values that this writer has not seen: read it, and merge them");
+            return Invalid($"the entry has {ConvergentState.MaxSiblings} values that this writer has not seen: read it, and merge them");
         int bytes = core.State.BytesAfterWrite(request.Key, value.Length, over);
         if (bytes > core.Limits.EntryBytes && bytes > core.State.Find(request.Key).Length)
             return Invalid($"the entry would have {bytes} bytes with the values that this writer has not seen, and the limit is "
@@ -98,14 +98,14 @@ internal static class GossipRequests
         return null;
     }
 
-    private static void List(ConvergentCore core, scoped in GossipRequest request, int most, ByteWriter answer)
+    private static void List(ConvergentCore core, scoped in GossipRequest request, int max, ByteWriter answer)
     {
         var scope = request.Key[..request.ScopeBytes];
         var next = new ByteWriter(request.Key.Length + 1);
         int at = answer.Length, count = 0;
         answer.Int32(0);
         bool more = core.State.TryGetFrom(request.Key, out var key, out var siblings) && key.StartsWith(scope);
-        while (more && count < most && answer.Length - at < core.Limits.AnswerBytes)
+        while (more && count < max && answer.Length - at < core.Limits.AnswerBytes)
         {
             answer.Sized(key[scope.Length..]);
             WriteSiblings(siblings, core.Limits, answer);

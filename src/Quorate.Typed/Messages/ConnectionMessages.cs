@@ -73,7 +73,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
         bool begins = r.Bool();
         int max = r.Int32();
         if (r.Failed || !r.AtEnd || !Enum.IsDefined(role)) return false;
-        bool isNew = !_state!.Listeners.ContainsKey(number) && _state.Listeners.Count < MessageClient.MostListeners;
+        bool isNew = !_state!.Listeners.ContainsKey(number) && _state.Listeners.Count < MessageClient.MaxListeners;
         if (isNew && !client.Charges.TryCharge(ClientFrame.Ask, id, MessageLimits.Kind, ClientMemory.SubscriptionBytes)) return true;
         messenger.Take(_state, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new Taking(number, begins, max));
         return true;

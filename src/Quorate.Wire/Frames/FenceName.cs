@@ -29,7 +29,7 @@ internal static class FenceName
 
     /// <summary>Determines whether the name consists of an optional group name and a lock name.</summary>
     public static bool IsWellFormed(ReadOnlySpan<byte> name) =>
-        name.IndexOf(Separator) is not 0 and <= GroupRow.MostNameBytes && LockOf(name) is { IsEmpty: false } rest
+        name.IndexOf(Separator) is not 0 and <= GroupRow.MaxNameBytes && LockOf(name) is { IsEmpty: false } rest
         && !rest.Contains(Separator);
 
     /// <summary>Writes the one spelling that identifies the lock: the group in lowercase, and no group for the default group.</summary>

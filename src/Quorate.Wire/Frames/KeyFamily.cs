@@ -16,7 +16,7 @@ internal enum KeyPart : byte
 /// </summary>
 internal readonly record struct KeyFamily
 {
-    public const int MostParts = 14;
+    public const int MaxParts = 14;
     private const int Tag = 0xCB, TagShift = 56, PartBits = 4;
 
     public static KeyFamily String { get; } = Of([KeyPart.String]);

@@ -18,10 +18,10 @@ internal static class Labels
     public const string Zone = "zone", Rack = "rack";
 
     /// <summary>The maximum number of labels in a list.</summary>
-    public const int Most = 32;
+    public const int MaxCount = 32;
 
     /// <summary>The maximum length of a key or a value.</summary>
-    public const int MostChars = 63;
+    public const int MaxChars = 63;
 
     /// <summary>Parses user input such as "zone=a, Rack = r3", or returns null if it is invalid.</summary>
     /// <param name="text">Labels separated by commas, semicolons or spaces.</param>
@@ -43,7 +43,7 @@ internal static class Labels
             }
             if (!IsWord(label.Key) || !IsWord(label.Value))
             {
-                why = $"'{part}' is not a valid label: keys and values need 1 to {MostChars} letters, digits, "
+                why = $"'{part}' is not a valid label: keys and values need 1 to {MaxChars} letters, digits, "
                     + "\"-\", \"_\", \".\" or \"/\", as in zone=a";
                 return null;
             }
@@ -54,7 +54,7 @@ internal static class Labels
             }
             labels.Add(label);
         }
-        why = labels.Count <= Most ? "" : $"there are {labels.Count} labels, but the limit is {Most}";
+        why = labels.Count <= MaxCount ? "" : $"there are {labels.Count} labels, but the limit is {MaxCount}";
         return why.Length == 0 ? [.. labels] : null;
     }
 
@@ -97,7 +97,7 @@ internal static class Labels
     public static Label[]? Read(ref ByteReader r)
     {
         var labels = new Label[r.Count(8)];
-        bool isList = labels.Length <= Most;
+        bool isList = labels.Length <= MaxCount;
         for (int i = 0; i < labels.Length; i++)
         {
             labels[i] = new Label(r.Text(), r.Text());
@@ -114,6 +114,6 @@ internal static class Labels
         string.Join('=', text.Split('=').Select(static side => side.Trim()))
             .Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
-    private static bool IsWord([NotNullWhen(true)] string? text) => text is { Length: > 0 and <= MostChars }
+    private static bool IsWord([NotNullWhen(true)] string? text) => text is { Length: > 0 and <= MaxChars }
         && text.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.' or '/');
 }

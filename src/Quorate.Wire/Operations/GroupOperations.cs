@@ -248,14 +248,14 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         || (Going is { } going && (going.Id, going.Directory) == (id, directory));
 
     /// <summary>Gets whether a majority has reported in every configuration that the log may have during the current move.</summary>
-    public bool MostHaveSaid
+    public bool HasMajorityReport
     {
         get
         {
-            if (!MostSaid(Present)) return false;
+            if (!MajorityReported(Present)) return false;
             if (!IsMoving) return true;
             var all = Going is null ? Present : Present.With(Going);
-            return MostSaid(Wanted) && MostSaid(Coming is null ? all : all.With(Coming));
+            return MajorityReported(Wanted) && MajorityReported(Coming is null ? all : all.With(Coming));
         }
     }
 
@@ -267,7 +267,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     {
         get
         {
-            if (MostHaveSaid) return true;
+            if (HasMajorityReport) return true;
             foreach (var m in Present.Members)
                 if (!HasSaidOver(m.Id)) return false;
             return (Coming is null || HasSaidOver(Coming.Id)) && (Going is null || HasSaidOver(Going.Id));
@@ -276,7 +276,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
 
     public bool HasSaidOver(ReplicaId id) => Said.Contains(id.Value) || Emptied.Contains(id.Value);
 
-    private bool MostSaid(ClusterConfiguration configuration) =>
+    private bool MajorityReported(ClusterConfiguration configuration) =>
         configuration.Members.Count(m => m.Voter && Said.Contains(m.Id.Value)) > configuration.VoterCount / 2;
 
     public bool HasLeft(ReplicaId id, ulong directory)
@@ -383,18 +383,18 @@ internal sealed record GroupRow
     public static ReadOnlySpan<byte> CatalogueKey => "groups"u8;
 
     /// <summary>The maximum number of partitions per group, and the number of hash slots that map names to partitions.</summary>
-    public const int MostPartitions = 64, Slots = 1024;
+    public const int MaxPartitions = 64, Slots = 1024;
 
-    public const int MostNameBytes = 64;
+    public const int MaxNameBytes = 64;
 
     /// <summary>The number of partitions of a group that does not specify one.</summary>
     public const int UsualPartitions = 8;
     public const string UsualProtocol = "raft";
 
     /// <summary>The maximum number of groups, including wanted and leaving ones. It exceeds what a cluster can serve.</summary>
-    public const int MostGroups = 1024;
+    public const int MaxGroups = 1024;
 
-    public const int MostReplicas = Limits.MaxVoters;
+    public const int MaxReplicas = Limits.MaxVoters;
 
     /// <summary>The number of replicas of a group whose <see cref="Replicas"/> is 0, if the cluster has that many members.</summary>
     public const int DefaultReplicas = 3;
@@ -455,10 +455,10 @@ internal sealed record GroupRow
     /// are lost. A leader change takes one epoch, or 256 where the epoch is a ballot with its owner in the low byte. The number is small
     /// because JSON readers represent versions exactly only up to epoch 2^21.
     /// </summary>
-    public uint EpochsAhead => Protocol == MultiPaxos ? 65_536u : FewestEpochsAhead;
+    public uint EpochsAhead => Protocol == MultiPaxos ? 65_536u : MinEpochsAhead;
 
     /// <summary>The smallest value of <see cref="EpochsAhead"/>. A partition that replaces a lost one begins above this epoch.</summary>
-    public const uint FewestEpochsAhead = 4_096;
+    public const uint MinEpochsAhead = 4_096;
 
     /// <summary>Gets an upper bound of the epochs of a partition's versions.</summary>
     public uint LastEpochOf(GroupPartition partition) => Math.Max(partition.LastEpoch, EpochOf(partition) + EpochsAhead);

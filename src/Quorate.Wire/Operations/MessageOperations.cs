@@ -95,7 +95,7 @@ internal static class MessageLimits
     public const PrimitiveKind Kind = (PrimitiveKind)251;
 
     /// <summary>The maximum size of a message. It is small because messages share links with heartbeats.</summary>
-    public const int MostBytes = 256 * 1024;
+    public const int MaxBytes = 256 * 1024;
 
     /// <summary>The bytes that a client may have in flight before its next message waits. One message is always allowed.</summary>
     public const int AheadBytes = 64 * 1024;

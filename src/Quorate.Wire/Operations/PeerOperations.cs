@@ -43,7 +43,7 @@ internal sealed record PeerLine(
 
     public const byte Here = 1, Suspected = 2, Dead = 3, Left = 4;
 
-    private const int LeastBytes = 2 * 8 + 3 + 4 * 4;
+    private const int MinBytes = 2 * 8 + 3 + 4 * 4;
 
     public bool IsThere => State <= Suspected;
 
@@ -66,7 +66,7 @@ internal sealed record PeerLine(
     /// <summary>Reads a list of peers, or returns null if it is malformed.</summary>
     public static PeerLine[]? ReadAll(ref ByteReader r)
     {
-        var lines = new PeerLine[r.Count(LeastBytes)];
+        var lines = new PeerLine[r.Count(MinBytes)];
         for (int i = 0; i < lines.Length && r.Ok; i++)
             lines[i] = new PeerLine(r.UInt64(), r.Byte(), r.Bool(), r.Byte(), r.UInt64(), r.Text(), r.Text(), r.Text(), r.Text());
         return r.Ok ? lines : null;

@@ -129,7 +129,7 @@ internal static class TransactionLog
     public const string Name = "transactions";
 
     /// <summary>The number of rows that one transaction may reserve in one partition.</summary>
-    public const int MostReservedRows = 1_000;
+    public const int MaxReservedRows = 1_000;
 
     /// <summary>
     /// The bit that a member sets in the code of a Prepare, Reserve or Decide whose user may not write what it holds (access.md §5).

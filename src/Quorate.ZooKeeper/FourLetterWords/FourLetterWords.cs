@@ -63,8 +63,8 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
         text.Append(s_plain, $"Outstanding: {Outstanding()}\n");
         text.Append(s_plain, $"Zxid: 0x{sessions.LastZxid:x}\nMode: {Mode}\nNode count: {NodeCount}\n");
         if (Mode != "leader") return text.ToString();
-        var (last, least, most) = sessions.ProposalBytes;
-        text.Append(s_plain, $"Proposal sizes last/min/max: {last}/{least}/{most}\n");
+        var (last, min, max) = sessions.ProposalBytes;
+        text.Append(s_plain, $"Proposal sizes last/min/max: {last}/{min}/{max}\n");
         return text.ToString();
     }
 

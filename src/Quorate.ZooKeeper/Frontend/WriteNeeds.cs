@@ -7,7 +7,7 @@ namespace Quorate.ZooKeeper;
 internal static class WriteNeeds
 {
     /// <summary>The largest request for an ephemeral node that counts as a lock or an election rather than as data.</summary>
-    private const int MostLockBytes = 512;
+    private const int MaxLockBytes = 512;
 
     private const int Ephemeral = 1, EphemeralSequential = 3;
 
@@ -19,7 +19,7 @@ internal static class WriteNeeds
     private static RoomNeed Of(int op, JuteReader body) => op switch
     {
         OpCode.Multi when OnlyDeletes(ref body) => RoomNeed.None,
-        OpCode.Create or OpCode.Create2 when body.Remaining <= MostLockBytes && IsEphemeral(ref body) => RoomNeed.Reserve,
+        OpCode.Create or OpCode.Create2 when body.Remaining <= MaxLockBytes && IsEphemeral(ref body) => RoomNeed.Reserve,
         _ => RoomNeed.Data,
     };
 

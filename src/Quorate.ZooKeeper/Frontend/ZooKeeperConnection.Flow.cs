@@ -6,7 +6,7 @@ namespace Quorate.ZooKeeper;
 internal sealed partial class ZooKeeperConnection
 {
     /// <summary>The slice that a client with no unread output always gets, so that clients that do not read cannot starve it.</summary>
-    private const int LeastSlice = 16 * 1024;
+    private const int MinSlice = 16 * 1024;
 
     private LongAnswer? _long, _last;
 
@@ -80,16 +80,16 @@ internal sealed partial class ZooKeeperConnection
         while (_long is { } answer)
         {
             long room = _shares.Backlog.Room - _connection.Unsent;
-            if (_connection.Unsent == 0) room = Math.Max(room, LeastSlice);
-            long most = Math.Min(_face.Options.TurnReplyBytes - _turnBytes, room), left = most;
-            if (most <= 0)
+            if (_connection.Unsent == 0) room = Math.Max(room, MinSlice);
+            long max = Math.Min(_face.Options.TurnReplyBytes - _turnBytes, room), left = max;
+            if (max <= 0)
             {
                 if (room > 0) CallLong();
                 else _shares.Backlog.Add(this);
                 return false;
             }
             bool whole = answer.Go(_face.Tree, _connection.Output, ref left);
-            _turnBytes += (int)(most - left);
+            _turnBytes += (int)(max - left);
             if (answer.IsTooLong)
             {
                 HangUp(2, ClosingReasons.TooLong);

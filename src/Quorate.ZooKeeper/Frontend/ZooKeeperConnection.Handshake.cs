@@ -10,7 +10,7 @@ namespace Quorate.ZooKeeper;
 internal sealed partial class ZooKeeperConnection
 {
     /// <summary>Version, lastZxidSeen, timeout, session, and the password's length.</summary>
-    private const int ShortestConnect = 28;
+    private const int MinConnectBytes = 28;
 
     private bool _readOnlyByte;
     private long _lastZxidSeen;
@@ -24,7 +24,7 @@ internal sealed partial class ZooKeeperConnection
         if (bytes.Length < 4) return 0;
         int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
         if (FourLetterWords.IsWord(length)) return bytes.Length < FourLetterWords.LengthOf(length) ? 0 : AnswerWord(length);
-        if (length < ShortestConnect || length > _face.Options.MaxRequestBytes)
+        if (length < MinConnectBytes || length > _face.Options.MaxRequestBytes)
         {
             RefuseFrame(length, bytes);
             return 0;

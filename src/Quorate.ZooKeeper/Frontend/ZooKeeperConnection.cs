@@ -10,7 +10,7 @@ namespace Quorate.ZooKeeper;
 internal sealed partial class ZooKeeperConnection : PacedConnection
 {
     /// <summary>Bytes of the longest frame that is called too large; a longer one is no frame at all.</summary>
-    private const int LongestFrame = 128 * 1024 * 1024;
+    private const int MaxFrameBytes = 128 * 1024 * 1024;
 
     private readonly ZooKeeperFace _face;
     private bool _noMore; // nothing is read after a close or an unknown operation
@@ -88,13 +88,13 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
     /// <summary>A length that no frame may have: either the request is too large, or these bytes are no frame.</summary>
     private void RefuseFrame(int length, ReadOnlySpan<byte> bytes)
     {
-        int most = _face.Options.MaxRequestBytes;
-        if (length <= most || length > LongestFrame)
+        int max = _face.Options.MaxRequestBytes;
+        if (length <= max || length > MaxFrameBytes)
         {
             Refuse(2, ClosingReasons.Foreign, ": it sent " + ClientAddress.Shown(bytes));
             return;
         }
-        string detail = string.Create(s_plain, $": {length:N0} bytes; at most {most:N0} are taken");
+        string detail = string.Create(s_plain, $": {length:N0} bytes; at most {max:N0} are taken");
         Refuse(2, ClosingReasons.TooLarge, detail + ". Raise jute.maxbuffer at every member and at the client");
     }
 

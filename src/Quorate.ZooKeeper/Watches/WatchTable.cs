@@ -123,10 +123,10 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     }
 
     /// <summary>Removes an owner's watches, up to a budget that it decrements. Returns true if none is left.</summary>
-    public bool RemoveOwner(int owner, ref int most)
+    public bool RemoveOwner(int owner, ref int max)
     {
         if (owner >= _owners.Length) return true;
-        for (; _owners[owner].Count > 0 && most > 0; most--) Take(_owners[owner].Head, WatchModes.Any);
+        for (; _owners[owner].Count > 0 && max > 0; max--) Take(_owners[owner].Head, WatchModes.Any);
         return _owners[owner].Count == 0;
     }
 

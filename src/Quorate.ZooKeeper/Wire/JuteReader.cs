@@ -59,14 +59,14 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
 
     /// <summary>
     /// Reads a vector's count. -1 is null, and other negative counts are empty, as in Java. A count that cannot fit at <paramref
-    /// name="leastBytesEach"/> bytes per element fails, so no allocation depends on an unchecked number.
+    /// name="minBytesEach"/> bytes per element fails, so no allocation depends on an unchecked number.
     /// </summary>
-    public int Count(int leastBytesEach, out bool isNull)
+    public int Count(int minBytesEach, out bool isNull)
     {
         int n = Int();
         isNull = n == -1;
         if (n <= 0) return 0;
-        if ((long)n * leastBytesEach <= Remaining) return n;
+        if ((long)n * minBytesEach <= Remaining) return n;
         Failed = true;
         return 0;
     }

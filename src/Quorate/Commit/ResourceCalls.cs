@@ -10,7 +10,7 @@ namespace Quorate.Commit;
 internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceWord> hear, INotes notes)
     : IDisposable
 {
-    private const int FirstPauseMillis = 50, LongestPauseMillis = 5_000;
+    private const int FirstPauseMillis = 50, MaxRetryDelayMillis = 5_000;
 
     private readonly Dictionary<TransactionId, Line> _lines = [];
     private readonly CancellationTokenSource _stopped = new();
@@ -107,7 +107,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     /// <summary>Retries a call until it succeeds or the process stops. Logs the first failure and the recovery.</summary>
     private async Task<T> TryAsync<T>(string what, Func<CancellationToken, Task<T>> ask)
     {
-        for (int failures = 0, pause = FirstPauseMillis; ; failures++, pause = Math.Min(2 * pause, LongestPauseMillis))
+        for (int failures = 0, pause = FirstPauseMillis; ; failures++, pause = Math.Min(2 * pause, MaxRetryDelayMillis))
         {
             try
             {

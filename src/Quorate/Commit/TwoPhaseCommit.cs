@@ -23,7 +23,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     private const int SegmentBytes = 1024 * 1024, MaxEntryBytes = 4096;
 
     /// <summary>The limit on transactions that are begun but not committed. Beyond it, the oldest can no longer be committed.</summary>
-    private const ulong MostOpen = 65_536;
+    private const ulong MaxOpen = 65_536;
 
     /// <summary>The interval at which the certificate files are checked for changes.</summary>
     private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
@@ -107,7 +107,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     {
         ulong number = Interlocked.Increment(ref _transactions);
         _begun[number] = true;
-        if (number > MostOpen) _begun.TryRemove(number - MostOpen, out _);
+        if (number > MaxOpen) _begun.TryRemove(number - MaxOpen, out _);
         return TransactionName.Of(new TransactionId(_turn.Self, _turn.Run, number));
     }
 

@@ -85,14 +85,14 @@ public sealed partial class QuorateOptions
     /// </summary>
     private string? CheckTimeout()
     {
-        const int least = 50;
-        int most = (MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout) / 8, usual = new QuorateOptions().ElectionTimeoutMs;
+        const int min = 50;
+        int max = (MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout) / 8, usual = new QuorateOptions().ElectionTimeoutMs;
         if (ElectionTimeoutMs == usual) return null;
         if (Protocol is not ("raft" or "multi-paxos" or "zab"))
             return Wrong("electionTimeoutMs", ElectionTimeoutMs, $"{usual} with the protocol {Protocol}, which has no such timeout");
-        return ElectionTimeoutMs >= least && ElectionTimeoutMs <= most ? null
+        return ElectionTimeoutMs >= min && ElectionTimeoutMs <= max ? null
             : Wrong("electionTimeoutMs", ElectionTimeoutMs,
-                $"milliseconds from {least} to {most}, an eighth of the shortest session timeout");
+                $"milliseconds from {min} to {max}, an eighth of the shortest session timeout");
     }
 
     private string? CheckClients()
@@ -118,11 +118,11 @@ public sealed partial class QuorateOptions
 
     private string? CheckSizes()
     {
-        long least = StorageOptions.LeastSegmentBytes(Limits.MaxEntryBytes);
-        if (SegmentBytes < least || SegmentBytes % Limits.BlockBytes != 0)
+        long min = StorageOptions.MinSegmentBytes(Limits.MaxEntryBytes);
+        if (SegmentBytes < min || SegmentBytes % Limits.BlockBytes != 0)
             return Wrong("segmentBytes", SegmentBytes,
                 string.Create(CultureInfo.InvariantCulture,
-                $"a multiple of {Limits.BlockBytes} from {least} (four of the largest entries)"));
+                $"a multiple of {Limits.BlockBytes} from {min} (four of the largest entries)"));
         if (Record.Length > 0 && Protocol == RegisterMember.Protocol)
             return Wrong("record", Record,
                 $"empty with the protocol {Protocol}: the flight recorder supports only members with a client port");

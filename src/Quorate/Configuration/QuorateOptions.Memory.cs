@@ -20,12 +20,12 @@ public sealed partial class QuorateOptions
     internal MemoryLimits MemoryLimitsFor(long heapBytes)
     {
         var defaults = MemoryLimits.For(heapBytes);
-        return new MemoryLimits(Math.Min(MemoryBudget > 0 ? MemoryBudget : defaults.Data, MemoryLimits.Most),
-            Math.Min(ClientMemoryBudget > 0 ? ClientMemoryBudget : defaults.Clients, MemoryLimits.Most));
+        return new MemoryLimits(Math.Min(MemoryBudget > 0 ? MemoryBudget : defaults.Data, MemoryLimits.Max),
+            Math.Min(ClientMemoryBudget > 0 ? ClientMemoryBudget : defaults.Clients, MemoryLimits.Max));
     }
 
     private string? CheckMemory() =>
-        MemoryBudget is not 0 and < MemoryLimits.LeastData ? Wrong("memoryBudget", MemoryBudget, "0, or bytes from 1048576")
-        : ClientMemoryBudget is not 0 and < MemoryLimits.LeastClients
+        MemoryBudget is not 0 and < MemoryLimits.MinData ? Wrong("memoryBudget", MemoryBudget, "0, or bytes from 1048576")
+        : ClientMemoryBudget is not 0 and < MemoryLimits.MinClients
             ? Wrong("clientMemoryBudget", ClientMemoryBudget, "0, or bytes from 8388608") : null;
 }

@@ -66,14 +66,14 @@ internal static partial class SettingValues
     public static string[] Parts(string text) =>
         AroundEquals().Replace(Plain(text), "=").Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
-    public static string? Number(string text, SettingUnit unit, long least, long most, out long number)
+    public static string? Number(string text, SettingUnit unit, long min, long max, out long number)
     {
         number = 0;
         string plain = Plain(text);
         if (unit == SettingUnit.Millis && Durations.Parse(plain) is { } span)
         {
             return span.Ticks % TimeSpan.TicksPerMillisecond != 0 && !plain.Contains(':', StringComparison.Ordinal)
-                ? "is not a whole number of milliseconds" : InRange(span.Ticks / TimeSpan.TicksPerMillisecond, least, most, out number);
+                ? "is not a whole number of milliseconds" : InRange(span.Ticks / TimeSpan.TicksPerMillisecond, min, max, out number);
         }
         var match = WithUnit().Match(plain);
         if (!match.Success) return unit switch
@@ -84,13 +84,13 @@ internal static partial class SettingValues
         };
         string digits = match.Groups["digits"].Value.Replace("_", "", StringComparison.Ordinal), name = match.Groups["unit"].Value;
         if (!long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long count)) return "is too large";
-        return Factor(digits, name, unit, out long factor) ?? InRange((decimal)count * factor, least, most, out number);
+        return Factor(digits, name, unit, out long factor) ?? InRange((decimal)count * factor, min, max, out number);
     }
 
-    private static string? InRange(decimal value, long least, long most, out long number)
+    private static string? InRange(decimal value, long min, long max, out long number)
     {
-        number = value >= least && value <= most ? (long)value : 0;
-        return value > most ? "is too large" : value < least ? "is too small" : null;
+        number = value >= min && value <= max ? (long)value : 0;
+        return value > max ? "is too large" : value < min ? "is too small" : null;
     }
 
     private static string? Factor(string digits, string name, SettingUnit unit, out long factor)

@@ -188,14 +188,14 @@ public static class Settings
         Whole(name, "MS", about, SettingUnit.Millis, int.MaxValue, (o, v) => put(o, (int)v), o => get(o));
 
     private static Setting Bytes(string name, string about, Action<QuorateOptions, long> put, Func<QuorateOptions, long> get,
-        long most = int.MaxValue) =>
-        Whole(name, "BYTES", about, SettingUnit.Bytes, most, put, get);
+        long max = int.MaxValue) =>
+        Whole(name, "BYTES", about, SettingUnit.Bytes, max, put, get);
 
-    private static Setting Whole(string name, string value, string about, SettingUnit unit, long most, Action<QuorateOptions, long> put,
+    private static Setting Whole(string name, string value, string about, SettingUnit unit, long max, Action<QuorateOptions, long> put,
         Func<QuorateOptions, long> get) =>
         new(name, value, about, (o, v) =>
         {
-            if (SettingValues.Number(v, unit, int.MinValue, most, out long number) is { } wrong) return wrong;
+            if (SettingValues.Number(v, unit, int.MinValue, max, out long number) is { } wrong) return wrong;
             put(o, number);
             return null;
         }, o => get(o).ToString(CultureInfo.InvariantCulture));

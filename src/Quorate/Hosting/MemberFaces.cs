@@ -138,7 +138,7 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
                 if (m.Voter) followers++;
                 else observers++;
             }
-            var (last, least, most) = sessions.ProposalBytes;
+            var (last, min, max) = sessions.ProposalBytes;
             add("learners", followers + observers);
             add("synced_followers", followers);
             add("synced_non_voting_followers", 0);
@@ -146,8 +146,8 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
             add("pending_syncs", sessions.PendingSyncs);
             add("leader_uptime", (clock.Now.Micros - member.Sessions.LeadsSince) / Instant.MicrosPerMilli);
             add("last_proposal_size", last);
-            add("min_proposal_size", least);
-            add("max_proposal_size", most);
+            add("min_proposal_size", min);
+            add("max_proposal_size", max);
         }
     }
 }

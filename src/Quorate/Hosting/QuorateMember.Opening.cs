@@ -178,7 +178,7 @@ public sealed partial class QuorateMember : IRunnable
             },
             Sessions = new SessionOptions
             {
-                ServeWithoutLeaderMicros = serve, LongestTimeoutMillis = face.Negotiate(int.MaxValue),
+                ServeWithoutLeaderMicros = serve, MaxTimeoutMillis = face.Negotiate(int.MaxValue),
                 SweepMicros = Options.ContainerCheckIntervalMs * Instant.MicrosPerMilli,
                 // The per-minute limit, scaled to one sweep. At least 1, or a short interval would never delete anything.
                 SweepCount = (int)Math.Clamp(

@@ -22,7 +22,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
     : PumpedGroup<RingMember>(options, logger, new RingMember())
 {
     /// <summary>The limit on bytes queued for one listener, and the overhead counted per delivery.</summary>
-    private const long MostWaitingBytes = 64 * 1024 * 1024, DeliveryBytes = 200;
+    private const long MaxWaitingBytes = 64 * 1024 * 1024, DeliveryBytes = 200;
 
     internal RingFigures Figures => Published as RingFigures ?? RingFigures.Nothing;
 
@@ -52,7 +52,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         long waiting = 0;
         void Hear(RingDelivery delivery)
         {
-            if (Interlocked.Add(ref waiting, delivery.Message.Length + DeliveryBytes) > MostWaitingBytes)
+            if (Interlocked.Add(ref waiting, delivery.Message.Length + DeliveryBytes) > MaxWaitingBytes)
                 heard.Writer.TryComplete(new QuorateException("The listener fell behind and has missed deliveries."));
             else heard.Writer.TryWrite(delivery);
         }

@@ -14,7 +14,7 @@ namespace Quorate.Hosting;
 /// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
 internal sealed class SyncPlace(Member member, MemberFaces faces, FileDisk disk, SignatureThreads? signatures)
 {
-    private const int SignaturesHere = 6, FewBytes = 1024;
+    private const int MaxInlineSignatures = 6, MaxInlineWindowBytes = 1024;
     private long _requests, _frames;
 
     /// <summary>Called once per turn, before the member is polled.</summary>
@@ -26,8 +26,8 @@ internal sealed class SyncPlace(Member member, MemberFaces faces, FileDisk disk,
         {
             // PBFT needs several consecutive syncs per decision, so the event loop must not block on them while more than a few writes
             // wait.
-            disk.MaySyncHere &= member.Sessions.WindowBytes <= FewBytes;
-            signatures.MayDoHere = disk.MaySyncHere ? SignaturesHere : 0;
+            disk.MaySyncHere &= member.Sessions.WindowBytes <= MaxInlineWindowBytes;
+            signatures.MayDoHere = disk.MaySyncHere ? MaxInlineSignatures : 0;
         }
         (_requests, _frames) = (requests, frames);
     }

@@ -6,7 +6,7 @@ namespace Quorate.Http;
 internal static class LogIndexes
 {
     /// <summary>Bounds the size of one list. It exceeds what a query to the voters can contain.</summary>
-    private const int Most = 100_000;
+    private const int Max = 100_000;
 
     /// <summary>Returns the indexes, or null and a reason if the text is invalid.</summary>
     public static long[]? Parse(string text, out string reason)
@@ -20,9 +20,9 @@ internal static class LogIndexes
                 reason = $"'{part}' is not allowed; indexes are numbers above 0 and ranges of them, as in 20,22-25";
                 return null;
             }
-            if (last - first >= Most - found.Count)
+            if (last - first >= Max - found.Count)
             {
-                reason = string.Create(CultureInfo.InvariantCulture, $"at most {Most} indexes are allowed");
+                reason = string.Create(CultureInfo.InvariantCulture, $"at most {Max} indexes are allowed");
                 return null;
             }
             for (long i = first; i <= last; i++) found.Add(i);

@@ -13,17 +13,17 @@ internal static class RequestBody
     /// </summary>
     public const int DroppedBytes = 64 * 1024 * 1024;
 
-    /// <summary>Raises the server's limit, so that a body of more than <paramref name="most"/> bytes can be read.</summary>
-    public static void AllowDropping(HttpContext context, int most)
+    /// <summary>Raises the server's limit, so that a body of more than <paramref name="max"/> bytes can be read.</summary>
+    public static void AllowDropping(HttpContext context, int max)
     {
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-            limit.MaxRequestBodySize = most + DroppedBytes;
+            limit.MaxRequestBodySize = max + DroppedBytes;
     }
 
-    /// <summary>Throws <see cref="BadHttpRequestException"/> (413) when it has more than <paramref name="most"/> bytes.</summary>
-    public static async Task<byte[]> ReadAsync(HttpContext context, int most)
+    /// <summary>Throws <see cref="BadHttpRequestException"/> (413) when it has more than <paramref name="max"/> bytes.</summary>
+    public static async Task<byte[]> ReadAsync(HttpContext context, int max)
     {
-        AllowDropping(context, most);
+        AllowDropping(context, max);
         using var body = new MemoryStream();
         byte[] piece = ArrayPool<byte>.Shared.Rent(16 * 1024);
         try
@@ -32,10 +32,10 @@ internal static class RequestBody
             for (int read; (read = await context.Request.Body.ReadAsync(piece, context.RequestAborted).ConfigureAwait(false)) > 0;)
             {
                 length += read;
-                if (length <= most) body.Write(piece, 0, read);
+                if (length <= max) body.Write(piece, 0, read);
             }
-            if (length > most)
-                throw new BadHttpRequestException($"the request body exceeds the limit of {most} bytes",
+            if (length > max)
+                throw new BadHttpRequestException($"the request body exceeds the limit of {max} bytes",
                     StatusCodes.Status413PayloadTooLarge);
             return body.ToArray();
         }

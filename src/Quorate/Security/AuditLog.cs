@@ -16,7 +16,7 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed class AuditLog : IAudit
 {
-    private const int Waiting = 65_536, BatchBytes = 256 * 1024;
+    private const int MaxQueuedChanges = 65_536, BatchBytes = 256 * 1024;
     private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
@@ -35,7 +35,7 @@ internal sealed class AuditLog : IAudit
         (_path, _member, _notes) = (Path.GetFullPath(path), member, notes);
         if (Append([]) is { } wrong) throw new QuorateConfigurationException("auditLog: " + wrong);
         _changes = Channel.CreateBounded<(DateTimeOffset, AuditedChange)>(
-            new BoundedChannelOptions(Waiting) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
+            new BoundedChannelOptions(MaxQueuedChanges) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
             _ => Interlocked.Increment(ref _missing));
         _writing = Task.Run(WriteAsync);
     }

@@ -13,7 +13,7 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
 {
     public const string ByCertificate = "certificate", Nobody = "-";
     private const string Scheme = "pbkdf2-sha256";
-    private const int Rounds = 210_000, SaltBytes = 16, HashBytes = 32, MostRounds = 10_000_000;
+    private const int Rounds = 210_000, SaltBytes = 16, HashBytes = 32, MaxRounds = 10_000_000;
 
     private static readonly Right[] s_rights = [Right.Read, Right.Write, Right.Hold, Right.Manage];
 
@@ -100,7 +100,7 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
         byte[] salt = new byte[SaltBytes], hash = new byte[HashBytes];
         bool isRight = Convert.TryFromBase64String(parts[2], salt, out int salted)
             && Convert.TryFromBase64String(parts[3], hash, out int hashed)
-            && salted == SaltBytes && hashed == HashBytes && rounds is > 0 and <= MostRounds;
+            && salted == SaltBytes && hashed == HashBytes && rounds is > 0 and <= MaxRounds;
         return isRight ? (rounds, salt, hash) : null;
     }
 

@@ -192,7 +192,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
 
     /// <summary>The second is far more than any socket buffers: it is still on its way when the member knows the answer.</summary>
     [Theory]
-    [InlineData(MapApi.MostBodyBytes + 1)]
+    [InlineData(MapApi.MaxBodyBytes + 1)]
     [InlineData(40 * 1024 * 1024)]
     public async Task A_value_that_is_too_large_is_refused(int bytes)
     {

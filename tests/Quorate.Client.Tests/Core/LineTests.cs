@@ -240,15 +240,15 @@ public class LineTests
         for (int i = 0; i < 1500; i++) stage.Core.Waiters.Enter(new HeardPlace($"{i}"));
         stage.Pump();
         var sent = stage.Read();
-        Assert.Equal(ClientLimits.OpenCommands, sent.Count);
+        Assert.Equal(ClientLimits.MaxOpenCommands, sent.Count);
         foreach (var join in sent.Skip(1)) stage.Answer(join.Id, Stage.Joined(join.Id));
         stage.ExpectNothing(); // the first one is open, and nothing behind it can be confirmed
         stage.Answer(sent[0].Id, Stage.Joined(1));
         var rest = stage.Read();
-        Assert.Equal(1500 - ClientLimits.OpenCommands, rest.Count);
+        Assert.Equal(1500 - ClientLimits.MaxOpenCommands, rest.Count);
         var confirmed = rest[0].Fields();
         confirmed.Int64();
-        Assert.Equal(ClientLimits.OpenCommands, confirmed.Int64());
+        Assert.Equal(ClientLimits.MaxOpenCommands, confirmed.Int64());
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public class ConvergentMemoryTests
         }
     }
 
-    [Theory, InlineData(16, ChangedKeys.Most), InlineData(4_096, ChangedKeys.MostLongBytes / 4_096)]
+    [Theory, InlineData(16, ChangedKeys.Max), InlineData(4_096, ChangedKeys.MaxLongBytes / 4_096)]
     public void Changed_keys_are_limited_by_count_and_by_bytes(int keyBytes, int kept)
     {
         var changed = new ChangedKeys(1);

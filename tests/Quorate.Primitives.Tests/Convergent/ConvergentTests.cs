@@ -128,7 +128,7 @@ public sealed class ConvergentTests
         var one = Replica(1);
         int written = 0;
         for (; one.HasRoom(s_key, []) && written < 1_000; written++) one.Write(s_key, [], written, []);
-        Assert.Equal(ConvergentState.MostSiblings, written);
+        Assert.Equal(ConvergentState.MaxSiblings, written);
         Assert.True(one.HasRoom(s_key, null));
         one.Write(s_key, [], 0, null); // which has seen them all
         Assert.True(one.HasRoom(s_key, []));
@@ -225,7 +225,7 @@ public sealed class ConvergentTests
         one.Remove([1], null);
         Assert.Equal((9, 2), (changed.End, changed[7].Length));
         Assert.Equal([1], changed[8].ToArray());
-        for (int i = 0; i < ChangedKeys.Most; i++) one.Write([4], [], i, null);
+        for (int i = 0; i < ChangedKeys.Max; i++) one.Write([4], [], i, null);
         Assert.Equal((false, true), (changed.Has(8), changed.Has(9)));
     }
 

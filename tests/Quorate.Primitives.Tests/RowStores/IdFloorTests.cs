@@ -11,8 +11,8 @@ public sealed class IdFloorTests
     [Theory]
     [InlineData(0u, 0L)]
     [InlineData(2u, 0L)]
-    [InlineData(GroupRow.FewestEpochsAhead, 0L)]
-    [InlineData(GroupRow.FewestEpochsAhead + 1, 4_097L << 32)]
+    [InlineData(GroupRow.MinEpochsAhead, 0L)]
+    [InlineData(GroupRow.MinEpochsAhead + 1, 4_097L << 32)]
     public void Ids_begin_at_1_unless_the_partition_replaces_a_lost_one(uint firstEpoch, long floor)
     {
         var partition = new Partition();

@@ -72,7 +72,7 @@ public sealed class ReaderHoldTests
         Pass(ReaderHolds.TicketMillis + 1);
         Assert.Equal(AnswerCode.Done, Reserve(Writer, reader + 1).Code);
         Assert.False(Prepare(2, ticket: reader));
-        for (int i = 0; i <= Reservations.MostRefusals; i++) Assert.False(Prepare(2)); // as a client that never reserves
+        for (int i = 0; i <= Reservations.MaxRefusals; i++) Assert.False(Prepare(2)); // as a client that never reserves
     }
 
     [Fact]

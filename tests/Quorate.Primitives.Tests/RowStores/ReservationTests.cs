@@ -83,7 +83,7 @@ public sealed class ReservationTests
         var partition = new Partition();
         Reserve(partition, Ada, 0, "a");
         Reserve(partition, Bob, 0, "b");
-        for (int i = 0; i < Reservations.MostRefusals; i++)
+        for (int i = 0; i < Reservations.MaxRefusals; i++)
             Assert.Equal((false, false), (Run(partition, Eve, null, "a"), Run(partition, Bob, null, "a")));
         Assert.Equal((true, false), (Run(partition, Eve, null, "a"), Run(partition, Bob, null, "a")));
     }
@@ -91,7 +91,7 @@ public sealed class ReservationTests
     [Fact]
     public void Reservations_are_bounded_and_need_a_leader_and_the_new_rules()
     {
-        string[] keys = [.. Enumerable.Range(0, TransactionLog.MostReservedRows + 1).Select(static i => $"k{i}")];
+        string[] keys = [.. Enumerable.Range(0, TransactionLog.MaxReservedRows + 1).Select(static i => $"k{i}")];
         Assert.Equal(AnswerCode.Done, Reserve(new Partition(), Ada, 0, keys[1..]).Code);
         Assert.Equal(AnswerCode.Invalid, Reserve(new Partition(), Ada, 0, keys).Code);
         Assert.Equal(AnswerCode.Invalid, Reserve(new Partition { Level = RulesLevel.Initial }, Ada, 0, "a").Code);

@@ -163,8 +163,8 @@ public sealed class TransactionLimitTests
     {
         var root = NewRoot(s_small);
         Ask(root, Ada, TransactionOperation.Begin);
-        for (int i = 1; i <= UnfinishedDecisions.MostExamined; i++) Decide(root, Ada, new(Ada, i), isAsked: true);
-        var last = new TransactionId(Ada, UnfinishedDecisions.MostExamined + 1);
+        for (int i = 1; i <= UnfinishedDecisions.MaxExamined; i++) Decide(root, Ada, new(Ada, i), isAsked: true);
+        var last = new TransactionId(Ada, UnfinishedDecisions.MaxExamined + 1);
         Decide(root, Ada, last, 2);
         var unfinished = new UnfinishedDecisions(root.Leader.Space);
         for (int round = 0; round < 2; round++)
@@ -208,7 +208,7 @@ public sealed class TransactionLimitTests
         Assert.Contains("no group has partition 4", Decide(root, Ada, s_id, 1, 4).Reason, StringComparison.Ordinal);
         Assert.Contains("no group has partition 0", Decide(root, Ada, s_id, 0).Reason, StringComparison.Ordinal);
         Assert.Contains("partition 2 twice", Decide(root, Ada, s_id, 2, 1, 2).Reason, StringComparison.Ordinal);
-        Assert.Contains("at most 4096", Decide(root, Ada, s_id, new int[Decisions.MostPartitions + 1]).Reason, StringComparison.Ordinal);
+        Assert.Contains("at most 4096", Decide(root, Ada, s_id, new int[Decisions.MaxPartitions + 1]).Reason, StringComparison.Ordinal);
         Assert.Equal(AnswerCode.No, Decide(root, Ada, s_id, 1, 3).Code); // it is gone
         Assert.Equal(0, CountDecisions(root));
         Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, 2, 1).Code);
@@ -220,7 +220,7 @@ public sealed class TransactionLimitTests
     {
         var root = new Partition { JudgesAtApply = true, Level = RulesLevel.Initial };
         Ask(root, Ada, TransactionOperation.Begin);
-        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, [0, 0, -1, .. Enumerable.Range(1, 2 * Decisions.MostPartitions)]).Code);
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, [0, 0, -1, .. Enumerable.Range(1, 2 * Decisions.MaxPartitions)]).Code);
         var found = new List<Decided>();
         new UnfinishedDecisions(root.Leader.Space).Collect(long.MaxValue, found);
         Assert.Equal(found.Distinct(), found);

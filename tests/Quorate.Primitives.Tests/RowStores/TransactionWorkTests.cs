@@ -38,9 +38,9 @@ public sealed class TransactionWorkTests
     public void Released_reservations_of_other_rows_are_not_visited()
     {
         Send(Bob, TransactionOperation.Reserve, [Set("other", 1)], ticket: 1);
-        Send(Ada, TransactionOperation.Reserve, Sets(TransactionLog.MostReservedRows), ticket: 2);
+        Send(Ada, TransactionOperation.Reserve, Sets(TransactionLog.MaxReservedRows), ticket: 2);
         _partition.Apply(int.MaxValue);
-        Send(Ada, TransactionOperation.Release, Sets(TransactionLog.MostReservedRows), ticket: 2);
+        Send(Ada, TransactionOperation.Release, Sets(TransactionLog.MaxReservedRows), ticket: 2);
         var code = AnswerCode.Invalid;
         AssertLinear(() => Send(Ada, TransactionOperation.Run, Sets(Changes), ticket: 3, answer => code = answer.Code));
         _partition.Settle();

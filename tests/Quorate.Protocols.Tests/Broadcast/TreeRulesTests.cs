@@ -179,7 +179,7 @@ public class TreeRulesTests
     [Fact]
     public void A_source_of_many_sends_to_some_and_names_one_of_them_to_each_of_the_others()
     {
-        var stage = new TreeStage(new TreeOptions { MostDirect = 2 }, A, B, C, D).Publishes();
+        var stage = new TreeStage(new TreeOptions { MaxDirect = 2 }, A, B, C, D).Publishes();
         Assert.Equal("n2 n3", stage.To<TreeGossip>());
         stage.Waits(30 * Milli);
         Assert.Equal([(C, A), (D, B)], stage.Sent.Select(static s => (s.To, ((TreeHave)s.Message).Ranges[0].Ask)));

@@ -121,7 +121,7 @@ public class SwimClientsTests
     [Fact]
     public void A_full_table_takes_no_client_and_every_member()
     {
-        var stage = new SwimStage(options: new SwimOptions { MostPeers = 3 }, others: [A, B]);
+        var stage = new SwimStage(options: new SwimOptions { MaxPeers = 3 }, others: [A, B]);
         stage.Does((core, now, step) => core.Connect(now, s_client, 1, s_said, step));
         stage.Hears(new GossipMessage(A, Me) { Rumours = [Elsewhere(A, 2), Alive(C, 1, 0)] });
         Assert.Equal((null, PeerState.Alive), (stage.StateOf(s_client), stage.StateOf(C)));

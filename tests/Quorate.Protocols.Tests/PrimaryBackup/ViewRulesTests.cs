@@ -33,7 +33,7 @@ public class ViewRulesTests
         var vacant = ViewRules.Judge(row, watch.Next(1_010, row)!).View; // 1 was silent for long, and nobody hears it
         Assert.Equal("term 3 version 10: nobody, in sync n1@1, learners n2@1", vacant.ToString());
         Assert.Null(watch.Next(1_020, vacant));
-        Assert.Equal(two, watch.LeastBehind(1_020, vacant));
+        Assert.Equal(two, watch.MinBehind(1_020, vacant));
 
         ViewRequest Word(View named, ViewRequestKind kind) =>
             new(kind, Of: two) { Term = named.Term, Version = named.Version, Silent = [one] };

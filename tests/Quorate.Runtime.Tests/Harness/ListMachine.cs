@@ -38,7 +38,7 @@ internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachin
 
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) => Ended.Add(session);
 
-    public bool PrepareSessionEnd(long sequence, long session, int most)
+    public bool PrepareSessionEnd(long sequence, long session, int max)
     {
         if (++_prepareTurns < EndTurns) return false;
         _prepareTurns = 0;
@@ -46,7 +46,7 @@ internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachin
         return true;
     }
 
-    public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int most)
+    public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max)
     {
         if (++_applyTurns < EndTurns) return false;
         _applyTurns = 0;

@@ -5,8 +5,8 @@ namespace Quorate.Runtime.Tests.Messages;
 /// <summary>The memory that messages of many clients take at one member.</summary>
 public sealed class MessageMemoryTests
 {
-    private const int Budget = 8 * 1024 * 1024, Fitting = Budget / MessageLimits.MostBytes;
-    private static readonly string s_large = new('x', MessageLimits.MostBytes);
+    private const int Budget = 8 * 1024 * 1024, Fitting = Budget / MessageLimits.MaxBytes;
+    private static readonly string s_large = new('x', MessageLimits.MaxBytes);
 
     [Fact]
     public void Open_questions_of_all_clients_share_one_limit_and_small_ones_go_beyond_it()

@@ -51,7 +51,7 @@ public class MessengerTests
         var all = new Messengers(2);
         Talker speaker = new(all, 1), slow = new(all, 2), quick = new(all, 2);
         Assert.True(slow.Listen("news") && quick.Listen("news"));
-        for (int i = 0; i < Listener.MostMessages + 10; i++)
+        for (int i = 0; i < Listener.MaxMessages + 10; i++)
         {
             speaker.Publish("news", $"{i}");
             if (i % 1000 != 0) continue;
@@ -62,8 +62,8 @@ public class MessengerTests
         quick.Take("news");
         slow.Take("news");
         Assert.Equal("+10 10", slow.Heard[0]);
-        Assert.Equal(Listener.MostMessages, slow.Heard.Count);
-        Assert.Equal(Listener.MostMessages + 10, quick.Heard.Count);
+        Assert.Equal(Listener.MaxMessages, slow.Heard.Count);
+        Assert.Equal(Listener.MaxMessages + 10, quick.Heard.Count);
         Assert.DoesNotContain(quick.Heard, static h => h[0] == '+');
         Assert.Equal(10, all[2].Lost);
     }

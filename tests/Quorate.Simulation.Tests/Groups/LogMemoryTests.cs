@@ -13,7 +13,7 @@ public class LogMemoryTests
     private static NeighbourWorld WorldWith(long budget)
     {
         var world = new NeighbourWorld(3) { SnapshotBytes = Never, TrailingBytes = Never };
-        foreach (var member in world.Members) member.Memory = new MemoryLimits(budget, MemoryLimits.Most);
+        foreach (var member in world.Members) member.Memory = new MemoryLimits(budget, MemoryLimits.Max);
         return world;
     }
 

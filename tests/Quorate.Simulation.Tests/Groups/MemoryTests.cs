@@ -13,7 +13,7 @@ public class MemoryTests
         var (world, chance) = (new NeighbourWorld(3, seed), new Prng(seed));
         var small = world.Members[(int)chance.Below(3)];
         foreach (var member in world.Members)
-            member.Memory = new MemoryLimits(chance.Between(1_500_000, 1_800_000) + (member == small ? 0 : 1_000_000), MemoryLimits.Most);
+            member.Memory = new MemoryLimits(chance.Between(1_500_000, 1_800_000) + (member == small ? 0 : 1_000_000), MemoryLimits.Max);
         world.Form(3, protocol);
         foreach (var client in world.Clients) (client.Keys, client.ValueBytes) = (int.MaxValue, 8_000);
         AssertWritesStop();

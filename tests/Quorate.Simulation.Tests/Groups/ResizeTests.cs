@@ -162,11 +162,11 @@ public class ResizeTests
     {
         var world = Formed(3, 2);
         long version = world.Members[0].Member.Groups!.Catalogue.Version;
-        AssertRefused("do not fit", f => f.Create("bank", "raft", Placement.MostReplicas - 1));
+        AssertRefused("do not fit", f => f.Create("bank", "raft", Placement.MaxReplicas - 1));
         AssertRefused("4 replicas need 4 members", f => f.Create("bank", "raft", 1, replicas: 4));
         AssertRefused("there is no other member", f => f.SetReplicas(Shop, 4));
         Assert.Equal(version, world.Members[0].Member.Groups!.Catalogue.Version);
-        world.Founder.Create("bank", "raft", Placement.MostReplicas - 2);
+        world.Founder.Create("bank", "raft", Placement.MaxReplicas - 2);
         world.Until(() => world.Group!.Name == "bank", "the largest group that fits is accepted");
 
         void AssertRefused(string reason, Action<GroupFounder> ask)
@@ -182,7 +182,7 @@ public class ResizeTests
     {
         var world = Formed(3, 2);
         world.Founder.Create("bank", "raft", 1);
-        world.Founder.Create("depot", "raft", Placement.MostReplicas - 2);
+        world.Founder.Create("depot", "raft", Placement.MaxReplicas - 2);
         world.Until(() => world.Founder.Open == 0, "both are answered");
         Assert.Matches("cannot create group \"depot\".*do not fit", world.Founder.Refusal);
         Assert.DoesNotContain(world.Members[0].Member.Groups!.Catalogue.Groups, static g => g.Name == "depot");

@@ -40,7 +40,7 @@ public class MaintenanceTests
     private static MaintenanceWorld RestartWithLearner(ulong seed)
     {
         // The small segments of simulated members have no room for a sixth member.
-        var world = new MaintenanceWorld(seed, s_protocols[seed % 4], GroupRow.Memory, hasGossip: true, mostMembers: 3);
+        var world = new MaintenanceWorld(seed, s_protocols[seed % 4], GroupRow.Memory, hasGossip: true, maxMembers: 3);
         world.AddLearner();
         world.Maintain((MaintenanceGate)(seed % 3), replacesDisks: false);
         var learner = world.Cluster.Members[^1].Member;

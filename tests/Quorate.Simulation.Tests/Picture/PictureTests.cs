@@ -58,10 +58,10 @@ public partial class PictureTests
     {
         var story = new Story();
         long last = 0;
-        for (int i = 0; i < Story.MostMessages * 3; i++) last = story.Sent("n1", "n2", i, "m");
+        for (int i = 0; i < Story.MaxMessages * 3; i++) last = story.Sent("n1", "n2", i, "m");
         story.Arrived(last, 1_000_000);
         story.Arrived(0, 5); // long gone
-        Assert.True(story.Messages.Count <= Story.MostMessages * 2 && story.LeftOut >= Story.MostMessages);
+        Assert.True(story.Messages.Count <= Story.MaxMessages * 2 && story.LeftOut >= Story.MaxMessages);
         Assert.Equal(1_000_000, story.Messages[^1].Arrived);
         Assert.DoesNotContain(story.Messages, m => m.Arrived == 5);
     }

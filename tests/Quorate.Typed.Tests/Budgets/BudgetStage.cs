@@ -6,7 +6,7 @@ using Quorate.Wire;
 namespace Quorate.Typed.Tests.Budgets;
 
 /// <summary>One member with small memory budgets and the real primitives.</summary>
-internal sealed class BudgetStage(long data = MemoryLimits.Most, long clients = MemoryLimits.Most)
+internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = MemoryLimits.Max)
 {
     private int _port;
 

@@ -67,7 +67,7 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Incomplete_requests_of_any_size_share_one_limit_and_small_requests_always_work()
     {
-        var stage = new BudgetStage(clients: MemoryLimits.LeastClients);
+        var stage = new BudgetStage(clients: MemoryLimits.MinClients);
         var clients = FillInput(stage);
         Assert.NotNull(SendPart(stage, ClientMemory.ModestBytes + 1).Ended);
         for (int i = 0; i < Share / 4 / ClientMemory.ModestBytes; i++) clients.Add(SendPart(stage, ClientMemory.ModestBytes));
@@ -87,7 +87,7 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Reads_that_wait_for_a_transaction_are_charged_and_refused_as_busy_beyond_the_limit()
     {
-        var stage = new BudgetStage(clients: MemoryLimits.LeastClients);
+        var stage = new BudgetStage(clients: MemoryLimits.MinClients);
         FillInput(stage);
         var abort = Lock(stage);
         var reader = stage.Connect();
@@ -119,7 +119,7 @@ public sealed class ConnectionBudgetTests
     public void A_large_change_reaches_many_watchers_over_several_turns()
     {
         const int Watchers = 200, ValueBytes = 100_000;
-        var stage = new BudgetStage(clients: MemoryLimits.LeastClients);
+        var stage = new BudgetStage(clients: MemoryLimits.MinClients);
         var watchers = Enumerable.Range(0, Watchers).Select(_ => stage.Connect()).ToList();
         foreach (var watcher in watchers)
         {
@@ -164,7 +164,7 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Subscriptions_stop_at_the_budget_for_watches_and_return_when_one_ends()
     {
-        var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Most, 2 * Mebibyte) }, release: "test");
+        var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) }, release: "test");
         var (greedy, modest) = (stage.Typed(GateStage.Admin), stage.Typed(GateStage.Admin));
         const ulong Fitting = 384 * 1024 / ClientMemory.SubscriptionBytes;
         for (ulong number = 1; number <= Fitting; number++) Assert.Equal(AnswerCode.Done, Subscribe(greedy, number).Code);
@@ -188,7 +188,7 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Gossip_watches_stop_at_the_budget_for_watches_and_return_when_their_client_leaves()
     {
-        var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Most, 2 * Mebibyte) });
+        var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) });
         var (greedy, memory) = (stage.Gossip(GateStage.Admin), stage.Stage[1].ZooKeeper.Shares.Memory);
         long position = new ByteReader(greedy.Gossip(GossipFrame.Watch, "m").Rest).Int64();
         const int Fitting = 384 * 1024 / ClientMemory.FollowBytes;

@@ -60,7 +60,7 @@ public sealed class SessionBudgetTests
     [Fact]
     public void A_user_who_manages_the_cluster_is_an_operator_from_any_address()
     {
-        var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Mebibyte, MemoryLimits.Most) });
+        var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Mebibyte, MemoryLimits.Max) });
         stage.Users.With("app", Proof.Password, ("app/", Right.Read | Right.Write));
         int opened = 0;
         while (stage.Typed("app").IsWelcome) Assert.True(++opened < 1_000, "no session was refused");

@@ -11,7 +11,7 @@ namespace Quorate.Lab.Chaos.Clients;
 /// </summary>
 internal sealed class Bulk(ClientWorld world, IReadOnlyList<string> servers) : Actor(world, new ClientOptions { Servers = servers, SessionTimeoutMillis = 15_000, LongestPauseMillis = 100 })
 {
-    private const int Bytes = 400_000, MostNodes = 60;
+    private const int Bytes = 400_000, MaxNodes = 60;
     private readonly byte[] _data = new byte[Bytes];
     private int _made, _turn;
     private long _nextAt;
@@ -31,8 +31,8 @@ internal sealed class Bulk(ClientWorld world, IReadOnlyList<string> servers) : A
         if (Client.State != ClientState.Connected || Client.Pending > 0 || Cleared) return Instant.Never;
         if (now < _nextAt) return _nextAt;
         if (_clearing) Client.Delete(Path(_made - 1), -1, 1);
-        else if (_made < MostNodes) Client.Create(Path(_made), _data, 0, 1);
-        else Client.SetData(Path(_turn++ % MostNodes), _data, -1, 1);
+        else if (_made < MaxNodes) Client.Create(Path(_made), _data, 0, 1);
+        else Client.SetData(Path(_turn++ % MaxNodes), _data, -1, 1);
         return Instant.Never;
     }
 

@@ -8,7 +8,7 @@ namespace Quorate.Lab.Chaos.Clients;
 /// <summary>Reads a subtree from one member after a sync, and starts over if the connection is lost.</summary>
 internal sealed class Look : Actor
 {
-    private const int Most = 400;
+    private const int Max = 400;
     private readonly string _root;
     private readonly Stack<string> _wanted = new();
     private readonly Dictionary<long, (string Path, bool Children)> _asked = [];
@@ -24,7 +24,7 @@ internal sealed class Look : Actor
 
     public override long Act(long now)
     {
-        while (_synced && _asked.Count < Most && _wanted.TryPop(out string? path))
+        while (_synced && _asked.Count < Max && _wanted.TryPop(out string? path))
         {
             byte[] name = Encoding.UTF8.GetBytes(path);
             _asked.Add(++_tag, (path, false));

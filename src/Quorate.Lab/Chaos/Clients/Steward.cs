@@ -6,7 +6,7 @@ namespace Quorate.Lab.Chaos.Clients;
 /// <summary>Creates the nodes that the other clients need, retrying as necessary. It bypasses the proxy.</summary>
 internal sealed class Steward(ClientWorld world, IReadOnlyList<string> servers) : Actor(world, new ClientOptions { Servers = servers, SessionTimeoutMillis = 10_000, LongestPauseMillis = 200 })
 {
-    private const int Most = 200;
+    private const int Max = 200;
     private readonly Queue<(string Path, byte[] Data, Action? Done)> _wanted = new();
     private readonly Dictionary<long, (string Path, byte[] Data, Action? Done)> _asked = [];
     private long _tag;
@@ -17,7 +17,7 @@ internal sealed class Steward(ClientWorld world, IReadOnlyList<string> servers) 
 
     public override long Act(long now)
     {
-        while (Client.State == ClientState.Connected && _wanted.Count > 0 && _asked.Count < Most)
+        while (Client.State == ClientState.Connected && _wanted.Count > 0 && _asked.Count < Max)
         {
             var wanted = _wanted.Dequeue();
             _asked.Add(++_tag, wanted);

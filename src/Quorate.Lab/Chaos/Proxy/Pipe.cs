@@ -4,7 +4,7 @@ namespace Quorate.Lab.Chaos.Proxy;
 internal sealed class Pipe : IConnectionOwner
 {
     /// <summary>Above so many bytes on their way nothing more is read, so that a stopped member's peers feel it.</summary>
-    private const int MostBytes = 1024 * 1024;
+    private const int MaxBytes = 1024 * 1024;
 
     private readonly Proxies _proxies;
     private const long RedialMicros = 5_000;
@@ -126,7 +126,7 @@ internal sealed class Pipe : IConnectionOwner
     {
         if (_ended[way]) return;
         var (from, to) = way == 0 ? (_down, _up) : (_up, _down);
-        from.Reading = _bytes[way] + to.Unsent < (from.Reading ? MostBytes : MostBytes / 2);
+        from.Reading = _bytes[way] + to.Unsent < (from.Reading ? MaxBytes : MaxBytes / 2);
     }
 
     /// <summary>One end is gone and all that it sent was passed on: the other hears it.</summary>

@@ -7,7 +7,7 @@ namespace Quorate.Protocols.Totem;
 internal static class Clique
 {
     /// <summary>Beyond so many branches the worst connected go first, without going back.</summary>
-    private const int MostBranches = 2_000;
+    private const int MaxBranches = 2_000;
 
     /// <summary>The order of rings: one that can decide before one that cannot, then the larger, then the one with the lowest member that the other lacks.</summary>
     public static bool IsBetter(in MemberSet a, in MemberSet b, Func<MemberSet, bool> quorate)
@@ -31,12 +31,12 @@ internal static class Clique
         MemberSet Search(MemberSet set)
         {
             var worst = ReplicaId.None;
-            int most = 0;
+            int max = 0;
             foreach (var id in set)
-                if (id != self && (set - mutual[id.Value]).Count - 1 is var strangers && strangers >= Math.Max(most, 1)) (worst, most) = (id, strangers);
+                if (id != self && (set - mutual[id.Value]).Count - 1 is var strangers && strangers >= Math.Max(max, 1)) (worst, max) = (id, strangers);
             if (worst.IsNone) return set;
             var without = Search(set - worst);
-            if (++branches > MostBranches) return without;
+            if (++branches > MaxBranches) return without;
             var with = Search(set & (mutual[worst.Value] | worst));
             return IsBetter(with, without, quorate) ? with : without;
         }

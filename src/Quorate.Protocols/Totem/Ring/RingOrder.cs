@@ -95,10 +95,10 @@ internal sealed class RingOrder
     public ReplicaId Behind(ReplicaId id) => Seats[(SeatOf(id) + 1) % Seats.Length].Id;
 
     /// <summary>False when it is here already, or too far ahead to be kept: it is asked for when its time comes.</summary>
-    public bool Store(Regular message, int most)
+    public bool Store(Regular message, int max)
     {
         long at = message.Seq - Discarded - 1;
-        if (at < 0 || at >= most || (at < _came.Count && _came[(int)at] is not null)) return false;
+        if (at < 0 || at >= max || (at < _came.Count && _came[(int)at] is not null)) return false;
         while (_came.Count <= at) _came.Add(null);
         _came[(int)at] = message;
         High = Math.Max(High, message.Seq);

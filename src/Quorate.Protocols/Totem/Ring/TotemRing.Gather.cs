@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Totem;
 internal sealed partial class TotemRing
 {
     /// <summary>Rounds without an agreement, after which a member goes alone: the one that it counts on may have another ring (G5).</summary>
-    private const int PatientRounds = 2;
+    private const int MaxFailedRounds = 2;
 
     /// <summary>G1. What was proposed and who failed is kept over attempts; both are forgotten when a ring is installed.</summary>
     private void EnterGather(string why)
@@ -226,8 +226,8 @@ internal sealed partial class TotemRing
 #endif
         best = Clique.Best(S.Proposed, S.Self, HeardBy, IsQuorate);
         Rules.Reached(Rule.LeftOutByHearing, best != S.Proposed);
-        Rules.Reached(Rule.WentAlone, S.FruitlessRounds > PatientRounds);
-        if (S.FruitlessRounds > PatientRounds) best = MemberSet.Of(S.Self);
+        Rules.Reached(Rule.WentAlone, S.FruitlessRounds > MaxFailedRounds);
+        if (S.FruitlessRounds > MaxFailedRounds) best = MemberSet.Of(S.Self);
         S.Failed = S.Proposed - best;
         if (!MayForm(best)) BeginAnew();
         foreach (var p in S.Peers) p.JoinedIn &= Hears(p);

@@ -93,9 +93,9 @@ internal sealed partial class TotemRing
     private void Order(RingOrder ring)
     {
         if (S.Waiting == 0) return;
-        int most = Allowance(ring);
-        Rules.Reached(Rule.HeldBackByFlowControl, most == 0);
-        int left = Math.Max(0, most - ring.Ordered);
+        int max = Allowance(ring);
+        Rules.Reached(Rule.HeldBackByFlowControl, max == 0);
+        int left = Math.Max(0, max - ring.Ordered);
         for (; left > 0 && S.Waiting > 0 && (ring.OrderedBytes == 0 || ring.OrderedBytes < _options.VisitBytes); left--)
         {
             var message = TakeWaiting(ring);

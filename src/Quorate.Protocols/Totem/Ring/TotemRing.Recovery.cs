@@ -122,8 +122,8 @@ internal sealed partial class TotemRing
     /// <summary>R2, R5: in this state the ring orders old messages and nothing else.</summary>
     private void TellOldMessages(RingOrder ring)
     {
-        int most = Allowance(ring) - ring.Ordered, told = 0;
-        for (; told < most && told < ring.Exchange.Count; told++)
+        int max = Allowance(ring) - ring.Ordered, told = 0;
+        for (; told < max && told < ring.Exchange.Count; told++)
             _ordered.Add(Place(ring, new Regular { Ring = ring.Id, Seq = ring.Token.Seq + 1, Origin = S.Self, Content = RingContent.Old, Old = ring.Exchange[told] }));
         ring.Exchange.RemoveRange(0, Math.Max(0, told));
     }

@@ -10,7 +10,7 @@ namespace Quorate.Simulation.Typed.Messages;
 /// </summary>
 internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong seed) : ITypedUser
 {
-    private const int MostOpen = 4;
+    private const int MaxOpen = 4;
     private static readonly byte[] s_topic = "news"u8.ToArray();
     private readonly HeardMessages _heard = new();
     private readonly List<Take> _later = [];
@@ -37,8 +37,8 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         if (!_answers) client.Core.Queries.Submit(new Take(this, TopicRole.Answerer, now.Micros));
         _listens = _answers = true;
         if (Done) return; // it goes on answering the others
-        if (_open < MostOpen) client.Core.Queries.Submit(new Publish(this, ++_published));
-        if (_open < MostOpen && (_finishing || _prng.Chance(0.3))) client.Core.Queries.Submit(new Asking(this, world.NextValue()));
+        if (_open < MaxOpen) client.Core.Queries.Submit(new Publish(this, ++_published));
+        if (_open < MaxOpen && (_finishing || _prng.Chance(0.3))) client.Core.Queries.Submit(new Asking(this, world.NextValue()));
     }
 
     public void Finish()

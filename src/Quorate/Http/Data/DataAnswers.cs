@@ -4,8 +4,8 @@ using Quorate.Client;
 namespace Quorate.Http.Data;
 
 /// <summary>Runs data request handlers with a concurrency limit, which bounds their memory, and maps exceptions to status codes.</summary>
-/// <param name="most">The maximum number of concurrent requests.</param>
-internal sealed class DataAnswers(int most)
+/// <param name="max">The maximum number of concurrent requests.</param>
+internal sealed class DataAnswers(int max)
 {
     private int _running;
 
@@ -18,8 +18,8 @@ internal sealed class DataAnswers(int most)
     {
         try
         {
-            if (Interlocked.Increment(ref _running) <= most) await answer(context).ConfigureAwait(false);
-            else await RefuseAsync(context, 503, $"too many concurrent requests (limit {most}): nothing happened; try again", unavailable)
+            if (Interlocked.Increment(ref _running) <= max) await answer(context).ConfigureAwait(false);
+            else await RefuseAsync(context, 503, $"too many concurrent requests (limit {max}): nothing happened; try again", unavailable)
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)

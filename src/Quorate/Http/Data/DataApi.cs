@@ -12,16 +12,16 @@ namespace Quorate.Http.Data;
 internal sealed class DataApi
 {
     /// <summary>Bounds memory at a few hundred MB with the largest bodies. Typical bodies have a few hundred bytes.</summary>
-    private const int MostAtOnce = 64;
+    private const int MaxConcurrentRequests = 64;
 
-    private const int MostLockWaits = 128;
+    private const int MaxLockWaits = 128;
 
     public DataApi(MemberClient member, MemoryLimits memory)
     {
-        var answers = new DataAnswers(MostAtOnce);
+        var answers = new DataAnswers(MaxConcurrentRequests);
         var maps = new MapApi(member, answers, new MapWatch(member, new DataAnswers(memory.HttpStreams)));
-        var mapAnswer = new Uploads(memory.HttpBodies).Before(maps.AnswerAsync, MapApi.MostBodyBytes);
-        var locks = new LockApi(member, answers, new DataAnswers(MostLockWaits));
+        var mapAnswer = new Uploads(memory.HttpBodies).Before(maps.AnswerAsync, MapApi.MaxBodyBytes);
+        var locks = new LockApi(member, answers, new DataAnswers(MaxLockWaits));
         Routes =
         [
             new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { Named = "/api/maps/NAME/KEY" },

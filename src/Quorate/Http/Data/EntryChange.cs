@@ -5,7 +5,7 @@ namespace Quorate.Http.Data;
 /// <summary>Changes one entry of a map atomically with the check of a request's preconditions.</summary>
 internal sealed class EntryChange(QuorateMap<string, byte[]> map, string key, EntryCondition condition)
 {
-    private const int MostAttempts = 32;
+    private const int MaxAttempts = 32;
 
     /// <summary>Returns the new version, or null if the condition does not hold.</summary>
     public Task<long?> SetAsync(byte[] value, TimeSpan? life) => condition switch
@@ -40,12 +40,12 @@ internal sealed class EntryChange(QuorateMap<string, byte[]> map, string key, En
     /// <summary>Reads the entry, checks the condition, and changes that version. Repeats this if another writer came first.</summary>
     private async Task<long?> CompareAndChangeAsync(Func<long?, Task<long?>> tryChange)
     {
-        for (int attempt = 0; attempt < MostAttempts; attempt++)
+        for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
             long? version = (await map.GetAsync(key).ConfigureAwait(false))?.Version;
             if (!condition.MatchHolds(version) || !condition.NoneMatchHolds(version)) return null;
             if (await tryChange(version).ConfigureAwait(false) is { } result) return result;
         }
-        throw new QuorateUnavailableException($"other writers changed the entry {MostAttempts} times: nothing happened; try again");
+        throw new QuorateUnavailableException($"other writers changed the entry {MaxAttempts} times: nothing happened; try again");
     }
 }

@@ -10,7 +10,7 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnswers waits)
 {
-    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(30), s_longestWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(30), s_maxWait = TimeSpan.FromMinutes(1);
 
     /// <summary>Dispatches a request. Acquisitions may wait, so they have a separate concurrency limit.</summary>
     public Task AnswerAsync(HttpContext context) =>
@@ -21,8 +21,8 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
         var query = context.Request.Query;
         var wait = query["wait"].ToString() is { Length: > 0 } text && Durations.ParseSeconds(text) != 0
             ? Spans.Parse("wait", text) : TimeSpan.Zero;
-        if (wait > s_longestWait)
-            throw new FormatException($"wait: the maximum is {s_longestWait.TotalSeconds} s; repeat the request to wait longer");
+        if (wait > s_maxWait)
+            throw new FormatException($"wait: the maximum is {s_maxWait.TotalSeconds} s; repeat the request to wait longer");
         var lease = LeaseOf(context);
         string? who = query["holder"].ToString() is { Length: > 0 } named ? named : null;
         var wanted = new LeasedLock(member.GroupOf(context).Of(NameOf(context)), NameOf(context));

@@ -10,8 +10,8 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch watch)
 {
-    public const int MostBodyBytes = 1024 * 1024;
-    private const int UsualEntries = 100, MostEntries = 1000, PageBytes = 1024 * 1024;
+    public const int MaxBodyBytes = 1024 * 1024;
+    private const int UsualEntries = 100, MaxEntries = 1000, PageBytes = 1024 * 1024;
     private const string Bytes = "application/octet-stream", Json = "application/json";
 
     public Task AnswerAsync(HttpContext context)
@@ -60,7 +60,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
     private static async Task PutAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
     {
         var condition = EntryCondition.OfChange(context.Request);
-        byte[] value = await RequestBody.ReadAsync(context, MostBodyBytes).ConfigureAwait(false);
+        byte[] value = await RequestBody.ReadAsync(context, MaxBodyBytes).ConfigureAwait(false);
         bool isBytes = context.Request.ContentType?.StartsWith(Bytes, StringComparison.OrdinalIgnoreCase) ?? false;
         if (!isBytes) value = JsonIn(value);
         TimeSpan? life = context.Request.Query["ttl"].ToString() is { Length: > 0 } ttl ? Spans.Parse("ttl", ttl) : null;
@@ -102,7 +102,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
     private static async Task PageAsync(HttpContext context, TextMap map)
     {
         var query = context.Request.Query;
-        int most = LimitOf(query["limit"].ToString());
+        int max = LimitOf(query["limit"].ToString());
         var part = map.Part(query["prefix"].ToString(), query["from"].ToString());
         using var bytes = new MemoryStream();
         using var json = new Utf8JsonWriter(bytes, JsonText.Writing);
@@ -114,7 +114,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
         {
             unreadable += read.Error is null ? 0 : 1;
             if (!read.TryGet(out var entry)) continue;
-            bool isFull = count++ == most || bytes.Length + json.BytesPending > PageBytes;
+            bool isFull = count++ == max || bytes.Length + json.BytesPending > PageBytes;
             if (isFull) next = entry.Key;
             if (isFull) break;
             json.WriteStartObject();
@@ -133,9 +133,9 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
     private static int LimitOf(string text)
     {
         if (text.Length == 0) return UsualEntries;
-        bool isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int most);
-        return isNumber && most is > 0 and <= MostEntries ? most
-            : throw new FormatException($"limit: '{text}' is not allowed; it must be a number from 1 to {MostEntries}");
+        bool isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int max);
+        return isNumber && max is > 0 and <= MaxEntries ? max
+            : throw new FormatException($"limit: '{text}' is not allowed; it must be a number from 1 to {MaxEntries}");
     }
 
     public static Task SendAsync(HttpContext context, Action<Utf8JsonWriter> content) =>

@@ -32,7 +32,7 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
             "time" or "datetime" or "datetimeoffset" => KeyPart.Time,
             _ => default,
         })];
-        return parts.Length <= KeyFamily.MostParts && !parts.Contains(default) ? Of(KeyFamily.Of(parts))
+        return parts.Length <= KeyFamily.MaxParts && !parts.Contains(default) ? Of(KeyFamily.Of(parts))
             : throw new FormatException($"'{type}' is not a key type; it must be {Types}");
     }
 

@@ -10,22 +10,22 @@ namespace Quorate.Http.Data;
 /// <param name="budgetBytes">Bytes of all bodies that are being received or answered.</param>
 internal sealed class Uploads(long budgetBytes)
 {
-    public const int MostAtOnce = 128;
+    public const int MaxConcurrentUploads = 128;
 
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(10);
-    private readonly DataAnswers _places = new(MostAtOnce);
+    private readonly DataAnswers _places = new(MaxConcurrentUploads);
     private long _bytes;
 
-    /// <summary>Wraps a handler that accepts bodies of up to <paramref name="most"/> bytes, and itself rejects a longer one.</summary>
-    public RequestDelegate Before(RequestDelegate answer, int most) => context =>
-        HttpMethods.IsPut(context.Request.Method) ? _places.RunAsync(context, put => RunAsync(put, answer, most)) : answer(context);
+    /// <summary>Wraps a handler that accepts bodies of up to <paramref name="max"/> bytes, and itself rejects a longer one.</summary>
+    public RequestDelegate Before(RequestDelegate answer, int max) => context =>
+        HttpMethods.IsPut(context.Request.Method) ? _places.RunAsync(context, put => RunAsync(put, answer, max)) : answer(context);
 
-    private async Task RunAsync(HttpContext context, RequestDelegate answer, int most)
+    private async Task RunAsync(HttpContext context, RequestDelegate answer, int max)
     {
         using var body = new MemoryStream();
         try
         {
-            await ReceiveAsync(context, body, most + 1).ConfigureAwait(false);
+            await ReceiveAsync(context, body, max + 1).ConfigureAwait(false);
             body.Position = 0;
             context.Request.Body = body;
             await answer(context).ConfigureAwait(false);

@@ -48,17 +48,17 @@ public sealed class CatalogueMovesTests
     [Fact]
     public void The_replica_count_changes_within_its_limits_and_a_refusal_changes_nothing()
     {
-        Assert.Equal(AnswerCode.Done, SetReplicas("orders", GroupRow.MostReplicas).Code);
+        Assert.Equal(AnswerCode.Done, SetReplicas("orders", GroupRow.MaxReplicas).Code);
         _ground.Create("presence", GroupRow.Gossip);
         _ground.Create("wanted");
         long version = _ground.Group("orders").Version;
-        Assert.Contains("replicas, and not", SetReplicas("orders", GroupRow.MostReplicas + 1).Reason, StringComparison.Ordinal);
+        Assert.Contains("replicas, and not", SetReplicas("orders", GroupRow.MaxReplicas + 1).Reason, StringComparison.Ordinal);
         Assert.Contains("replicas, and not", SetReplicas("orders", -1).Reason, StringComparison.Ordinal);
         Assert.Contains("use that spelling", SetReplicas("Orders", 1).Reason, StringComparison.Ordinal);
         Assert.Contains("no such group", SetReplicas("other", 1).Reason, StringComparison.Ordinal);
         Assert.Contains("gossip group", SetReplicas("presence", 1).Reason, StringComparison.Ordinal);
         Assert.Contains("still being created", SetReplicas("wanted", 1).Reason, StringComparison.Ordinal);
-        Assert.Equal((GroupRow.MostReplicas, version), (_ground.Group("orders").Replicas, _ground.Group("orders").Version));
+        Assert.Equal((GroupRow.MaxReplicas, version), (_ground.Group("orders").Replicas, _ground.Group("orders").Version));
     }
 
     [Fact]
