@@ -64,7 +64,7 @@ internal sealed class KeyRepository(SeatMap map)
             }
             catch (XmlException wrong)
             {
-                map.LeaveOut(new FormatException($"Cannot read the entry \"{entry.Key}\" of {map} as XML: {wrong.Message}"));
+                map.LogSkipped(new FormatException($"Cannot read the entry \"{entry.Key}\" of {map} as XML: {wrong.Message}"));
             }
         }
         return stored;

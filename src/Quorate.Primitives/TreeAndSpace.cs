@@ -15,13 +15,13 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     private bool _treeEnded;
 
     /// <param name="options">The tree's.</param>
-    /// <param name="notes">For people.</param>
+    /// <param name="eventLog">For people.</param>
     /// <param name="own">Functions of users' own primitives, by their kind.</param>
     /// <param name="views">Of the protocol primary-backup.</param>
     /// <param name="limits">The limits of the row store; by default those of the product.</param>
-    public TreeAndSpace(TreeOptions? options = null, INotes? notes = null, IReadOnlyDictionary<string, OwnFunction>? own = null,
+    public TreeAndSpace(TreeOptions? options = null, IEventLog? eventLog = null, IReadOnlyDictionary<string, OwnFunction>? own = null,
         IViewRules? views = null, SpaceLimits? limits = null)
-        : this(new DataTree(options, notes), new RowSpace(PrimitiveKinds.All(own, views), limits))
+        : this(new DataTree(options, eventLog), new RowSpace(PrimitiveKinds.All(own, views), limits))
     {
     }
 

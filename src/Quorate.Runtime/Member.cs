@@ -34,14 +34,14 @@ internal sealed partial class Member : IFormationStore, IDisposable
     private DiskException? _unsaved;
     private bool _stopping, _closing, _remembers;
 
-    public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, INotes notes, IMemberKind kind)
+    public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, IEventLog eventLog, IMemberKind kind)
     {
-        (_options, Disk, Network, Seed, Notes, _kind) = (options, disk, network, seed, notes, kind);
+        (_options, Disk, Network, Seed, Notes, _kind) = (options, disk, network, seed, eventLog, kind);
     }
 
     /// <summary>Creates a member that serves clients.</summary>
-    public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, INotes notes, IFaceFactory faces)
-        : this(options, disk, network, seed, notes, new SessionMember(faces))
+    public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, IEventLog eventLog, IFaceFactory faces)
+        : this(options, disk, network, seed, eventLog, new SessionMember(faces))
     {
     }
 
@@ -49,7 +49,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     public IDisk Disk { get; }
     public INetwork Network { get; }
     public ISeed Seed { get; }
-    public INotes Notes { get; }
+    public IEventLog Notes { get; }
     public MemberStore Store => _store!;
     public Mesh Mesh => _mesh!;
 
@@ -233,7 +233,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
         catch (DiskException no)
         {
             _unsaved = no;
-            Notes.Note(NoteKind.DiskFailed, 3, $"the identity could not be written: {no.Message}; this member stops");
+            Notes.Log(LogEvent.DiskFailed, 3, $"the identity could not be written: {no.Message}; this member stops");
             return false;
         }
     }

@@ -4,7 +4,7 @@ namespace Quorate.Storage;
 /// The names and epochs of the gossip groups, saved so that a member that restarts without a quorum can serve them. The file only caches
 /// the catalog, so a damaged one is ignored.
 /// </summary>
-internal sealed class GossipGroupFile(IDisk disk, string folder, INotes notes)
+internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog eventLog)
 {
     private const ulong Magic = 0x3150_5353_4F47_5551; // "QUGOSSP1"
     private const long RetryMicros = 1_000_000;
@@ -37,7 +37,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, INotes notes)
         {
             problem = failure.Message;
         }
-        notes.Note(NoteKind.Damage, 2, $"{FilePath} cannot be read: {problem}. Gossip groups open when this member has a quorum");
+        eventLog.Log(LogEvent.Damage, 2, $"{FilePath} cannot be read: {problem}. Gossip groups open when this member has a quorum");
     }
 
     /// <summary>Replaces the list. It is written in the background.</summary>
@@ -59,7 +59,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, INotes notes)
         _saving = null;
         if (work.Failure is not { } failure) return true;
         (_isUnsaved, _retryAt) = (true, now.Micros + RetryMicros);
-        notes.Note(NoteKind.DiskFailed, 2, $"{FilePath} could not be written: {failure.Message}; retrying");
+        eventLog.Log(LogEvent.DiskFailed, 2, $"{FilePath} could not be written: {failure.Message}; retrying");
         return true;
     }
 

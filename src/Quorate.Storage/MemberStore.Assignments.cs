@@ -16,7 +16,7 @@ internal sealed partial class MemberStore
     /// <summary>Reads the saved list of gossip groups. It is called once, at start-up.</summary>
     public GossipGroupFile OpenGossipGroups()
     {
-        _gossipGroups = new GossipGroupFile(_disk, Folder, _notes);
+        _gossipGroups = new GossipGroupFile(_disk, Folder, _eventLog);
         _gossipGroups.Load();
         return _gossipGroups;
     }
@@ -88,7 +88,7 @@ internal sealed partial class MemberStore
             return true;
         }
         _seatsAt = _now.Micros + SeatRetryMicros;
-        _notes.Note(NoteKind.DiskFailed, 2, $"{StorePaths.Seats(Folder)} could not be written: {failure.Message}; retrying");
+        _eventLog.Log(LogEvent.DiskFailed, 2, $"{StorePaths.Seats(Folder)} could not be written: {failure.Message}; retrying");
         return true;
     }
 }

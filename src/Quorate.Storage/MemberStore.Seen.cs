@@ -31,7 +31,7 @@ internal sealed partial class MemberStore
         if (work.Failure is { } failure)
         {
             _unsaved = failure;
-            _notes.Note(NoteKind.DiskFailed, 3, $"the identity could not be written: {failure.Message}; this member stops");
+            _eventLog.Log(LogEvent.DiskFailed, 3, $"the identity could not be written: {failure.Message}; this member stops");
         }
         else Identity.Seen.Saved = ((SaveIdentity)work).Version;
         return true;

@@ -13,14 +13,14 @@ internal sealed partial class MemberStore
     /// Opens the store like <see cref="Open"/>, for a caller that already holds the lock. It does not create the root folder, or replace a
     /// lost companion store.
     /// </summary>
-    public static MemberStore OpenHeld(IDisk disk, StorageOptions options, ISeed seed, INotes notes)
+    public static MemberStore OpenHeld(IDisk disk, StorageOptions options, ISeed seed, IEventLog eventLog)
     {
         disk = AtLevel(disk, options.Level);
         string root = StorePaths.Root(options);
         var identity = OpenIdentity(disk, root, options, seed, out bool fresh);
         try
         {
-            var store = Recover(disk, root, null, options, identity, seed, notes, fresh);
+            var store = Recover(disk, root, null, options, identity, seed, eventLog, fresh);
             store.TryReopenMapped();
             return store;
         }
@@ -37,7 +37,7 @@ internal sealed partial class MemberStore
     /// <summary>
     /// Creates a successor with its own directory id and journal, and removes any unfinished attempt. The caller must hold the lock.
     /// </summary>
-    public static MemberStore BeginSuccessor(IDisk disk, StorageOptions options, ISeed seed, INotes notes)
+    public static MemberStore BeginSuccessor(IDisk disk, StorageOptions options, ISeed seed, IEventLog eventLog)
     {
         string root = StorePaths.Root(options), path = StorePaths.NextIdentity(root);
         disk = AtLevel(disk, options.Level);
@@ -46,7 +46,7 @@ internal sealed partial class MemberStore
         try
         {
             identity.RaiseRun(disk.BootId);
-            return Recover(disk, root, null, options, identity, seed, notes, fresh: true);
+            return Recover(disk, root, null, options, identity, seed, eventLog, fresh: true);
         }
         catch
         {

@@ -9,15 +9,15 @@ internal sealed partial class MemberStore : IDisposable
     private readonly IDisk _disk;
     private readonly IDisposable? _lock;
     private readonly string _root;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private Instant _now;
 
-    private MemberStore(IDisk disk, string root, IDisposable? held, IdentityFile identity, Journal journal, SnapshotStore snapshots, bool fresh, INotes notes)
+    private MemberStore(IDisk disk, string root, IDisposable? held, IdentityFile identity, Journal journal, SnapshotStore snapshots, bool fresh, IEventLog eventLog)
     {
         _disk = disk;
         _root = root;
         _lock = held;
-        _notes = notes;
+        _eventLog = eventLog;
         Identity = identity;
         Journal = journal;
         Snapshots = snapshots;
@@ -58,9 +58,9 @@ internal sealed partial class MemberStore : IDisposable
     /// </summary>
     /// <exception cref="StorageRefusal">The data directory cannot be used.</exception>
     /// <exception cref="DiskException">A disk operation failed.</exception>
-    public static MemberStore Open(IDisk disk, StorageOptions options, ISeed seed, INotes notes)
+    public static MemberStore Open(IDisk disk, StorageOptions options, ISeed seed, IEventLog eventLog)
     {
-        var store = OpenAlone(disk, options, seed, notes);
+        var store = OpenAlone(disk, options, seed, eventLog);
         try
         {
             if (options.Beside is not null || store.TryReopenMapped()) return store;
@@ -73,10 +73,10 @@ internal sealed partial class MemberStore : IDisposable
             throw;
         }
         store.Dispose();
-        return Open(disk, options, seed, notes);
+        return Open(disk, options, seed, eventLog);
     }
 
-    private static MemberStore OpenAlone(IDisk disk, StorageOptions options, ISeed seed, INotes notes)
+    private static MemberStore OpenAlone(IDisk disk, StorageOptions options, ISeed seed, IEventLog eventLog)
     {
         long min = Journal.MinSegmentBytes(options.MaxEntryBytes, 1);
         if (options.SegmentBytes < min || options.SegmentBytes % Limits.BlockBytes != 0)
@@ -91,8 +91,8 @@ internal sealed partial class MemberStore : IDisposable
             var identity = OpenIdentity(disk, root, options, seed, out bool fresh);
             try
             {
-                if (fresh && options.Beside is null) NoteOtherLevel(given, options, notes);
-                return Recover(disk, root, held, options, identity, seed, notes, fresh);
+                if (fresh && options.Beside is null) LogOtherLevel(given, options, eventLog);
+                return Recover(disk, root, held, options, identity, seed, eventLog, fresh);
             }
             catch
             {
@@ -117,12 +117,12 @@ internal sealed partial class MemberStore : IDisposable
     /// <summary>
     /// Warns if the directory holds data of another storage level. Otherwise a single member would start empty without explanation.
     /// </summary>
-    private static void NoteOtherLevel(IDisk disk, StorageOptions options, INotes notes)
+    private static void LogOtherLevel(IDisk disk, StorageOptions options, IEventLog eventLog)
     {
         foreach (var level in new[] { StorageLevel.Disk, StorageLevel.Mapped })
         {
             if (level == options.Level || !disk.Exists(StorePaths.Identity(StorePaths.Root(options with { Level = level })))) continue;
-            notes.Note(NoteKind.DataDirectory, 2, $"{options.DataDirectory} holds data of storage level {Name(level)}; "
+            eventLog.Log(LogEvent.DataDirectory, 2, $"{options.DataDirectory} holds data of storage level {Name(level)}; "
                 + $"at level {Name(options.Level)} this member starts without it. "
                 + $"The data is left unchanged; to use it again, set storage={Name(level)}");
         }
@@ -202,7 +202,7 @@ internal sealed partial class MemberStore : IDisposable
             if (files.Length == 0) continue;
             foreach (string file in FilesBeside(_disk, _root, name).Concat(files))
                 _disk.Submit(DiskQueue.Background, new RemoveFile(file, null)); // whole segments: not while clients wait
-            _notes.Note(NoteKind.DataDirectory, 1, $"the old journal in {folder} is no longer needed: removing its {files.Length} files");
+            _eventLog.Log(LogEvent.DataDirectory, 1, $"the old journal in {folder} is no longer needed: removing its {files.Length} files");
         }
     }
 
@@ -291,7 +291,7 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     private static MemberStore Recover(IDisk disk, string root, IDisposable? held, StorageOptions options, IdentityFile identity,
-        ISeed seed, INotes notes, bool fresh, Seats? former = null)
+        ISeed seed, IEventLog eventLog, bool fresh, Seats? former = null)
     {
         string folder = StorePaths.Folder(root, identity.Directory);
         disk.CreateDirectory(folder);
@@ -302,16 +302,16 @@ internal sealed partial class MemberStore : IDisposable
         recovery.Read(identity.Begun);
         if (recovery.Unknown.Count > 0)
         {
-            if (options.Beside is null) JudgeLoss(recovery, recovery.Unknown, options, identity, notes);
+            if (options.Beside is null) JudgeLoss(recovery, recovery.Unknown, options, identity, eventLog);
             recovery.CloseFiles();
             if (options.Beside is not null) throw new StorageRefusal(recovery.Unknown[0].ToString());
             identity.DrawAnew(seed);
-            return Recover(disk, root, held, options, identity, seed, notes, fresh: true, seats);
+            return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, seats);
         }
-        foreach (string warning in recovery.Warnings) notes.Note(NoteKind.Damage, 2, warning);
-        var journal = new Journal(disk, options, notes, folder, identity.Key) { Directory = identity.Directory, Run = identity.Run,
+        foreach (string warning in recovery.Warnings) eventLog.Log(LogEvent.Damage, 2, warning);
+        var journal = new Journal(disk, options, eventLog, folder, identity.Key) { Directory = identity.Directory, Run = identity.Run,
             Seats = seats };
-        var snapshots = new SnapshotStore(disk, options, notes, folder, journal);
+        var snapshots = new SnapshotStore(disk, options, eventLog, folder, journal);
         snapshots.OpenAndSync();
         recovery.MakeDurable();
         journal.Load(recovery);
@@ -320,9 +320,9 @@ internal sealed partial class MemberStore : IDisposable
         {
             journal.Dispose();
             snapshots.Dispose();
-            JudgeLoss(recovery, recovery.Damage, options, identity, notes);
+            JudgeLoss(recovery, recovery.Damage, options, identity, eventLog);
             identity.DrawAnew(seed);
-            return Recover(disk, root, held, options, identity, seed, notes, fresh: true, seats);
+            return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, seats);
         }
         if (recovery.Damage.Count > 0 && options.IsAlone?.Invoke(new LostJournal(recovery.Damage, Known(recovery), identity)) == true)
         {
@@ -331,11 +331,11 @@ internal sealed partial class MemberStore : IDisposable
             snapshots.Dispose();
             throw Alone(recovery.Damage[0]);
         }
-        foreach (var d in recovery.Damage) notes.Note(NoteKind.Damage, 3, d.ToString());
+        foreach (var d in recovery.Damage) eventLog.Log(LogEvent.Damage, 3, d.ToString());
         journal.WriteOpening(recovery);
         identity.MarkBegun();
         journal.Partition(0);
-        return new MemberStore(disk, root, held, identity, journal, snapshots, fresh, notes)
+        return new MemberStore(disk, root, held, identity, journal, snapshots, fresh, eventLog)
         {
             Seats = seats, Opening = (options, seed),
         };
@@ -345,7 +345,7 @@ internal sealed partial class MemberStore : IDisposable
     /// Handles a loss of unknown content (§2.1). The member may rejoin under a new directory id only if the other voters form a quorum in
     /// every partition. Otherwise this throws, naming the file and offset.
     /// </summary>
-    private static void JudgeLoss(JournalRecovery recovery, IReadOnlyList<StorageDamage> lost, StorageOptions options, IdentityFile identity, INotes notes)
+    private static void JudgeLoss(JournalRecovery recovery, IReadOnlyList<StorageDamage> lost, StorageOptions options, IdentityFile identity, IEventLog eventLog)
     {
         if (options.Prepared)
         {
@@ -372,8 +372,8 @@ internal sealed partial class MemberStore : IDisposable
                 + "The lost content is unknown, and the other voters are not a quorum, so it cannot be recovered. "
                 + $"Restore {first.File} from a backup and start again, or start with an empty data directory");
         }
-        foreach (var d in lost) notes.Note(NoteKind.Damage, 3, d.ToString());
-        notes.Note(NoteKind.Damage, 3,
+        foreach (var d in lost) eventLog.Log(LogEvent.Damage, 3, d.ToString());
+        eventLog.Log(LogEvent.Damage, 3,
             $"the journal lost data {(options.OwnRecords ? "that no other member has" : "of unknown content")}: "
             + "this member generates a new directory id and rejoins as a learner; its old files are kept until it has caught up");
     }

@@ -44,9 +44,9 @@ internal sealed partial class Mesh
         if (_now < due) WakeAt(due);
         else if (peer.Why.Length > 0 && _handler.AttendanceWith(peer.Id) is { } attendance)
         {
-            string what = !peer.WasUp ? "cannot be reached" : peer.SaidGone ? "is still gone" : "is gone";
+            string what = !peer.WasUp ? "cannot be reached" : peer.LoggedGone ? "is still gone" : "is gone";
             string line = $"{peer.Name} ({peer.WhyAt}) {what}: {peer.Why}{Behind(attendance)}";
-            if (_notes.Say(NoteKind.MemberGone, 2, peer.Name, $"{peer.WhyAt}: {peer.Why}", line)) peer.SaidGone = true;
+            if (_eventLog.Log(LogEvent.MemberGone, 2, peer.Name, $"{peer.WhyAt}: {peer.Why}", line)) peer.LoggedGone = true;
         }
     }
 
@@ -54,15 +54,15 @@ internal sealed partial class Mesh
 
     private void ThereAgain(Peer peer)
     {
-        if (peer.SaidGone)
+        if (peer.LoggedGone)
         {
             string what = peer.WasUp ? $"is back after {(_now - peer.DownAt + 500_000) / 1_000_000} s" : "is now reachable";
-            _notes.Say(NoteKind.MemberLinked, 1, peer.Name, what,
+            _eventLog.Log(LogEvent.MemberLinked, 1, peer.Name, what,
                 $"{peer.Name} ({peer.Address}) {what}{Behind(_handler.AttendanceWith(peer.Id))}");
         }
-        _notes.Forget(peer.Name);
+        _eventLog.Forget(peer.Name);
         peer.WasUp = true;
-        peer.SaidGone = false;
+        peer.LoggedGone = false;
         peer.DownAt = Instant.Never;
         peer.Why = "";
     }

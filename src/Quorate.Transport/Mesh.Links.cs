@@ -15,7 +15,7 @@ internal sealed partial class Mesh
         }
         catch (NetworkException refused)
         {
-            _notes.Say(2, peer.Name, refused.Message);
+            _eventLog.Log(2, peer.Name, refused.Message);
             Missed(peer, refused.Message);
             link.Stage = LinkStage.Closed;
             peer.Out = null;
@@ -119,7 +119,7 @@ internal sealed partial class Mesh
     private void Refused(string about, string reason)
     {
         Refusals++;
-        _notes.Say(2, about, reason);
+        _eventLog.Log(2, about, reason);
     }
 
     private bool OtherCluster(in Greeting theirs) => theirs.Cluster != 0 && _identity.ClusterId != 0 && theirs.Cluster != _identity.ClusterId;
@@ -259,7 +259,7 @@ internal sealed partial class Mesh
     {
         if (complaint is not null)
         {
-            _notes.Say(2, link.Peer.Name, complaint);
+            _eventLog.Log(2, link.Peer.Name, complaint);
             Missed(link.Peer, complaint);
         }
         DropOutgoing(link.Peer);
@@ -299,7 +299,7 @@ internal sealed partial class Mesh
     /// <summary>Closes an incoming connection, and logs the reason if there is one.</summary>
     private void BreakIncoming(IncomingLink link, string? complaint)
     {
-        if (complaint != null) _notes.Say(2, link.Peer?.Name ?? Host(link.Connection), complaint);
+        if (complaint != null) _eventLog.Log(2, link.Peer?.Name ?? Host(link.Connection), complaint);
         if (link.Peer == null)
         {
             Forget(link);

@@ -11,7 +11,7 @@ internal sealed partial class Mesh
 {
     private readonly INetwork _network;
     private readonly IMeshHandler _handler;
-    private readonly RepeatedNotes _notes;
+    private readonly DeduplicatingLog _eventLog;
     private readonly ILinkKeys? _keys;
     private readonly Peer?[] _byId = new Peer?[256];
     private readonly List<Peer> _peers = [];                    // sorted by id: what is iterated
@@ -22,15 +22,15 @@ internal sealed partial class Mesh
 
     /// <summary>Creates a mesh without peers.</summary>
     /// <param name="network">The network to use.</param>
-    /// <param name="notes">The log for operators.</param>
+    /// <param name="eventLog">The log for operators.</param>
     /// <param name="identity">This member's identity.</param>
     /// <param name="handler">Receives frames and link events.</param>
     /// <param name="keys">The keys that authenticate and encrypt links, or null to trust all peers.</param>
-    public Mesh(INetwork network, INotes notes, MeshIdentity identity, IMeshHandler handler, ILinkKeys? keys = null)
+    public Mesh(INetwork network, IEventLog eventLog, MeshIdentity identity, IMeshHandler handler, ILinkKeys? keys = null)
     {
         Invariant.That(identity.Self.Value is > 0 and < 255, "MeshIdentity", "the own id must be 1 to 254");
         _network = network;
-        _notes = new RepeatedNotes(notes);
+        _eventLog = new DeduplicatingLog(eventLog);
         _identity = identity;
         _handler = handler;
         _keys = keys;

@@ -36,7 +36,7 @@ internal sealed class Peer(ReplicaId id)
     public bool WasUp;
 
     /// <summary>Whether the outage was logged.</summary>
-    public bool SaidGone;
+    public bool LoggedGone;
 
     /// <summary>Whether the handler was notified that the link is up.</summary>
     public bool ToldUp;

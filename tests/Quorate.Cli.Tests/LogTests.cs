@@ -36,13 +36,13 @@ public partial class LogTests
         Assert.All(lines, l => Assert.Equal(1, l.GetProperty("member").GetInt32()));
         var warning =
             Assert.Single(lines, l => l.GetProperty("level").GetString() == "warn"
-            && l.GetProperty("event").GetInt32() == (int)NoteKind.Started);
+            && l.GetProperty("event").GetInt32() == (int)LogEvent.Started);
         Assert.StartsWith("the previous run did not shut down cleanly: it was killed, or it crashed (process ",
             warning.GetProperty("text").GetString(), StringComparison.Ordinal);
-        lines.RemoveAll(static l => l.GetProperty("event").GetInt32() == (int)NoteKind.SlowTurn); // on a busy machine, at any time
+        lines.RemoveAll(static l => l.GetProperty("event").GetInt32() == (int)LogEvent.SlowTurn); // on a busy machine, at any time
         Assert.Equal(["stopping: SIGTERM; finishing work in progress", "stopped: SIGTERM"],
             lines[^2..].Select(l => l.GetProperty("text").GetString()));
-        Assert.Equal([(int)NoteKind.Stopping, (int)NoteKind.Stopped], lines[^2..].Select(l => l.GetProperty("event").GetInt32()));
+        Assert.Equal([(int)LogEvent.Stopping, (int)LogEvent.Stopped], lines[^2..].Select(l => l.GetProperty("event").GetInt32()));
 
         string interrupted = Run(data, 2, "--log-level", "debug");
         Assert.DoesNotContain("did not shut down cleanly", interrupted, StringComparison.Ordinal);
@@ -77,7 +77,7 @@ public partial class LogTests
         var ours = log.Lines.Where(l => l.Category == "Quorate.Shell.QuorateMember").ToList();
         Assert.StartsWith("quorate 0.2.0 starts: member 1, alone, protocol raft, no persistent data (storage memory), process ",
             ours[0].Text, StringComparison.Ordinal);
-        Assert.Equal((NoteKind.Started, "Started", 1), ((NoteKind)ours[0].Id.Id, ours[0].Id.Name, ours[0].Member));
+        Assert.Equal((LogEvent.Started, "Started", 1), ((LogEvent)ours[0].Id.Id, ours[0].Id.Name, ours[0].Member));
         Assert.Equal("stopped: the application stops", ours[^1].Text);
     }
 

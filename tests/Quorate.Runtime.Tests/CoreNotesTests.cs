@@ -14,11 +14,11 @@ public partial class CoreNotesTests
         "member 1 violated the protocol: two batches for one slot (view 0, slot 7)")]
     [InlineData("stands aside: its key is another one", 0, 0, 0, "this member is not participating: its key is another one")]
     public void A_fact_for_operators_is_a_sentence(string fact, long a, long b, long c, string line) =>
-        Assert.Equal(line, CoreNotes.Of(2, fact, a, b, c).Text);
+        Assert.Equal(line, CoreLogMessages.Of(2, fact, a, b, c).Text);
 
     [Fact]
     public void A_fact_for_traces_has_its_numbers_behind_it() =>
-        Assert.Equal((NoteKind.Protocol, "leader in term 5"), CoreNotes.Of(0, "leader in term", 5, 0, 0));
+        Assert.Equal((LogEvent.Protocol, "leader in term 5"), CoreLogMessages.Of(0, "leader in term", 5, 0, 0));
 
     [Fact]
     public void Every_fact_for_operators_in_the_cores_has_its_sentence()
@@ -32,7 +32,7 @@ public partial class CoreNotesTests
                     found++;
                     string fact = text.Groups[1].Value;
                     if (fact.StartsWith(": ", StringComparison.Ordinal)) continue; // the end of one that is put together
-                    Assert.False(CoreNotes.Of(1, fact, 1, 2, 3).Text.EndsWith(" 1 2 3", StringComparison.Ordinal),
+                    Assert.False(CoreLogMessages.Of(1, fact, 1, 2, 3).Text.EndsWith(" 1 2 3", StringComparison.Ordinal),
                         $"{Path.GetFileName(file)}: '{fact}' has no sentence in CoreNotes");
                 }
         Assert.True(found > 15, $"only {found} were found");

@@ -7,7 +7,7 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Tests;
 
 /// <summary>What of a survivor's log becomes a new cluster's state.</summary>
-public class SurvivorTests : INotes
+public class SurvivorTests : IEventLog
 {
     private static readonly StorageOptions s_options = new() { DataDirectory = "/data", Self = new ReplicaId(1), EntriesAreVotes = true };
 
@@ -87,7 +87,7 @@ public class SurvivorTests : INotes
         Assert.Contains("the machine has restarted since", no.Message, StringComparison.Ordinal);
     }
 
-    void INotes.Note(NoteKind kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, int level, string text)
     {
     }
 

@@ -4,11 +4,11 @@ using Quorate.Storage.FileSystem;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Notes that a test can read.</summary>
-internal sealed class ListNotes : INotes
+internal sealed class ListNotes : IEventLog
 {
     public List<string> Lines { get; } = [];
 
-    public void Note(NoteKind kind, int level, string text) => Lines.Add($"{level} {text}");
+    public void Log(LogEvent kind, int level, string text) => Lines.Add($"{level} {text}");
 }
 
 /// <summary>The door of chance, seeded.</summary>

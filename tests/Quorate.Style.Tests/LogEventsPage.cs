@@ -23,12 +23,12 @@ public partial class LogEventsPageTests
 
     private static string CreateTable()
     {
-        var declaration = new Regex($@"\benum {nameof(NoteKind)}\b(?<body>.*?)\n\}}", RegexOptions.Singleline);
+        var declaration = new Regex($@"\benum {nameof(LogEvent)}\b(?<body>.*?)\n\}}", RegexOptions.Singleline);
         var source = Assert.Single(House.Files("src", ".cs").Select(file => declaration.Match(file.Text)), match => match.Success);
         var summaries = Member().Matches(source.Groups["body"].Value)
             .ToDictionary(m => m.Groups["name"].Value, m => m.Groups["text"].Value);
         var table = new StringBuilder(Header + "|---:|---|---|\n");
-        foreach (var kind in Enum.GetValues<NoteKind>())
+        foreach (var kind in Enum.GetValues<LogEvent>())
         {
             Assert.True(summaries.TryGetValue(kind.ToString(), out string? summary), $"The log event {kind} has no summary comment.");
             table.Append("| ").Append((int)kind).Append(" | ").Append(kind).Append(" | ");

@@ -16,7 +16,7 @@ internal sealed class StandardErrorLog : ILoggerFactory, ILogger
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        if (logLevel >= LogLevel.Error || eventId.Id == (int)NoteKind.ClientUnreadable)
+        if (logLevel >= LogLevel.Error || eventId.Id == (int)LogEvent.ClientUnreadable)
             Console.Error.WriteLine("quorate: " + formatter(state, exception));
     }
 

@@ -40,9 +40,9 @@ internal sealed class HttpSide : IAsyncDisposable
 
     /// <summary>Throws <see cref="IOException"/> when the address is taken.</summary>
     public static async Task<HttpSide> StartAsync(
-        HttpPlace place, RequestDelegate answer, Certificates? certificates = null, INotes? notes = null)
+        HttpPlace place, RequestDelegate answer, Certificates? certificates = null, IEventLog? eventLog = null)
     {
-        var connections = new HttpConnections(warning => notes?.Note(NoteKind.HttpCrowded, 2, warning));
+        var connections = new HttpConnections(warning => eventLog?.Log(LogEvent.HttpCrowded, 2, warning));
         var address = place.Address;
         var tls = place.Tls ? new HttpTls(certificates!) : null;
         void Configure(ListenOptions listen)

@@ -176,9 +176,9 @@ internal static class RecoverCommand
     }
 
     /// <summary>Warnings about the directory, on standard error.</summary>
-    private sealed class Spoken : INotes
+    private sealed class Spoken : IEventLog
     {
-        public void Note(NoteKind kind, int level, string text)
+        public void Log(LogEvent kind, int level, string text)
         {
             if (level >= 2) Console.Error.WriteLine(text);
         }

@@ -32,14 +32,14 @@ internal sealed class ServeLog(QuorateOptions options) : ILogger
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?,
         string> formatter)
     {
-        if (IsEnabled(logLevel)) Write(state is LoggedNote note ? note.At : DateTimeOffset.UtcNow, logLevel, eventId,
+        if (IsEnabled(logLevel)) Write(state is LogState note ? note.At : DateTimeOffset.UtcNow, logLevel, eventId,
             formatter(state, exception));
     }
 
     /// <summary>The line that scripts wait for, whatever the level is: in a text log it has nothing before it.</summary>
     public void Ready(string text)
     {
-        if (options.LogFormat == "json") Write(DateTimeOffset.UtcNow, LogLevel.Information, new EventId((int)NoteKind.Serving, "Ready"),
+        if (options.LogFormat == "json") Write(DateTimeOffset.UtcNow, LogLevel.Information, new EventId((int)LogEvent.Serving, "Ready"),
             text);
         else Output.Line(text);
     }

@@ -7,7 +7,7 @@ using Quorate.Wire.Tls;
 namespace Quorate.Cli.Serve;
 
 /// <summary>Reads the files that the settings name, as a starting member does, but creates and changes nothing.</summary>
-internal sealed class SettingFiles : INotes
+internal sealed class SettingFiles : IEventLog
 {
     private readonly List<string> _warnings = [];
 
@@ -39,7 +39,7 @@ internal sealed class SettingFiles : INotes
     public static TlsFiles OfHttps(QuorateOptions options) =>
         options.TlsFiles ?? throw new CommandException("http: https:// needs a certificate: name it with --tls-certificate");
 
-    void INotes.Note(NoteKind kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, int level, string text)
     {
         if (level >= 2) _warnings.Add(text);
     }

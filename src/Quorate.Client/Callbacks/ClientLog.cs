@@ -3,14 +3,14 @@ using Microsoft.Extensions.Logging;
 namespace Quorate.Client;
 
 /// <summary>Passes a client's events to the application's logger, from any thread. Without a logger, errors go to standard error.</summary>
-internal sealed class ClientLog(ILoggerFactory? factory) : INotes
+internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 {
     private const int Error = 3;
     private readonly ILogger? _logger = factory?.CreateLogger(QuorateClient.TelemetryName);
     private readonly CallbackQueue _queue = new("logger");
     private int _dropped;
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (_logger is null && level < Error) return;
         if (!_queue.TryPost(() => Write(kind, level, text))) Interlocked.Increment(ref _dropped);
@@ -19,7 +19,7 @@ internal sealed class ClientLog(ILoggerFactory? factory) : INotes
     /// <summary>Completes when the events so far are written, or after a second if the logger blocks.</summary>
     public Task FlushAsync() => _queue.FlushAsync(TimeSpan.FromSeconds(1));
 
-    private void Write(NoteKind kind, int level, string text)
+    private void Write(LogEvent kind, int level, string text)
     {
         if (Interlocked.Exchange(ref _dropped, 0) is > 0 and var dropped)
             text += $" ({dropped} events were dropped: the logger is too slow)";

@@ -4,7 +4,7 @@ namespace Quorate.Client;
 /// Cancels the Lost tokens of grants. Their callbacks are the application's code, so they run neither on the client's thread nor in the
 /// thread pool, whose exhaustion may have caused the loss. Whenever a callback blocks, another thread takes over the remaining tokens.
 /// </summary>
-internal sealed class LossNotifier(INotes notes)
+internal sealed class LossNotifier(IEventLog eventLog)
 {
     private const int BlockedMillis = 2;
     private readonly Queue<(CancellationTokenSource Lost, Action? Then)> _pending = new();
@@ -48,7 +48,7 @@ internal sealed class LossNotifier(INotes notes)
             }
             catch (AggregateException thrown)
             {
-                notes.Note(NoteKind.ClientLost, 2, "a callback of a grant's Lost token threw an exception: " + thrown.InnerException);
+                eventLog.Log(LogEvent.ClientLost, 2, "a callback of a grant's Lost token threw an exception: " + thrown.InnerException);
             }
             next.Then?.Invoke();
         }

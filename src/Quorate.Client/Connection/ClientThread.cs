@@ -18,7 +18,7 @@ internal sealed class ClientThread : ILoopClient
     private readonly ConcurrentQueue<Action<ClientThread>> _posted = new();
     private readonly Queue<(long Until, TaskCompletionSource Left)> _leaving = new();
     private readonly ClientNetwork _network;
-    private readonly INotes _log;
+    private readonly IEventLog _log;
     private readonly ClientLoop _loop;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -33,7 +33,7 @@ internal sealed class ClientThread : ILoopClient
     private bool _isTurning;
 
     /// <summary>Creates the session and joins a loop. <paramref name="through"/> optionally wraps the network.</summary>
-    public ClientThread(ClientSettings settings, INotes log, SslClientAuthenticationOptions? tls = null,
+    public ClientThread(ClientSettings settings, IEventLog log, SslClientAuthenticationOptions? tls = null,
         Func<INetwork, Action<Action>, INetwork>? through = null)
     {
         _log = log;
@@ -169,7 +169,7 @@ internal sealed class ClientThread : ILoopClient
         {
             // All internal exceptions end here. Every grant counts as lost, and callers receive the reason.
             _failure = broken;
-            _log.Note(NoteKind.ClientLost, 3, "the client stopped because of an internal error; please report it: " + broken);
+            _log.Log(LogEvent.ClientLost, 3, "the client stopped because of an internal error; please report it: " + broken);
             TellAll();
         }
     }
@@ -197,7 +197,7 @@ internal sealed class ClientThread : ILoopClient
         }
         catch (Exception again)
         {
-            _log.Note(NoteKind.ClientLost, 3, "some callers could not be notified of the failure: " + again.Message);
+            _log.Log(LogEvent.ClientLost, 3, "some callers could not be notified of the failure: " + again.Message);
         }
     }
 

@@ -130,20 +130,20 @@ internal sealed class PartitionClient
             : _client.NoAnswer(subject, timeout, core.Trouble);
     }
 
-    public void WorkFailed(string election, Exception failure) =>
-        Note(3, $"the leader's work for the election \"{election}\" failed; a new term begins: {failure}");
+    public void LogWorkFailed(string election, Exception failure) =>
+        LogWork(3, $"the leader's work for the election \"{election}\" failed; a new term begins: {failure}");
 
     /// <summary>Logs that a long-running worker must wait, for example for disk space, and will retry.</summary>
-    public void WorkWaits(string what, QuorateUnavailableException reason) => Note(2, $"{what}, and will retry: {reason.Message}");
+    public void LogWorkDelayed(string what, QuorateUnavailableException reason) => LogWork(2, $"{what}, and will retry: {reason.Message}");
 
-    public void EntryLost(string text) => _client.Log.Note(NoteKind.ClientLost, 2, text);
+    public void LogEntryLost(string text) => _client.Log.Log(LogEvent.ClientLost, 2, text);
 
-    public void Forgot(string text) => _client.Log.Note(NoteKind.ClientForgot, 2, text);
+    public void LogUndisposed(string text) => _client.Log.Log(LogEvent.ClientForgot, 2, text);
 
-    public void LeftOut(Exception unreadable, int level = 2) =>
-        _client.Log.Note(NoteKind.ClientUnreadable, level, unreadable.Message + " It is left out.");
+    public void LogSkipped(Exception unreadable, int level = 2) =>
+        _client.Log.Log(LogEvent.ClientUnreadable, level, unreadable.Message + " It is left out.");
 
-    public void Note(int level, string text) => _client.Log.Note(NoteKind.ClientWork, level, text);
+    public void LogWork(int level, string text) => _client.Log.Log(LogEvent.ClientWork, level, text);
 
     /// <summary>Creates the exception for a call whose client was closed or whose group no longer exists.</summary>
     public Exception Closed()

@@ -59,13 +59,13 @@ internal sealed class SeatMap
         var entries = new List<Entry<string, byte[]>>();
         var map = new ConnectedMap<string, byte[]>(_rows.Client, _rows, _keys, KeyRange.All);
         await foreach (var entry in map.ReadDecodedAsync(cancellationToken).ConfigureAwait(false))
-            if (entry.Error is { } unreadable) LeaveOut(unreadable);
+            if (entry.Error is { } unreadable) LogSkipped(unreadable);
             else entries.Add(entry.Value);
         return entries;
     }
 
     /// <summary>Logs an error for an entry that cannot be used.</summary>
-    public void LeaveOut(Exception unreadable) => _rows.Client.LeftOut(unreadable, level: 3);
+    public void LogSkipped(Exception unreadable) => _rows.Client.LogSkipped(unreadable, level: 3);
 
     /// <summary>Writes the key and value of a call from <see cref="Begin"/>. A time to live of 0 means forever.</summary>
     public Task<bool> SetAsync(

@@ -48,7 +48,7 @@ internal sealed class TlsOptions
         {
             var log = new ClientLog(options.LoggerFactory);
             options.Tls = new TlsFileOptions(new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password),
-                (level, text) => log.Note(NoteKind.Certificate, Math.Clamp(level, 1, 2), text)));
+                (level, text) => log.Log(LogEvent.Certificate, Math.Clamp(level, 1, 2), text)));
         }
         catch (TlsException no)
         {

@@ -20,7 +20,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     private long _backoffUntil;
     private int _busyRefusals;
 
-    public ClientCore(INetwork network, ClientSettings settings, INotes log)
+    public ClientCore(INetwork network, ClientSettings settings, IEventLog log)
     {
         if (settings.Servers.Count == 0) throw new ArgumentException("At least one server address is required.", nameof(settings));
         _channel = new SessionChannel(settings.Identity);

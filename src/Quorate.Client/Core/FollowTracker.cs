@@ -9,7 +9,7 @@ namespace Quorate.Client.Core;
 /// reflects. After a reconnect it resumes from the last version that it received completely, even in the middle of a list. If the member no
 /// longer has those changes, it lists again and reports the differences.
 /// </summary>
-internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeouts, PendingReads reads, MemberDialer dialer, INotes log)
+internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeouts, PendingReads reads, MemberDialer dialer, IEventLog log)
 {
     /// <summary>The maximum number of rows in a page. A member sends fewer if they are large.</summary>
     private const int PageRows = 4096;
@@ -166,7 +166,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     }
 
     /// <summary>Logs that intermediate changes were missed, which callers are not otherwise told.</summary>
-    private void LogGap(Follow follow) => log.Note(NoteKind.ClientMissed, 1,
+    private void LogGap(Follow follow) => log.Log(LogEvent.ClientMissed, 1,
         $"{dialer.Server} no longer has all changes to the {follow.Kind} \"{Encoding.UTF8.GetString(follow.Name)}\" since this "
         + "client's last update; following resumes from the current state, and intermediate changes are skipped");
 

@@ -26,7 +26,7 @@ internal interface ISessionOwner
 /// the client's own clock when that session is lost (primitives.md §5). It also keeps the client on one cluster (primitives.md §13).
 /// </summary>
 internal sealed class MemberSession(
-    ISessionOwner owner, SessionChannel channel, MemberDialer dialer, CommandWindow commands, ClientSettings settings, INotes log)
+    ISessionOwner owner, SessionChannel channel, MemberDialer dialer, CommandWindow commands, ClientSettings settings, IEventLog log)
 {
     /// <summary>A recovered cluster continues far more than this above every version of its predecessor.</summary>
     private const long RecoveryJump = 1L << 44;
@@ -106,7 +106,7 @@ internal sealed class MemberSession(
         if (Id == 0 || _isLost) return;
         _isLost = true;
         string error = LastError.Length > 0 ? $" ({LastError})" : "";
-        log.Note(NoteKind.ClientLost, 2, $"the session is lost, along with its locks and other grants: {reason}{error}");
+        log.Log(LogEvent.ClientLost, 2, $"the session is lost, along with its locks and other grants: {reason}{error}");
         if (channel.IsServed) Disconnect(reason);
         owner.OnSessionLost();
     }
@@ -132,7 +132,7 @@ internal sealed class MemberSession(
         {
             channel.UnservedSince = channel.Now;
             owner.OnConnectionLost(LastError);
-            log.Note(NoteKind.ClientDisconnected, 1, $"lost the connection to {LastError}; trying the next member");
+            log.Log(LogEvent.ClientDisconnected, 1, $"lost the connection to {LastError}; trying the next member");
         }
         if (hasEnded) ClearSession();
         if (channel.IsClosed && Id == 0)
@@ -273,7 +273,7 @@ internal sealed class MemberSession(
         LastError = LoginError = "";
         if (!commands.Reconcile(answers, lastApplied, sessionContinues: true)) return false;
         long millis = _timeoutMicros / Instant.MicrosPerMilli;
-        log.Note(NoteKind.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, timeout {millis} ms");
+        log.Log(LogEvent.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, timeout {millis} ms");
         owner.OnServing();
         return true;
     }
@@ -295,7 +295,7 @@ internal sealed class MemberSession(
             return;
         }
         if (result == Verdict.NotAllowed && reason != LoginError)
-            log.Note(NoteKind.ClientDisconnected, 2, $"{dialer.Server} refused the login: {reason}");
+            log.Log(LogEvent.ClientDisconnected, 2, $"{dialer.Server} refused the login: {reason}");
         LoginError = result == Verdict.NotAllowed ? reason : "";
         Disconnect(reason.Length > 0 ? reason : result switch
         {
@@ -367,7 +367,7 @@ internal sealed class MemberSession(
         }
         string reason = _identity.Describe(cluster);
         if (result == Verdict.Welcome) CloseOtherSession();
-        if (IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster)) log.Note(NoteKind.ClientOtherCluster, 3, _identity.Mismatch);
+        if (IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster)) log.Log(LogEvent.ClientOtherCluster, 3, _identity.Mismatch);
         bool isCandidate = IsRoot && result != Verdict.NotServing && _identity.MayBeReplacedAt(dialer.Server, dialer.Servers.Count);
         bool isReplaced = isCandidate && (_identity.HasMostAddressesReplaced
             || (!hasSession && (zxid - channel.Zxid >= RecoveryJump || _identity.AreAllOther(settings.Servers))));
@@ -409,7 +409,7 @@ internal sealed class MemberSession(
 
     private void Replace(ulong cluster, string what)
     {
-        log.Note(NoteKind.ClientOtherCluster, 3, $"{what} (detected at {dialer.Server}). The client continues there, loses its locks and "
+        log.Log(LogEvent.ClientOtherCluster, 3, $"{what} (detected at {dialer.Server}). The client continues there, loses its locks and "
             + "other grants, and reloads the data that it follows. Previously acknowledged writes may have been lost");
         Lose("the cluster was replaced");
         _identity.Replace(cluster);

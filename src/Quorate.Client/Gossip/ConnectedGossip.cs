@@ -47,7 +47,7 @@ internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyForma
         {
             var read = rows.Primitive.ReadKey(keys, stored);
             if (read.TryGet(out var key)) yield return new(key, rows.SeenOf<TValue, TKey>(key, siblings));
-            else rows.Primitive.Client.LeftOut(read.Error!);
+            else rows.Primitive.Client.LogSkipped(read.Error!);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> wher
         {
             var read = _items.Read(key);
             if (read.TryGet(out var item)) yield return new(item, siblings.Length > 0);
-            else rows.Primitive.Client.LeftOut(read.Error!);
+            else rows.Primitive.Client.LogSkipped(read.Error!);
         }
     }
 

@@ -89,7 +89,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, ClientLi
             }
             catch (Exception failed) when (!cancellationToken.IsCancellationRequested)
             {
-                client.WorkFailed(line.Name, failed);
+                client.LogWorkFailed(line.Name, failed);
             }
         }
     }
@@ -103,7 +103,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, ClientLi
         }
         catch (QuorateUnavailableException full)
         {
-            client.WorkWaits($"this client cannot campaign in the election \"{line.Name}\" at the moment", full);
+            client.LogWorkDelayed($"this client cannot campaign in the election \"{line.Name}\" at the moment", full);
             return null;
         }
     }

@@ -157,7 +157,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     public void GiveBackForgotten()
     {
         if (!TryEnd()) return;
-        client.Forgot($"the {Kind} \"{Text}\" was never disposed. The garbage collector found the grant, "
+        client.LogUndisposed($"the {Kind} \"{Text}\" was never disposed. The garbage collector found the grant, "
             + "so it is released now; use \"await using\" or RunAsync");
         var limit = Deadline.After(TimeSpan.FromSeconds(1));
         limit.Token.UnsafeRegister(_ => Release(), null);

@@ -73,7 +73,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
             if (one.Kind == RowNewsKind.Whole) state = entries.ToImmutable();
             if (one.Kind == RowNewsKind.Whole || !TryReadKey(one.Key, out var key)) continue;
             if (one.Kind == RowNewsKind.Gone) entries.Remove(key);
-            else if (entries.Set(key, ValueOf(key, one.Value)) is { } unreadable) client.LeftOut(unreadable);
+            else if (entries.Set(key, ValueOf(key, one.Value)) is { } unreadable) client.LogSkipped(unreadable);
         }
         return state;
     }
@@ -82,7 +82,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     private bool TryReadKey(ReadOnlySpan<byte> bytes, [MaybeNullWhen(false)] out TKey key)
     {
         var read = rows.ReadKey(keys, bytes);
-        if (read.Error is { } unreadable) client.LeftOut(unreadable);
+        if (read.Error is { } unreadable) client.LogSkipped(unreadable);
         return read.TryGet(out key);
     }
 }

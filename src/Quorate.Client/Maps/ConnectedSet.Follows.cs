@@ -24,7 +24,7 @@ internal sealed partial class ConnectedSet<T>
             var one = RowNews.Read(ref r);
             if (one.Kind == RowNewsKind.Whole) state = items.ToImmutable();
             else if (one.Kind == RowNewsKind.Gone) items.Remove(one.Key);
-            else if (_items.Read(one.Key) is var read && read.Error is { } unreadable) rows.Client.LeftOut(unreadable);
+            else if (_items.Read(one.Key) is var read && read.Error is { } unreadable) rows.Client.LogSkipped(unreadable);
             else if (read.Value is { } item) items.Add(one.Key, item);
         }
         return state;

@@ -155,7 +155,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         catch (Exception lost) when (lost is QuorateOutcomeUnknownException or QuorateUnavailableException)
         {
             // The member notifies the requester that this client is gone.
-            client.Log.Note(NoteKind.ClientWork, 1, $"a reply to a request on the topic \"{topic}\" may be lost: {lost.Message}");
+            client.Log.Log(LogEvent.ClientWork, 1, $"a reply to a request on the topic \"{topic}\" may be lost: {lost.Message}");
         }
     }
 

@@ -76,7 +76,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         bool done = !place.IsDone
             && await AskAsync(place, QueueOperation.Retry, "retry", cancellationToken, millis).ConfigureAwait(false);
         if (!done) throw Lost(place);
-        NoteGivenUp(place);
+        LogIfDeadLetter(place);
         place.IsDone = true;
         place.Drop();
     }
@@ -115,7 +115,7 @@ internal sealed partial class ConnectedWorkQueue<T>
             }
             catch (QuorateUnavailableException full)
             {
-                client.WorkWaits($"a worker of {rows} cannot take an item", full);
+                client.LogWorkDelayed($"a worker of {rows} cannot take an item", full);
                 await Task.Delay(pause, stopping).ConfigureAwait(false);
             }
         }
@@ -132,7 +132,7 @@ internal sealed partial class ConnectedWorkQueue<T>
             if (item.Place.IsDone) return;
             if (item.Place.IsLost || either.IsCancellationRequested)
             {
-                client.Note(2, $"the work on item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
+                client.LogWork(2, $"the work on item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
                 stopping.ThrowIfCancellationRequested();
                 return;
             }
@@ -146,15 +146,15 @@ internal sealed partial class ConnectedWorkQueue<T>
         catch (Exception failed)
         {
             string what = item.IsHeld ? "failed" : "was lost";
-            client.Note(2, $"attempt {item.Attempt} at item {item.Id} of {rows} {what}: {failed}");
+            client.LogWork(2, $"attempt {item.Attempt} at item {item.Id} of {rows} {what}: {failed}");
         }
     }
 
     /// <summary>Logs that an item becomes a dead letter, if this was its last attempt. The members do not report that.</summary>
-    public void NoteGivenUp(ItemPlace place)
+    public void LogIfDeadLetter(ItemPlace place)
     {
         if (part == QueuePart.DeadLetters || place.Attempt < options.MaxAttempts) return;
-        client.Note(2, $"item {place.Id} of {rows} is a dead letter now: attempt {place.Attempt} was its last");
+        client.LogWork(2, $"item {place.Id} of {rows} is a dead letter now: attempt {place.Attempt} was its last");
     }
 
     private QuorateLostException Lost(ItemPlace place) => new(

@@ -26,7 +26,7 @@ internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemPlace place) 
     public override async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        if (place.IsHeld) queue.NoteGivenUp(place);
+        if (place.IsHeld) queue.LogIfDeadLetter(place);
         await base.DisposeAsync().ConfigureAwait(false);
         await place.Fail().ConfigureAwait(false);
     }

@@ -65,17 +65,17 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     {
         var refusal = rows.Refusal(code, reason);
         if (_made.TrySetException(refusal)) return;
-        client.EntryLost($"a registered entry of {rows} could not be restored, and its registration has ended: {refusal.Message}");
+        client.LogEntryLost($"a registered entry of {rows} could not be restored, and its registration has ended: {refusal.Message}");
     }
 
     protected internal override void OnDelayed(string reason) =>
-        client.EntryLost($"a registered entry of {rows} expired with its session, and is restored when the members have space: {reason}");
+        client.LogEntryLost($"a registered entry of {rows} expired with its session, and is restored when the members have space: {reason}");
 
     protected internal override void OnGone()
     {
         if (TryBeginAgain()) return;
         if (_at!.Core.IsClosed && !_made.TrySetException(client.Closed()) && _at.Core.IsDeleted) // otherwise the caller gets the error
-            client.EntryLost($"a registered entry of {rows} was deleted with its group");
+            client.LogEntryLost($"a registered entry of {rows} was deleted with its group");
         _gone.TrySetResult();
     }
 
@@ -84,7 +84,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         if (TryBeginAgain()) return;
         var failure = WasSent && _at is { Core.IsClosed: false } ? OutcomeUnknown(reason) : client.Unavailable(_at, reason);
         if (!_made.TrySetException(failure) && WasThere)
-            client.EntryLost($"a registered entry of {rows} could not be restored: {failure.Message}");
+            client.LogEntryLost($"a registered entry of {rows} could not be restored: {failure.Message}");
         _gone.TrySetResult();
     }
 

@@ -209,8 +209,8 @@ internal sealed class NetworkException(string message, Exception? inner = null) 
 /// <summary>
 /// Receives log events from the event loop, which the host turns into log lines and metrics. It never blocks, and may drop events.
 /// </summary>
-internal interface INotes
+internal interface IEventLog
 {
     /// <summary>Logs an event. The levels are 0 (debug), 1 (information), 2 (warning) and 3 (error).</summary>
-    void Note(NoteKind kind, int level, string text);
+    void Log(LogEvent kind, int level, string text);
 }

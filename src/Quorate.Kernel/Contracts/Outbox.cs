@@ -269,9 +269,9 @@ internal sealed class Outbox
 
     /// <summary>
     /// Records an event for logs, metrics and traces. It may be dropped without affecting behavior. Level 0 is for traces, and levels from
-    /// 2 on are for operators (<see cref="INotes"/>).
+    /// 2 on are for operators (<see cref="IEventLog"/>).
     /// </summary>
-    public void Note(string fact, long a = 0, long b = 0, long c = 0, int level = 0)
+    public void Log(string fact, long a = 0, long b = 0, long c = 0, int level = 0)
     {
         ref var v = ref Add(VerbKind.Note);
         v.Text = fact;

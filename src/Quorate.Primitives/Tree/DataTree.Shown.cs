@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree
 {
-    private const int NotesApartMillis = 60_000;
+    private const int LogIntervalMillis = 60_000;
     private readonly QuotaTable _quotas = new();
     private byte[]? _ensemble;
     private long _ensembleZxid, _ensembleMillis;
@@ -89,11 +89,11 @@ internal sealed partial class DataTree
         bool isHard = hard >= 0;
         long limit = isHard ? hard : soft;
         if (limit < 0 || after <= limit) return true;
-        if (_notes is not null && timeMillis - quota.NotedAt >= NotesApartMillis)
+        if (_log is not null && timeMillis - quota.LoggedAt >= LogIntervalMillis)
         {
-            quota.NotedAt = timeMillis;
+            quota.LoggedAt = timeMillis;
             string path = quota.Path.Length == 0 ? "/" : System.Text.Encoding.UTF8.GetString(quota.Path);
-            _notes.Note(NoteKind.QuotaExceeded, 2, isHard
+            _log.Log(LogEvent.QuotaExceeded, 2, isHard
                 ? $"quota of {path}: a write was refused, since it would make {after} {what}, and the hard limit is {limit}"
                 : $"quota of {path}: {after} {what}, more than the soft limit of {limit}");
         }

@@ -9,7 +9,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private const int Root = 1;
 
     private readonly TreeOptions _own;
-    private readonly INotes? _notes;
+    private readonly IEventLog? _log;
     private TreeOptions _options;
     private readonly StructPool<NodeRow> _rows = new();
     private readonly StructPool<NodeSide> _sides = new();
@@ -22,11 +22,11 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private ulong _digest;
 
     /// <param name="options">The settings that apply unless the group has replicated others.</param>
-    /// <param name="notes">The log for exceeded quotas.</param>
-    public DataTree(TreeOptions? options = null, INotes? notes = null)
+    /// <param name="eventLog">The log for exceeded quotas.</param>
+    public DataTree(TreeOptions? options = null, IEventLog? eventLog = null)
     {
         _own = _options = options ?? new TreeOptions();
-        _notes = notes;
+        _log = eventLog;
         _quotas.Holds = _options.EnforceQuota;
         _index = new HashIndex<NodeRow>(_rows);
         _owned = new OwnedLists(_sides, _rows);

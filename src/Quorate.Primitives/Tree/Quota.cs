@@ -34,7 +34,7 @@ internal sealed class Quota(byte[] path)
     public long BytesAhead { get; set; }
 
     /// <summary>The log time at which its last line was written.</summary>
-    public long NotedAt { get; set; } = long.MinValue;
+    public long LoggedAt { get; set; } = long.MinValue;
 
     public void Begin(long nodes, long bytes)
     {

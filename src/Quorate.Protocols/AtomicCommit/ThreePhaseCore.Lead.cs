@@ -75,7 +75,7 @@ internal sealed partial class ThreePhaseCore
     {
         int n = t.Participants.Length, attempt = (t.Attempt / n + 1) * n + Array.IndexOf(t.Participants, S.Self);
         t.Lead = new Lead { Attempt = attempt, Step = LeadStep.States, Missing = t.Participants };
-        _out.Note("takes over", (long)t.Id.Number, attempt);
+        _out.Log("takes over", (long)t.Id.Number, attempt);
         foreach (var p in t.Participants) Say(p, new StateRequest(t.Id, attempt, t.Participants, ofAll));
         Arm(t, _now + _options.AnswerMicros);
     }

@@ -126,7 +126,7 @@ internal sealed partial class CasPaxosCore
             case CollectStep.Age: BeginStep(c, CollectStep.Fence); break;
             case CollectStep.Fence: BeginStep(c, CollectStep.Erase); break;
             case CollectStep.Erase:
-                _out.Note("collected a deleted register");
+                _out.Log("collected a deleted register");
                 S.Collecting = null;
                 S.CollectPause = 0;
                 break;

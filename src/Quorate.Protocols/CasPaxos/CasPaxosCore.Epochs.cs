@@ -50,7 +50,7 @@ internal sealed partial class CasPaxosCore
 #if MUTANTS
         if (Mutants.On(Mutant.RegisterWipedCounts)) return true;
 #endif
-        _out.Note("message dropped: its sender's directory is not the configuration's", from.Id.Value);
+        _out.Log("message dropped: its sender's directory is not the configuration's", from.Id.Value);
         return false;
     }
 
@@ -128,8 +128,8 @@ internal sealed partial class CasPaxosCore
             : "the group has not yet added its new data directory";
         if (aside == S.Aside) return;
         S.Aside = aside;
-        if (aside is null) _out.Note(S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch", S.Epoch.Number, level: 1);
-        else _out.Note("stands aside, promises nothing and proposes nothing: " + aside, level: 2);
+        if (aside is null) _out.Log(S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch", S.Epoch.Number, level: 1);
+        else _out.Log("stands aside, promises nothing and proposes nothing: " + aside, level: 2);
     }
 
     /// <summary>Nothing goes on over the end of an epoch: what a majority of the old one promised says nothing in the new one. What was proposed may have taken effect, and is found when it is tried again (rule 7).</summary>

@@ -65,10 +65,10 @@ internal sealed partial class CasPaxosCore
 #endif
             step ??= Possible(present.With(m with { Directory = directory, Voter = false, Returning = true }));
         }
-        if (S.Voters - gone <= S.Voters / 2 && !S.LostNoted)
+        if (S.Voters - gone <= S.Voters / 2 && !S.LossLogged)
         {
-            S.LostNoted = true;
-            _out.Note("group lost: too many voters came back without their records, and the rest is no majority (so many of so many): " +
+            S.LossLogged = true;
+            _out.Log("group lost: too many voters came back without their records, and the rest is no majority (so many of so many): " +
                 "copy the data directories of the others before you do anything else. Where an old disk can be found, put it back; " +
                 "else stop every member, start them all with empty directories, and write the registers again", gone, S.Voters, level: 3);
         }
@@ -133,7 +133,7 @@ internal sealed partial class CasPaxosCore
         if (S.Change is not { } change) return;
         S.Change = null;
         if (change.Proposal != 0) _out.Answer(change.Proposal, answer, reason: answer == AnswerKind.Done ? null : reason);
-        else if (answer != AnswerKind.Done) _out.Note("a change of the group did not come about, and is tried again", level: 1);
+        else if (answer != AnswerKind.Done) _out.Log("a change of the group did not come about, and is tried again", level: 1);
         S.CollectAgainAt = Math.Min(S.CollectAgainAt, S.LastNow + _options.RoundTimeoutMicros);
         if (answer != AnswerKind.Done) LookLater();
     }

@@ -62,7 +62,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             foreach (var (key, register) in S.Registers)
                 if (!RegisterState.IsLive(register.Acceptor.Value)) MarkDeleted(key);
         if (!S.Votes) LookSoon();
-        _out.Note("recovered: registers, last, epoch", S.Registers.Count, S.Log.Last, S.Epoch.Number);
+        _out.Log("recovered: registers, last, epoch", S.Registers.Count, S.Log.Last, S.Epoch.Number);
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -98,7 +98,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             case CollectReply r: OnCollectReply(from.Id, r); break;
             case RescanRequest r: OnRescanRequest(from.Id, r); break;
             case RescanReply r: OnRescanReply(from.Id, r); break;
-            default: _out.Note("message dropped: not one of CASPaxos's"); break;
+            default: _out.Log("message dropped: not one of CASPaxos's"); break;
         }
     }
 

@@ -188,7 +188,7 @@ internal sealed class CasPaxosState
     public long LookPause;
     public long RescannedUntil;      // somebody changes the group
     public bool RoundsSpent;         // some register has no ballot left in this epoch
-    public bool LostNoted;
+    public bool LossLogged;
 
     // ---- Acceptor, durable
     public SortedDictionary<string, Register> Registers = new(StringComparer.Ordinal);

@@ -28,7 +28,7 @@ internal sealed partial class SwimCore
 #endif
         Speak(next, S.Waiting ?? S.Own.Properties!);
         if (rumour.State != PeerState.Alive) Feel(1);
-        _out.Notes.Add(new SwimNote(SwimNoteKind.Refuted, rumour.By, next));
+        _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Refuted, rumour.By, next));
     }
 
     private void HearAlive(in Rumour rumour)
@@ -144,7 +144,7 @@ internal sealed partial class SwimCore
     {
         bool plausible = rumour.Incarnation.CanFollow(known ?? new Incarnation(rumour.Incarnation.Start, 0));
         Mutants.Swap(Mutant.SwimAnyIncarnation, ref plausible, true);
-        if (!plausible) _out.Notes.Add(new SwimNote(SwimNoteKind.Implausible, rumour.Id, rumour.Incarnation));
+        if (!plausible) _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Implausible, rumour.Id, rumour.Incarnation));
         return plausible;
     }
 

@@ -63,7 +63,7 @@ internal sealed partial class SwimCore
         Mutants.Swap(Mutant.SwimAnswersForOthers, ref mine, true);
         if (!mine)
         {
-            _out.Notes.Add(new SwimNote(SwimNoteKind.Misdirected, message.To, default)); // rule 5
+            _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Misdirected, message.To, default)); // rule 5
             return;
         }
         foreach (var rumour in message.Rumours) Hear(rumour);

@@ -10,18 +10,18 @@ internal sealed class SwimOutbox
     public List<PeerEvent> Events { get; } = [];
 
     /// <summary>For the trace and the operator.</summary>
-    public List<SwimNote> Notes { get; } = [];
+    public List<SwimDiagnostic> Diagnostics { get; } = [];
 
     public void Clear()
     {
         Messages.Clear();
         Events.Clear();
-        Notes.Clear();
+        Diagnostics.Clear();
     }
 }
 
-/// <summary>The kind of a <see cref="SwimNote"/>.</summary>
-internal enum SwimNoteKind : byte
+/// <summary>The kind of a <see cref="SwimDiagnostic"/>.</summary>
+internal enum SwimDiagnosticKind : byte
 {
     /// <summary>It was accused and raised its incarnation.</summary>
     Refuted = 1,
@@ -37,4 +37,4 @@ internal enum SwimNoteKind : byte
 }
 
 /// <summary>A diagnostic event for traces and operators.</summary>
-internal readonly record struct SwimNote(SwimNoteKind Kind, PeerId About, Incarnation Incarnation);
+internal readonly record struct SwimDiagnostic(SwimDiagnosticKind Kind, PeerId About, Incarnation Incarnation);

@@ -26,7 +26,7 @@ internal sealed partial class MultiPaxosCore
             if ((Sticky(from.Id) && !handedOver) || Leased(from.Id, m.HandedOverBy) || m.Ballot.Round - S.Promised.Round > Limits.MaxRoundJump)
             {
                 Rules.Reached(Rule.PrepareIgnored);
-                _out.Note("prepare ignored: a leader was heard", m.Ballot.Round, from.Id.Value);
+                _out.Log("prepare ignored: a leader was heard", m.Ballot.Round, from.Id.Value);
                 return;
             }
             BecomeFollower(ReplicaId.None, "a higher ballot");

@@ -43,7 +43,7 @@ internal sealed partial class MultiPaxosCore
         bool changed = S.Role != Role.Follower;
         if (S.Role == Role.Leader) GiveLeadershipUp();
         if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
-        if (changed) _out.Note("follower: " + why, S.Promised.Round, S.Promised.Owner.Value);
+        if (changed) _out.Log("follower: " + why, S.Promised.Round, S.Promised.Owner.Value);
         S.Role = Role.Follower;
         S.Leader = leader;
         ForgetCandidacy();
@@ -104,7 +104,7 @@ internal sealed partial class MultiPaxosCore
             S.ElectionDeadline = S.Judged + 4 * _options.HintStaggerMicros + S.Chance.Below(2 * _options.HintStaggerMicros);
         }
         else ArmElection();
-        _out.Note("asks before it stands, for round", NextBallot.Round);
+        _out.Log("asks before it stands, for round", NextBallot.Round);
         S.Answers.Add(new Answer(S.Self, S.Directory, true)); // promises nothing, so it needs no disk
         SendToVoters(new PrePrepare(NextBallot), Ticket.None);
         StandIfConnected();
@@ -201,7 +201,7 @@ internal sealed partial class MultiPaxosCore
         ArmElection();
         Rules.Reached(Rule.StoodWhenConnected, handedOverBy.IsNone);
         Rules.Reached(Rule.StoodByHandOver, !handedOverBy.IsNone);
-        _out.Note("candidate in round", S.Promised.Round);
+        _out.Log("candidate in round", S.Promised.Round);
         var after = S.PromiseTicket;
         Mutants.Swap(Mutant.SlotsPrepareUngated, ref after, Ticket.None);
         SendToVoters(new Prepare(S.Promised, S.Chosen + 1, false, handedOverBy), after);
@@ -257,7 +257,7 @@ internal sealed partial class MultiPaxosCore
         S.LeaderSuspected = true;
         if (S.SelfVotes && S.Mark.Count == 0) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.Judged + (1 + rank) * _options.HintStaggerMicros);
         Rules.Reached(Rule.LeaderSuspected);
-        _out.Note("the leader is suspected", S.Leader.Value, rank);
+        _out.Log("the leader is suspected", S.Leader.Value, rank);
     }
 
     // ---- Handing over
@@ -302,7 +302,7 @@ internal sealed partial class MultiPaxosCore
         S.TransferTarget = target.Id;
         S.TransferSent = false;
         S.TransferDeadline = S.Judged + _options.ElectionTimeoutMicros;
-        _out.Note("transfer to", target.Id.Value);
+        _out.Log("transfer to", target.Id.Value);
         HandOverIfCaughtUp(target);
     }
 

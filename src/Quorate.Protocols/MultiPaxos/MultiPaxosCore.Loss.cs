@@ -61,7 +61,7 @@ internal sealed partial class MultiPaxosCore
             var d = S.Mark[i];
             if (d.Index < first || d.Index > last) continue;
             Rules.Reached(Rule.LostValueHealed);
-            _out.Note("damaged entry brought back: index, round", d.Index, (long)(d.Term >> 8), level: 1);
+            _out.Log("damaged entry brought back: index, round", d.Index, (long)(d.Term >> 8), level: 1);
             S.Mark.RemoveAt(i);
         }
     }
@@ -87,8 +87,8 @@ internal sealed partial class MultiPaxosCore
     private void LoseFrom(long index)
     {
         foreach (var d in S.Mark)
-            if (d.Index >= index) _out.Note("damaged entry leaves the mark, an operator accepts its loss: index, round", d.Index, (long)(d.Term >> 8), level: 2);
-        if (S.Log.Last > HighestOfMark()) _out.Note("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
+            if (d.Index >= index) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, round", d.Index, (long)(d.Term >> 8), level: 2);
+        if (S.Log.Last > HighestOfMark()) _out.Log("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
         ForgetFrom(index);
         S.Spans.RemoveAll(w => w.First >= index);
         S.AckedUpTo = 0;

@@ -74,7 +74,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Another configuration rules.</summary>
     private void OnConfigurationChanged()
     {
-        _out.Note("configuration at", S.Ruling);
+        _out.Log("configuration at", S.Ruling);
         if (S.Role == Role.Leader) SyncPeers();
         else if (S.Role == Role.Follower && (!S.SelfVotes || S.ElectionDeadline == Instant.Never)) ArmElection();
     }

@@ -40,7 +40,7 @@ internal sealed partial class MultiPaxosCore
         S.Tip = S.StopAt > 0 ? S.StopAt : S.Log.Last;
         S.Connected = true;
         SyncPeers();
-        _out.Note("leader in round", S.Promised.Round);
+        _out.Log("leader in round", S.Promised.Round);
         if (S.StopAt == 0) OpenTerm();
         foreach (var r in S.Reports)
             if (IsComplete(r) && S.Peer(r.From) is { } p && p.Directory == r.Directory && NoteRun(p, r.Run)) Feed(p, r);

@@ -30,7 +30,7 @@ internal sealed partial class MultiPaxosCore
         S.Log.BeginAt(begin);
         ForgetConfigurations();
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Note("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
+        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     private void ForgetConfigurations()
@@ -61,7 +61,7 @@ internal sealed partial class MultiPaxosCore
         p.State = PeerMode.Snapshot;
         p.SnapshotIndex = S.Snapshot.Index;
         _out.Send(p.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
-        _out.Note("snapshot to, at", p.Id.Value, S.Snapshot.Index);
+        _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }
 
     private void OnInstalled(Sender from, Installed m)
@@ -105,7 +105,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Without a word its sender would wait, and this replica lag until then.</summary>
     private void OnReceiveFailed(ReceiveFailed m)
     {
-        _out.Note("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
+        _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
         if (S.Fetching.From == m.From) S.Fetching = default;
         if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Chosen, tooOld: false);
     }
@@ -143,6 +143,6 @@ internal sealed partial class MultiPaxosCore
         }
         OnConfigurationChanged();
         DeliverKnown();
-        _out.Note("snapshot installed at, votes kept up to", snapshot.Index, S.Log.Last);
+        _out.Log("snapshot installed at, votes kept up to", snapshot.Index, S.Log.Last);
     }
 }

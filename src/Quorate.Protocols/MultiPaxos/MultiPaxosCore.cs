@@ -61,7 +61,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         S.HeardLeader = S.Judged;
         if (S.SoleVoter) S.ElectionDeadline = S.Judged;
         else ArmElection();
-        _out.Note("recovered: round, last, chosen", S.Promised.Round, S.Log.Last, S.Chosen);
+        _out.Log("recovered: round, last, chosen", S.Promised.Round, S.Log.Last, S.Chosen);
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -84,7 +84,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
             case HandOver m: OnHandOver(from, m); break;
             case ReadIndex m: OnReadIndex(from, m); break;
             case ReadIndexReply m: OnReadIndexReply(m); break;
-            default: _out.Note("message dropped: not one of Multi-Paxos's"); break;
+            default: _out.Log("message dropped: not one of Multi-Paxos's"); break;
         }
     }
 
@@ -190,13 +190,13 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
             case Delayed m: OnDelayed(m); break;
             case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Chosen)); break;
             case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Note("snapshot failed: the log stays"); break;
+            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
             case ReceiveFailed m: OnReceiveFailed(m); break;
             case LogSpace m: S.LogSpaceLow = m.Low; break;
             case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire: OnRetire(); break;
-            default: _out.Note("host message dropped"); break;
+            default: _out.Log("host message dropped"); break;
         }
     }
 

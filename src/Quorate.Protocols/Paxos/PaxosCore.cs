@@ -245,7 +245,7 @@ internal sealed class PaxosCore : IProtocolCore
         S.Phase = ProposerPhase.Idle;
         S.Deadline = Instant.Never;
         S.OwnTicket = Ticket.None;
-        _out.Note("chosen: checksum", value.Checksum);
+        _out.Log("chosen: checksum", value.Checksum);
         AnswerAll();
     }
 

@@ -100,7 +100,7 @@ internal sealed partial class PbftCore
         S.StateLost = true;
         S.Reached.Clear();
         S.SaidBefore.Clear();
-        _out.Note("the state here is not usable: " + why, slot, level: 3);
+        _out.Log("the state here is not usable: " + why, slot, level: 3);
     }
 
     // ---- N12, N13: the window moves when the certificate is durable (D7)
@@ -192,7 +192,7 @@ internal sealed partial class PbftCore
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         S.Mark.RemoveAll(d => d.Index <= S.Log.BeginIndex);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Note("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
+        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
@@ -242,6 +242,6 @@ internal sealed partial class PbftCore
         S.ViewTicket = PersistView();
         S.Next = S.Low + 1;
         BeginTurn(S.Low);
-        _out.Note("new electorate: number, after slot", S.Ruler.Number, S.Ruler.Above);
+        _out.Log("new electorate: number, after slot", S.Ruler.Number, S.Ruler.Above);
     }
 }

@@ -46,13 +46,13 @@ internal sealed partial class PbftCore
         Execute();
         ConsiderAll();
         S.BeatDeadline = S.Judged;
-        _out.Note("recovered: view, stable, decided", (long)S.View.Number, S.Low, S.Log.Last);
+        _out.Log("recovered: view, stable, decided", (long)S.View.Number, S.Low, S.Log.Last);
     }
 
     private void StandAside(string why)
     {
         S.Aside = why;
-        _out.Note("stands aside: " + why, level: 3);
+        _out.Log("stands aside: " + why, level: 3);
     }
 
     /// <summary>The last stable record says where the window is, and who rules.</summary>

@@ -79,7 +79,7 @@ internal sealed partial class PbftCore
         if (!whole)
         {
             Rules.Reached(Rule.PbftPartRefused);
-            _out.Note("a part of a snapshot is not what was certified: slot, part", m.Slot, m.Part, level: 2);
+            _out.Log("a part of a snapshot is not what was certified: slot, part", m.Slot, m.Part, level: 2);
             t.Until[m.Part] = 0; // the next one is asked
         }
         else
@@ -99,7 +99,7 @@ internal sealed partial class PbftCore
         bool needed = S.StateLost || t.Slot >= Missing;
         if (!needed || S.Judged - t.Moved > 4 * FetchPatience)
         {
-            if (needed) _out.Note("snapshot transfer timed out: slot", t.Slot);
+            if (needed) _out.Log("snapshot transfer timed out: slot", t.Slot);
             S.Transfer = null;
             return;
         }
@@ -158,7 +158,7 @@ internal sealed partial class PbftCore
         S.Queues.Clear();
         foreach (var p in S.Proposals) _out.Answer(p.Proposal, AnswerKind.Unknown);
         S.Proposals.Clear();
-        _out.Note("snapshot installed at, tail kept", t.Slot, keepTail ? 1 : 0);
+        _out.Log("snapshot installed at, tail kept", t.Slot, keepTail ? 1 : 0);
         ExtendLog();
         Execute();
         ConsiderAll();

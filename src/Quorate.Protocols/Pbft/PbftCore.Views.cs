@@ -22,7 +22,7 @@ internal sealed partial class PbftCore
     private void Catch(Signer who, string at, long slot)
     {
         S.Caught[who.Id.Value] = S.Caught.GetValueOrDefault(who.Id.Value) + 1;
-        _out.Note("a member lies: " + at + ": who, view, slot", who.Id.Value, (long)S.View.Number, slot, level: 2);
+        _out.Log("a member lies: " + at + ": who, view, slot", who.Id.Value, (long)S.View.Number, slot, level: 2);
     }
 
     private void Complain()

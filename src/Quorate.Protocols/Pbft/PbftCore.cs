@@ -158,7 +158,7 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         if (S.Peer(new Signer(from.Id, from.Directory)) is not { } peer)
         {
-            _out.Note("message dropped: its sender is no voter", from.Id.Value);
+            _out.Log("message dropped: its sender is no voter", from.Id.Value);
             return;
         }
         switch (message)
@@ -173,7 +173,7 @@ internal sealed partial class PbftCore : IProtocolCore
             case StateList m: OnStateList(m); break;
             case GetStatePart m: OnGetStatePart(peer, m); break;
             case StatePart m: OnStatePart(m); break;
-            default: _out.Note("message dropped: not one of PBFT's"); break;
+            default: _out.Log("message dropped: not one of PBFT's"); break;
         }
     }
 
@@ -186,7 +186,7 @@ internal sealed partial class PbftCore : IProtocolCore
             case Applied m: OnApplied(m.Index); break;
             case SnapshotParts m: OnSnapshotParts(m); break;
             case SnapshotStored m: OnSnapshotStored(m); break;
-            case SnapshotFailed: _out.Note("snapshot failed: the log stays"); break;
+            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
             case PartsHeld m: OnPartsHeld(m); break;
             case LinkUp m: OnLinkUp(m); break;
             case LateBeat: SayStatus(); break;

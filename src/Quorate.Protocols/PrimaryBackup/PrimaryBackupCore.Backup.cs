@@ -88,7 +88,7 @@ internal sealed partial class PrimaryBackupCore
     private void LoseState(Append m)
     {
         long agreed = S.Log.LastAtMost(Math.Min(m.PrevIndex, S.Commit), m.PrevTerm);
-        _out.Note("delivered entries are lost: from, to", agreed + 1, S.Commit, (long)S.Term, level: 2);
+        _out.Log("delivered entries are lost: from, to", agreed + 1, S.Commit, (long)S.Term, level: 2);
         S.Lost += S.Commit - agreed;
         S.NeedsState = true;
         Rules.Reached(Rule.BackupStateLost);
@@ -132,7 +132,7 @@ internal sealed partial class PrimaryBackupCore
     private void CutFrom(long first)
     {
         Invariant.That(first > S.Commit, "NoTruncationBelowDelivered", $"cut from {first}, delivered {S.Commit}");
-        _out.Note("cut: from, last", first, S.Log.Last, S.View.Primary.Id.Value);
+        _out.Log("cut: from, last", first, S.Log.Last, S.View.Primary.Id.Value);
         S.Log.TruncateAfter(first - 1);
         S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);

@@ -32,7 +32,7 @@ internal sealed partial class PrimaryBackupCore
         {
             if (p.Match >= S.Log.Last) p.CaughtUpAt = S.Judged;
             if (!p.Gates || !Lags(p)) continue;
-            _out.Note("asks for the removal of, match, last", p.Id.Value, p.Match, S.Log.Last, level: 1);
+            _out.Log("asks for the removal of, match, last", p.Id.Value, p.Match, S.Log.Last, level: 1);
             Rules.Reached(Rule.BackupRemovalAsked);
             Rules.Reached(Rule.BackupDiskLags, RecentlyHeard(p));
             Change(ViewRequestKind.Remove, p);

@@ -32,7 +32,7 @@ internal sealed partial class PrimaryBackupCore
             if (p.State == ProgressState.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Note("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
+        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
@@ -72,7 +72,7 @@ internal sealed partial class PrimaryBackupCore
         p.SnapshotIndex = S.Snapshot.Index;
         _out.Send(p.Id, new InstallSnapshot(S.Term, new BodyHandle(S.Snapshot, 0, 0)));
         Rules.Reached(Rule.BackupSnapshotSent);
-        _out.Note("snapshot to, at", p.Id.Value, S.Snapshot.Index);
+        _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }
 
     // ---- At who gets it
@@ -97,7 +97,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnReceiveFailed(ReceiveFailed m)
     {
-        _out.Note("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
+        _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
         if (S.Place is Place.Learner or Place.Backup && S.View.Primary.Id == m.From) _out.Send(m.From, Say(AppendVerdict.NotStored, 0));
     }
 
@@ -120,6 +120,6 @@ internal sealed partial class PrimaryBackupCore
         S.Commit = S.Applied = snapshot.Index;
         S.AckedMatch = 0;
         Rules.Reached(Rule.BackupSnapshotInstalled);
-        _out.Note("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
+        _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
     }
 }

@@ -26,7 +26,7 @@ internal sealed partial class PrimaryBackupCore
 #endif
         Rules.Reached(Rule.BackupTookOver);
         Rules.Reached(Rule.BackupWaitedForLease, S.GrantUntil > S.LastNow);
-        _out.Note("takes over in term, behind, waits", (long)S.Term, S.Log.Last, Math.Max(0, S.GrantUntil - S.LastNow), level: 1);
+        _out.Log("takes over in term, behind, waits", (long)S.Term, S.Log.Last, Math.Max(0, S.GrantUntil - S.LastNow), level: 1);
         OpenTerm();
     }
 
@@ -136,7 +136,7 @@ internal sealed partial class PrimaryBackupCore
         S.HandoverTarget = target.Id;
         S.HandoverDeadline = S.Judged + _options.HandoverMicros;
         Rules.Reached(Rule.BackupHandoverBegan);
-        _out.Note("hands over to", target.Id.Value);
+        _out.Log("hands over to", target.Id.Value);
         HandOverWhenAllIsCommitted();
     }
 
@@ -155,7 +155,7 @@ internal sealed partial class PrimaryBackupCore
     private void GiveHandoverUp(string why)
     {
         Rules.Reached(Rule.BackupHandoverGivenUp);
-        _out.Note("handover given up: " + why);
+        _out.Log("handover given up: " + why);
         EndHandover(AnswerKind.Busy, why);
         if (S.Retiring) OnRetire();
     }

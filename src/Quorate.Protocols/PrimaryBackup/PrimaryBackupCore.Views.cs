@@ -86,7 +86,7 @@ internal sealed partial class PrimaryBackupCore
         }
         if (S.Leads) StepDown("another row");
         S.Place = row.IsInSync(S.Self) ? Place.Backup : Place.Learner;
-        if (row.Primary == S.Self) _out.Note("named primary without a state: somebody else must take over", level: 3);
+        if (row.Primary == S.Self) _out.Log("named primary without a state: somebody else must take over", level: 3);
     }
 
     /// <summary>This life has a place now. What it cannot read any more is cut, for the row knows of that.</summary>
@@ -130,7 +130,7 @@ internal sealed partial class PrimaryBackupCore
     private void StepDown(string why)
     {
         Rules.Reached(Rule.BackupSteppedDown);
-        _out.Note("steps down: " + why, (long)S.Term, S.Log.Last, S.Commit, level: 1);
+        _out.Log("steps down: " + why, (long)S.Term, S.Log.Last, S.Commit, level: 1);
         S.Place = Place.Learner;
         S.Peers = [];
         S.BeaconDeadline = Instant.Never;

@@ -59,7 +59,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         // A lease granted before the restart is not remembered, so assume that one was granted just now (§5.2).
         S.GrantUntil = S.LastNow + _options.GrantMicros;
         Mutants.Swap(Mutant.GrantForgottenAtRestart, ref S.GrantUntil, 0);
-        _out.Note("recovered: term, last, well", (long)S.Term, S.Log.Last, S.Well ? 1 : 0);
+        _out.Log("recovered: term, last, well", (long)S.Term, S.Log.Last, S.Well ? 1 : 0);
         AskToRegister();
     }
 
@@ -86,7 +86,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
             case InstallSnapshot m: OnInstallSnapshot(from, m); break;
             case ReadIndex m: OnReadIndex(from, m); break;
             case ReadIndexReply m: OnReadIndexReply(m); break;
-            default: _out.Note("message dropped: not one of primary-backup's"); break;
+            default: _out.Log("message dropped: not one of primary-backup's"); break;
         }
     }
 
@@ -195,7 +195,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
             case Delayed m: OnDelayed(m); break;
             case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit)); break;
             case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Note("snapshot failed: the log stays"); break;
+            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
             case ReceiveFailed m: OnReceiveFailed(m); break;
             case LogSpace m: S.LogSpaceLow = m.Low; break;
             case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
@@ -204,7 +204,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
                     reason: "a damaged replica leaves the in-sync set by itself; only the catalog can accept a loss");
                 break;
             case Retire: OnRetire(); break;
-            default: _out.Note("host message dropped"); break;
+            default: _out.Log("host message dropped"); break;
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed partial class RaftCore
         bool changed = S.Role != Role.Follower;
         if (S.Role == Role.Leader) GiveLeadershipUp();
         if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
-        if (changed) _out.Note("follower: " + why, (long)S.Term);
+        if (changed) _out.Log("follower: " + why, (long)S.Term);
         S.Role = Role.Follower;
         S.Leader = leader;
         S.Ballots.Clear();
@@ -99,7 +99,7 @@ internal sealed partial class RaftCore
             S.ElectionDeadline = AskAgainSoon();
         }
         else ArmElection();
-        _out.Note("pre-candidate for term", (long)S.Term + 1);
+        _out.Log("pre-candidate for term", (long)S.Term + 1);
         S.Ballots.Add(new Ballot(S.Self, S.Directory, true)); // promises nothing, so it needs no disk
         SendToVoters(new PreVote(S.Term + 1, S.Log.Last, S.Log.LastTerm), Ticket.None);
         BecomeCandidateIfPreElected();
@@ -124,7 +124,7 @@ internal sealed partial class RaftCore
         S.Term++;
         PersistPromise(S.Self, S.Directory);
         ArmElection();
-        _out.Note("candidate in term", (long)S.Term);
+        _out.Log("candidate in term", (long)S.Term);
 
         // After its own vote, and by first in, first out after the whole log that it claims (raft.md §4.5, bug 45).
         var after = S.PromiseTicket;
@@ -228,7 +228,7 @@ internal sealed partial class RaftCore
         if (m.Term > S.Term && !transfer && Sticky(from.Id))
         {
             Rules.Reached(Rule.VoteIgnoredSticky);
-            _out.Note("vote request ignored: a leader was heard", (long)m.Term, from.Id.Value);
+            _out.Log("vote request ignored: a leader was heard", (long)m.Term, from.Id.Value);
             return; // without adopting its term (raft.md §4.8)
         }
 #if MUTANTS
@@ -267,7 +267,7 @@ internal sealed partial class RaftCore
         Mutants.Swap(Mutant.VoteReplyUngated, ref after, Ticket.None);
         _out.Send(from.Id, new VoteReply(S.Term, true), after);
         Rules.Reached(Rule.LearnerVoted, !S.SelfVotes);
-        _out.Note("vote granted", (long)S.Term, from.Id.Value);
+        _out.Log("vote granted", (long)S.Term, from.Id.Value);
 #if MUTANTS
         if (Mutants.On(Mutant.VoteInHigherTermForgotten)) (S.Term, S.VotedFor) = (before, before < S.Term ? ReplicaId.None : S.VotedFor);
 #endif
@@ -313,7 +313,7 @@ internal sealed partial class RaftCore
         RememberFormerPeers();
         if (Mutants.On(Mutant.LeaderBeginsAtCommit) && S.Log.Last > S.Commit) CutFrom(S.Commit + 1);
 #endif
-        _out.Note("leader in term", (long)S.Term);
+        _out.Log("leader in term", (long)S.Term);
         OpenTerm();
     }
 
@@ -356,7 +356,7 @@ internal sealed partial class RaftCore
         S.LeaderSuspected = true;
         if (S.Electable) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.Judged + (1 + rank) * _options.HintStaggerMicros);
         Rules.Reached(Rule.LinkResetHinted);
-        _out.Note("the link to the leader was reset", peer.Value, rank);
+        _out.Log("the link to the leader was reset", peer.Value, rank);
     }
 
     // ---- Transfer (T §3.10)
@@ -408,7 +408,7 @@ internal sealed partial class RaftCore
         S.TransferSent = false;
         S.TransferDeadline = S.Judged + _options.ElectionTimeoutMicros;
         Rules.Reached(Rule.TransferBegan);
-        _out.Note("transfer to", target.Id.Value);
+        _out.Log("transfer to", target.Id.Value);
         TransferIfCaughtUp(target);
     }
 

@@ -39,7 +39,7 @@ internal sealed partial class RaftCore
             Ask(at.Configuration.Outgoing);
         }
         Rules.Reached(Rule.AskedAboutItsMark);
-        _out.Note("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
+        _out.Log("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
 
         void Ask(ConfiguredMember[] members)
         {
@@ -67,7 +67,7 @@ internal sealed partial class RaftCore
         if (S.Role == Role.Leader || (m.Term > S.Term && Sticky(from.Id)))
         {
             Rules.Reached(Rule.LossQuestionIgnored);
-            _out.Note("question about a mark ignored: a leader brings it past", from.Id.Value);
+            _out.Log("question about a mark ignored: a leader brings it past", from.Id.Value);
             return; // without adopting its term, as with votes (raft.md §4.8)
         }
         AdoptIfHigher(m.Term);
@@ -110,7 +110,7 @@ internal sealed partial class RaftCore
         {
             Rules.Reached(Rule.DeniedEntryLeftTheMark);
             lowest = S.Mark[i].Index;
-            _out.Note("damaged entry leaves the mark, the voters never had it: index, term", lowest, (long)S.Mark[i].Term, level: 2);
+            _out.Log("damaged entry leaves the mark, the voters never had it: index, term", lowest, (long)S.Mark[i].Term, level: 2);
         }
         if (lowest > 0) LoseFrom(lowest);
     }
@@ -147,7 +147,7 @@ internal sealed partial class RaftCore
         {
             S.LossAnswers.Clear();
             Rules.Reached(Rule.MarkEndedWithoutALeader);
-            _out.Note("nothing is damaged any more: the log ends at, term", S.Log.Last, (long)S.Log.LastTerm, level: 1);
+            _out.Log("nothing is damaged any more: the log ends at, term", S.Log.Last, (long)S.Log.LastTerm, level: 1);
         }
         else AskAboutLoss();
     }
@@ -165,8 +165,8 @@ internal sealed partial class RaftCore
         long lowest = long.MaxValue;
         foreach (long index in m.Indexes) lowest = Math.Min(lowest, index);
         foreach (var d in S.Mark)
-            if (d.Index >= lowest) _out.Note("damaged entry leaves the mark, an operator accepts its loss: index, term", d.Index, (long)d.Term, level: 2);
-        if (S.Log.Last > HighestOfMark()) _out.Note("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
+            if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, term", d.Index, (long)d.Term, level: 2);
+        if (S.Log.Last > HighestOfMark()) _out.Log("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
         Rules.Reached(Rule.LossAcceptedByOperator);
         S.AcceptedLoss = m.Proposal;
         LoseFrom(lowest);

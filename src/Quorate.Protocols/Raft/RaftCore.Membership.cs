@@ -86,13 +86,13 @@ internal sealed partial class RaftCore
         while (S.Configurations.Count > 1 && S.Configurations[^1].Index >= first) S.Configurations.RemoveAt(S.Configurations.Count - 1);
         if (S.Configurations.Count == count) return;
         Rules.Reached(Rule.ConfigurationRolledBack);
-        _out.Note("configuration rolled back to the one at", S.Latest.Index);
+        _out.Log("configuration rolled back to the one at", S.Latest.Index);
         OnConfigurationChanged();
     }
 
     private void OnConfigurationChanged()
     {
-        _out.Note("configuration at", S.Configurations.Count == 0 ? 0 : S.Latest.Index);
+        _out.Log("configuration at", S.Configurations.Count == 0 ? 0 : S.Latest.Index);
         if (S.Role == Role.Leader) SyncPeers();
         else if (!S.Electable || S.ElectionDeadline == Instant.Never) ArmElection();
     }

@@ -294,7 +294,7 @@ internal sealed partial class RaftCore
     private void CutFrom(long first)
     {
         Invariant.That(first > S.Commit, "NoTruncateBelowCommit", $"cut from {first}, committed {S.Commit}");
-        _out.Note("cut: from, last", first, S.Log.Last, S.Leader.Value);
+        _out.Log("cut: from, last", first, S.Log.Last, S.Leader.Value);
 #if MUTANTS
         KeepGhosts(first);
 #endif
@@ -322,7 +322,7 @@ internal sealed partial class RaftCore
             var d = S.Mark[i];
             if (d.Index > verified && Behind(term, verified, d.Term, d.Index)) continue;
             Rules.Reached(Rule.BroughtPastItsMark);
-            _out.Note("damaged entry brought back: index, term", d.Index, (long)d.Term, level: 1);
+            _out.Log("damaged entry brought back: index, term", d.Index, (long)d.Term, level: 1);
             S.Mark.RemoveAt(i);
         }
     }

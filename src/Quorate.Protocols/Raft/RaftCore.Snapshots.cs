@@ -31,7 +31,7 @@ internal sealed partial class RaftCore
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Note("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
+        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
@@ -57,7 +57,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.SnapshotSent);
         p.SnapshotIndex = S.Snapshot.Index;
         _out.Send(p.Id, new InstallSnapshot(S.Term, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
-        _out.Note("snapshot to, at", p.Id.Value, S.Snapshot.Index);
+        _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }
 
     private void OnInstallReply(Sender from, InstallReply m)
@@ -114,7 +114,7 @@ internal sealed partial class RaftCore
     private void OnReceiveFailed(ReceiveFailed m)
     {
         Rules.Reached(Rule.SnapshotNotStored);
-        _out.Note("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
+        _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
         // Every leader has the committed entries.
         if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Commit, tooOld: false);
     }
@@ -162,6 +162,6 @@ internal sealed partial class RaftCore
         S.AckedMatch = 0;
         ForgetMark(snapshot.Index);
         OnConfigurationChanged();
-        _out.Note("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
+        _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
     }
 }

@@ -61,7 +61,7 @@ internal sealed partial class RaftCore : IProtocolCore
         S.HeardLeader = S.Judged;
         if (S.SoleVoter) S.ElectionDeadline = S.Judged;
         else ArmElection();
-        _out.Note("recovered: term, last, commit", (long)S.Term, S.Log.Last, S.Commit);
+        _out.Log("recovered: term, last, commit", (long)S.Term, S.Log.Last, S.Commit);
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -83,7 +83,7 @@ internal sealed partial class RaftCore : IProtocolCore
             case ReadIndexReply m: OnReadIndexReply(m); break;
             case LossQuestion m: OnLossQuestion(from, m); break;
             case LossAnswer m: OnLossAnswer(from, m); break;
-            default: _out.Note("message dropped: not one of Raft's"); break;
+            default: _out.Log("message dropped: not one of Raft's"); break;
         }
     }
 
@@ -191,13 +191,13 @@ internal sealed partial class RaftCore : IProtocolCore
             case Delayed m: OnDelayed(m); break;
             case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit)); break;
             case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Note("snapshot failed: the log stays"); break;
+            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
             case ReceiveFailed m: OnReceiveFailed(m); break;
             case LogSpace m: S.LogSpaceLow = m.Low; break;
             case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire: OnRetire(); break;
-            default: _out.Note("host message dropped"); break;
+            default: _out.Log("host message dropped"); break;
         }
     }
 
@@ -269,7 +269,7 @@ internal sealed partial class RaftCore : IProtocolCore
             S.Term = min;
             PersistPromise(RaftState.NobodyAtAll, 0);
             Rules.Reached(Rule.TermRaisedToTheLogs);
-            _out.Note("term raised to the log's", (long)min);
+            _out.Log("term raised to the log's", (long)min);
         }
     }
 

@@ -69,7 +69,7 @@ internal sealed class AgreedCore : IProtocolCore
             case Applied m: Forget(m.Index, outbox); break;
             case Retire: Ring.StandAside("shutdown"); break;
             case TotemMessage m: Ring.Receive(from, m); break;
-            default: outbox.Note("message dropped: not supported by a ring without a log"); break;
+            default: outbox.Log("message dropped: not supported by a ring without a log"); break;
         }
         Follow(outbox);
     }

@@ -61,7 +61,7 @@ internal sealed partial class TotemCore
         S.NextIndex = S.TermStart + 1;
         foreach (var word in S.Words) S.Decided = Math.Max(S.Decided, word.Base.Last); // or who lost its base waits for a snapshot that nobody can make
         S.Words.Clear();
-        _out.Note("epoch planned: term, begins at, best member", (long)S.Epoch, S.TermStart, plan.Best.Value);
+        _out.Log("epoch planned: term, begins at, best member", (long)S.Epoch, S.TermStart, plan.Best.Value);
         bool has = S.Whole && S.Claim == plan.Claim;
         Mutants.Swap(Mutant.EpochBeforeItsLog, ref has, true);
         if (has) OpenTerm();

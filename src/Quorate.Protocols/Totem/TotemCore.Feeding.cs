@@ -91,7 +91,7 @@ internal sealed partial class TotemCore
         Rules.Reached(Rule.SnapshotSupplied);
         _out.Send(fetcher.Id, new Supply { Run = m.Run, Number = m.Number, Matches = false, Prev = 0, PrevTerm = 0, Last = 0, Decided = 0, SnapshotComes = true });
         _out.Send(fetcher.Id, new SupplySnapshot(S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
-        _out.Note("snapshot to, at", fetcher.Id.Value, S.Snapshot.Index);
+        _out.Log("snapshot to, at", fetcher.Id.Value, S.Snapshot.Index);
         return fetcher with { Answered = true, Snapshot = S.Snapshot.Index };
     }
 

@@ -179,7 +179,7 @@ internal sealed partial class TotemCore
     {
         var staged = S.Staged!;
         Rules.Reached(Rule.LogSwitched);
-        _out.Note("log replaced from, to, was", staged.First, staged.Last, S.Log.Last);
+        _out.Log("log replaced from, to, was", staged.First, staged.Last, S.Log.Last);
         var ticket = _out.PersistAdopt(Ring.State.Promise);
         CutMap(staged.First);
         for (long i = staged.First; i <= staged.Last; i++)

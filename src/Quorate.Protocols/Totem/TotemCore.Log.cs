@@ -114,7 +114,7 @@ internal sealed partial class TotemCore
         Invariant.That(configuration is not null, "ConfigIsLog", $"entry {index} is no configuration");
         S.Configurations.Add(new ConfigurationAt(index, configuration!));
         Ring.Knows(configuration!);
-        _out.Note("configuration at", index);
+        _out.Log("configuration at", index);
     }
 
     // ---- Decisions
@@ -165,6 +165,6 @@ internal sealed partial class TotemCore
         CompleteChange();
         if (!opens) return;
         Rules.Reached(Rule.EpochOpened);
-        _out.Note("term open at index", S.TermStart, (long)S.Epoch);
+        _out.Log("term open at index", S.TermStart, (long)S.Epoch);
     }
 }

@@ -23,7 +23,7 @@ internal sealed partial class TotemCore
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Note("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
+        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
@@ -80,7 +80,7 @@ internal sealed partial class TotemCore
         S.Commit = S.Applied = snapshot.Index;
         S.Decided = Math.Max(S.Decided, snapshot.Index);
         Ring.Knows(S.Configuration);
-        _out.Note("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
+        _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
         S.FetchPrev = snapshot.Index;
         OpenTermWhenReached();
         if (!S.Source.IsNone) FetchFrom(S.Source);

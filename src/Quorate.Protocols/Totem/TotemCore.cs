@@ -57,7 +57,7 @@ internal sealed partial class TotemCore : IProtocolCore
         _out.PersistStage(1, 0, []); // what an earlier life staged is nobody's now, and must not hold the journal's oldest segment
         Ring.Start(now, recovered, outbox);
         Ring.Knows(S.Configuration);
-        _out.Note("recovered: term, last, commit", (long)S.Log.LastTerm, S.Log.Last, S.Commit);
+        _out.Log("recovered: term, last, commit", (long)S.Log.LastTerm, S.Log.Last, S.Commit);
         TellRing();
         Ring.Reform("startup");
         Follow();
@@ -73,7 +73,7 @@ internal sealed partial class TotemCore : IProtocolCore
             case Supply m: OnSupply(from, m); break;
             case SupplySnapshot m: OnSupplySnapshot(m); break;
             case TotemMessage m: Ring.Receive(from, m); break;
-            default: _out.Note("message dropped: not one of Totem's"); break;
+            default: _out.Log("message dropped: not one of Totem's"); break;
         }
         Follow();
     }
@@ -177,9 +177,9 @@ internal sealed partial class TotemCore : IProtocolCore
                 break;
             case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit)); break;
             case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Note("snapshot failed: the log stays"); break;
+            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
             case ReceiveFailed m:
-                _out.Note("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
+                _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
                 if (S.Source == m.From) FetchFrom(m.From);
                 break;
             case LogSpace m: S.LogSpaceLow = m.Low; break;
@@ -190,7 +190,7 @@ internal sealed partial class TotemCore : IProtocolCore
                 Ring.StandAside("shutdown");
                 break;
             case Delayed: break; // entries that are read from a disk hold up nobody but who fetches them
-            default: _out.Note("host message dropped"); break;
+            default: _out.Log("host message dropped"); break;
         }
     }
 

@@ -217,7 +217,7 @@ internal sealed partial class ZabCore
     {
         Rules.Reached(Rule.ZabEstablished);
         S.Phase = ZabPhase.Broadcast;
-        _out.Note("epoch established", (long)S.Accepted, S.Commit);
+        _out.Log("epoch established", (long)S.Accepted, S.Commit);
         if (S.Reads.Open(S.Commit)) StartReadRound();
         if (S.Retiring) OnRetire();
     }

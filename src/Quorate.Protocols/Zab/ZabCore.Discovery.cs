@@ -27,7 +27,7 @@ internal sealed partial class ZabCore
         S.Role = S.SelfVotes ? Role.Candidate : Role.Follower;
         S.Leader = ReplicaId.None;
         S.LeaderEnd = default;
-        _out.Note("looks for a leader: " + why, (long)S.Accepted);
+        _out.Log("looks for a leader: " + why, (long)S.Accepted);
         if (S.Mark.Count > 0 && S.LossDeadline == Instant.Never) S.LossDeadline = S.Judged + _options.SilenceMicros;
         if (!S.SelfVotes) _election!.Found(ReplicaId.None, 0, default);
         else if (!S.SoleVoter)
@@ -112,7 +112,7 @@ internal sealed partial class ZabCore
         S.Leader = ReplicaId.None;
         S.LeaderEnd = S.End;
         S.InitDeadline = S.Judged + _options.InitMicros;
-        _out.Note("prospective leader: " + why, (long)S.Accepted);
+        _out.Log("prospective leader: " + why, (long)S.Accepted);
         Rules.Reached(Rule.ZabProspected);
         _election!.Found(S.Self, 0, S.End);
         SyncLearners();
@@ -177,7 +177,7 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabEpochChosen);
         S.Frozen = true;
         Accept(Math.Max(S.HighestAccepted, S.Accepted) + 1, S.Self, S.Directory);
-        _out.Note("new epoch", (long)S.Accepted);
+        _out.Log("new epoch", (long)S.Accepted);
         foreach (var p in S.Learners)
             if (p.Turned) SendNewEpoch(p);
     }
@@ -255,7 +255,7 @@ internal sealed partial class ZabCore
         S.LeaderEnd = vote.End;
         S.SilenceDeadline = S.Judged + _options.SilenceMicros;
         S.InitDeadline = S.Judged + _options.InitMicros;
-        _out.Note("turns to", vote.Leader.Value);
+        _out.Log("turns to", vote.Leader.Value);
         Rules.Reached(Rule.ZabTurned);
         if (S.Doubted == vote.Leader) S.Doubted = ReplicaId.None;
         _election!.Found(vote.Leader, 0, vote.End);
@@ -361,7 +361,7 @@ internal sealed partial class ZabCore
     private void HandOverTo(ReplicaId heir, string why, LogEnd end = default)
     {
         if (end == default) end = S.End;
-        _out.Note("hands over: " + why, heir.Value);
+        _out.Log("hands over: " + why, heir.Value);
         Rules.Reached(Rule.ZabHandedOver);
         var message = new HandOver(S.Role == Role.Leader ? S.Accepted : 0, heir);
         foreach (var p in S.Learners)

@@ -149,7 +149,7 @@ internal sealed partial class ZabCore
     private void LoseStream(string why, long index)
     {
         Rules.Reached(Rule.ZabStreamLost);
-        _out.Note("asks for a new stream: " + why, index, S.Position);
+        _out.Log("asks for a new stream: " + why, index, S.Position);
         AskForStream();
     }
 
@@ -220,7 +220,7 @@ internal sealed partial class ZabCore
     {
         Invariant.That(first > S.Commit, "Z-TRUNC-TARGET", $"cut from {first}, delivered {S.Commit}");
         Rules.Reached(Rule.ZabTruncated);
-        _out.Note("cut: from, last", first, S.Log.Last, S.Leader.Value);
+        _out.Log("cut: from, last", first, S.Log.Last, S.Leader.Value);
         S.Log.TruncateAfter(first - 1);
         S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
@@ -237,7 +237,7 @@ internal sealed partial class ZabCore
             var d = S.Mark[i];
             if (d.Index > verified && reached.IsBehind(new LogEnd(d.Term, d.Index))) continue;
             Rules.Reached(Rule.ZabBroughtPastItsMark);
-            _out.Note("damaged entry brought back: index, epoch", d.Index, (long)d.Term, level: 1);
+            _out.Log("damaged entry brought back: index, epoch", d.Index, (long)d.Term, level: 1);
             S.Mark.RemoveAt(i);
         }
     }

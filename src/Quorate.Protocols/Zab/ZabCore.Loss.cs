@@ -32,7 +32,7 @@ internal sealed partial class ZabCore
         if (entries.Count == 0) return;
         S.LossDeadline = S.Judged + _options.SilenceMicros + S.Chance.Below(_options.SilenceMicros);
         Rules.Reached(Rule.ZabAskedAboutItsMark);
-        _out.Note("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
+        _out.Log("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
         var question = new LossQuestion(S.LossEpoch, S.Run, [.. entries]);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in S.Configurations)
@@ -81,7 +81,7 @@ internal sealed partial class ZabCore
         {
             lowest = S.Mark[i].Index;
             Rules.Reached(Rule.ZabDeniedEntryLeftTheMark);
-            _out.Note("damaged entry leaves the mark, the voters never had it: index, epoch", lowest, (long)S.Mark[i].Term, level: 2);
+            _out.Log("damaged entry leaves the mark, the voters never had it: index, epoch", lowest, (long)S.Mark[i].Term, level: 2);
         }
         if (lowest > 0) LoseFrom(lowest);
     }
@@ -101,7 +101,7 @@ internal sealed partial class ZabCore
         if (S.Mark.Count > 0) return;
         S.LossAnswers.Clear();
         S.LossDeadline = Instant.Never;
-        _out.Note("nothing is damaged any more: the log ends at, epoch", S.Log.Last, (long)S.Log.LastTerm, level: 1);
+        _out.Log("nothing is damaged any more: the log ends at, epoch", S.Log.Last, (long)S.Log.LastTerm, level: 1);
         if (S.Phase == ZabPhase.Looking) Look("it may stand again");
     }
 
@@ -118,8 +118,8 @@ internal sealed partial class ZabCore
         long lowest = long.MaxValue;
         foreach (long index in m.Indexes) lowest = Math.Min(lowest, index);
         foreach (var d in S.Mark)
-            if (d.Index >= lowest) _out.Note("damaged entry leaves the mark, an operator accepts its loss: index, epoch", d.Index, (long)d.Term, level: 2);
-        if (S.Log.Last > HighestOfMark()) _out.Note("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
+            if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, epoch", d.Index, (long)d.Term, level: 2);
+        if (S.Log.Last > HighestOfMark()) _out.Log("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
         S.AcceptedLoss = m.Proposal;
         LoseFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;

@@ -58,13 +58,13 @@ internal sealed partial class ZabCore
         if (S.Configurations.Count == count) return;
         Rules.Reached(Rule.ZabConfigurationRolledBack);
         SetActivated(Math.Max(S.Activated, S.Latest.Index));
-        _out.Note("configuration rolled back to the one at", S.Latest.Index);
+        _out.Log("configuration rolled back to the one at", S.Latest.Index);
         OnConfigurationChanged();
     }
 
     private void OnConfigurationChanged()
     {
-        _out.Note("configuration at", S.Latest.Index);
+        _out.Log("configuration at", S.Latest.Index);
         if (S.Learners.Length > 0 || S.Role == Role.Leader) SyncLearners();
     }
 
@@ -194,7 +194,7 @@ internal sealed partial class ZabCore
         S.Heir = heir.Id;
         S.TransferDeadline = S.Judged + _options.SilenceMicros;
         Rules.Reached(Rule.ZabTransferBegan);
-        _out.Note("transfer to", heir.Id.Value);
+        _out.Log("transfer to", heir.Id.Value);
         HandOverIfCaughtUp(heir);
     }
 

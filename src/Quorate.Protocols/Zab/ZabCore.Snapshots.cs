@@ -30,7 +30,7 @@ internal sealed partial class ZabCore
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Note("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
+        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
@@ -56,7 +56,7 @@ internal sealed partial class ZabCore
         p.ClearFlights();
         p.SnapshotIndex = S.Snapshot.Index;
         _out.Send(p.Id, new Snap(S.Accepted, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
-        _out.Note("snapshot to, at", p.Id.Value, S.Snapshot.Index);
+        _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }
 
     private bool TakesOnlySnapshots(LearnerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.LostBase > 0;
@@ -85,7 +85,7 @@ internal sealed partial class ZabCore
     private void OnReceiveFailed(ReceiveFailed m)
     {
         Rules.Reached(Rule.ZabSnapshotNotStored);
-        _out.Note("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
+        _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
         if (S.Role == Role.Follower && S.Leader == m.From && S.Phase >= ZabPhase.Synchronisation) AskForStream();
     }
 
@@ -121,7 +121,7 @@ internal sealed partial class ZabCore
         S.AckedMatch = 0;
         ForgetMark(snapshot.Index);
         OnConfigurationChanged();
-        _out.Note("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
+        _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
         if (later && S.Phase >= ZabPhase.Synchronisation) Look("its leader's epoch is over");
     }
 }

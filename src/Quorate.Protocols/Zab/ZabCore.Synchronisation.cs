@@ -19,7 +19,7 @@ internal sealed partial class ZabCore
         S.InitDeadline = Instant.Never;
         S.Reads.BeginLeadership();
         S.ChangeIndex = S.Outgoing is null ? 0 : S.Latest.Index; // inherited: establishing commits it, and then it is completed as an own one
-        _out.Note("leads epoch", (long)S.Accepted);
+        _out.Log("leads epoch", (long)S.Accepted);
         OpenEpoch();
         _election!.Found(S.Self, S.Accepted, S.End);
     }

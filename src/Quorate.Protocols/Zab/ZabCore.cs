@@ -71,7 +71,7 @@ internal sealed partial class ZabCore : IProtocolCore
         RecoverPromise(recovered.Promise);
         S.LossEpoch = EpochAboveLosses();
         S.Commit = S.Applied = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
-        _out.Note("recovered: accepted epoch, current epoch, last", (long)S.Accepted, (long)S.Log.LastTerm, S.Log.Last);
+        _out.Log("recovered: accepted epoch, current epoch, last", (long)S.Accepted, (long)S.Log.LastTerm, S.Log.Last);
         Look("it starts"); // a running ensemble answers without being disrupted
     }
 
@@ -95,7 +95,7 @@ internal sealed partial class ZabCore : IProtocolCore
             case SyncReply m: OnSyncReply(m); break;
             case LossQuestion m: OnLossQuestion(from, m); break;
             case LossAnswer m: OnLossAnswer(from, m); break;
-            default: _out.Note("message dropped: not one of ZAB's"); break;
+            default: _out.Log("message dropped: not one of ZAB's"); break;
         }
     }
 
@@ -212,13 +212,13 @@ internal sealed partial class ZabCore : IProtocolCore
             case Delayed m: OnDelayed(m); break;
             case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit)); break;
             case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Note("snapshot failed: the log stays"); break;
+            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
             case ReceiveFailed m: OnReceiveFailed(m); break;
             case LogSpace: break; // the host refuses new writes; only history decides who leads
             case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire: OnRetire(); break;
-            default: _out.Note("host message dropped"); break;
+            default: _out.Log("host message dropped"); break;
         }
     }
 

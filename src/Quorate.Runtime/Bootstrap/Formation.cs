@@ -90,7 +90,7 @@ internal sealed class Formation
     private readonly QuorumChoice _quorums;
     private readonly Mesh _mesh;
     private readonly IFormationStore _store;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly Heard[] _heard = new Heard[256];
     private FormedList? _offer;
     private long _next;
@@ -105,7 +105,7 @@ internal sealed class Formation
         public ulong Directory;
     }
 
-    public Formation(ReplicaId self, ulong directory, string name, IReadOnlyList<(ReplicaId Id, string Address)> listed, bool withQuorum, Mesh mesh, IFormationStore store, INotes notes, string protocol = FormedList.Raft, QuorumChoice? quorums = null)
+    public Formation(ReplicaId self, ulong directory, string name, IReadOnlyList<(ReplicaId Id, string Address)> listed, bool withQuorum, Mesh mesh, IFormationStore store, IEventLog eventLog, string protocol = FormedList.Raft, QuorumChoice? quorums = null)
     {
         _quorums = quorums ?? QuorumChoice.Majority;
         _protocol = protocol;
@@ -115,7 +115,7 @@ internal sealed class Formation
         _withQuorum = withQuorum;
         _mesh = mesh;
         _store = store;
-        _notes = notes;
+        _eventLog = eventLog;
         var print = new Fingerprint();
         print.Add(System.Text.Encoding.UTF8.GetBytes(protocol == FormedList.Raft ? name : name + "/" + protocol));
         foreach (var (id, address) in _listed)
@@ -178,7 +178,7 @@ internal sealed class Formation
         string text = missing.Length < 2 ? string.Concat(missing) : $"{string.Join(", ", missing[..^1])} and {missing[^1]}";
         if (text == _missing) return;
         _missing = text;
-        if (text.Length > 0) _notes.Note(NoteKind.Waiting, 1,
+        if (text.Length > 0) _eventLog.Log(LogEvent.Waiting, 1,
             $"waiting for {text}: a new cluster needs {(WithQuorum ? "a majority" : "all")} of its members to form");
     }
 
@@ -214,7 +214,7 @@ internal sealed class Formation
         h.SameList = listHash == _listHash;
         if (h.SameList || _differenceNoted) return;
         _differenceNoted = true;
-        _notes.Note(NoteKind.Waiting, 2,
+        _eventLog.Log(LogEvent.Waiting, 2,
             $"member {from.Id.Value} was started with {Difference(settings)}. The cluster cannot form until these settings match");
     }
 
@@ -306,11 +306,11 @@ internal sealed class Formation
         if (Formed is not null || FormedList.Decode(bytes) is not { } list) return;
         if (list.Refusal(_protocol) is not null)
         {
-            if (!_differenceNoted) _notes.Note(NoteKind.Setting, 2, $"member {from.Id.Value} belongs to a cluster that was formed with the protocol {list.Protocol}; this member was started with {_protocol}");
+            if (!_differenceNoted) _eventLog.Log(LogEvent.Setting, 2, $"member {from.Id.Value} belongs to a cluster that was formed with the protocol {list.Protocol}; this member was started with {_protocol}");
             _differenceNoted = true;
             return;
         }
-        _notes.Note(NoteKind.Formed, 1, $"member {from.Id.Value} belongs to a formed cluster: joining it");
+        _eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to a formed cluster: joining it");
         Form(list);
     }
 
@@ -319,7 +319,7 @@ internal sealed class Formation
         if (!_store.Save(list.ClusterId, list.Encode(), true)) return false;
         Formed = list;
         _mesh.Formed(list.ClusterId);
-        _notes.Note(NoteKind.Formed, 1, $"cluster 0x{list.ClusterId:x} formed: {list.Configuration}");
+        _eventLog.Log(LogEvent.Formed, 1, $"cluster 0x{list.ClusterId:x} formed: {list.Configuration}");
         return true;
     }
 

@@ -24,10 +24,10 @@ internal sealed class Nobody : INetwork, IMeshHandler, ISeed, IApplySink
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
     public void Fill(Span<byte> bytes) => bytes.Fill(1);
 
-    private sealed class NoNotes : INotes
+    private sealed class NoNotes : IEventLog
     {
         public static readonly NoNotes Instance = new();
 
-        public void Note(NoteKind kind, int level, string text) { }
+        public void Log(LogEvent kind, int level, string text) { }
     }
 }

@@ -23,11 +23,11 @@ internal sealed class RecoveredPartitions : IDisposable
     /// <param name="above">Every new token of these partitions is greater than this.</param>
     /// <param name="disk">The real disk.</param>
     /// <param name="seed">For the store.</param>
-    /// <param name="notes">Receives the store's warnings.</param>
+    /// <param name="eventLog">Receives the store's warnings.</param>
     public RecoveredPartitions(Survivor survivor, IEnumerable<SurvivingPartition> partitions, long above, IDisk disk, ISeed seed,
-        INotes notes)
+        IEventLog eventLog)
     {
-        _store = MemberStore.OpenHeld(disk, survivor.Storage, seed, notes);
+        _store = MemberStore.OpenHeld(disk, survivor.Storage, seed, eventLog);
         foreach (var (group, row, copy) in partitions)
         {
             var configuration = NewCluster.WithOnlyVoter(copy!.Latest, survivor.Self, copy.Owner.Directory);

@@ -27,26 +27,26 @@ internal sealed class SurvivingGroups
 {
     private readonly SortedDictionary<int, SurvivingReplica> _copies = [];
 
-    public SurvivingGroups(MemberStore store, IStateMachine root, GroupReader reader, INotes notes)
+    public SurvivingGroups(MemberStore store, IStateMachine root, GroupReader reader, IEventLog eventLog)
     {
         Catalogue = reader.CatalogueOf(root);
-        Read(store, reader, notes);
-        if (store.Mapped is { } mapped) Read(mapped, reader, notes);
+        Read(store, reader, eventLog);
+        if (store.Mapped is { } mapped) Read(mapped, reader, eventLog);
     }
 
-    private void Read(MemberStore store, GroupReader reader, INotes notes)
+    private void Read(MemberStore store, GroupReader reader, IEventLog eventLog)
     {
         foreach (var seat in store.Seats.All)
         {
             if (seat.State != SeatState.Begun || Catalogue.IsGone(seat.Partition)) continue;
             try
             {
-                var copy = new SurvivingReplica(store, seat.Partition, reader.MakeMachine(), seat.Formed, seat.Epoch, notes);
+                var copy = new SurvivingReplica(store, seat.Partition, reader.MakeMachine(), seat.Formed, seat.Epoch, eventLog);
                 if (copy.Sessions.AppliedIndex > 0) _copies.Add(seat.Partition, copy); // otherwise it was joining and has no data yet
             }
             catch (StorageRefusal refusal)
             {
-                notes.Note(NoteKind.Damage, 2, $"group {seat.Group}, partition {seat.Partition}: {refusal.Message}");
+                eventLog.Log(LogEvent.Damage, 2, $"group {seat.Group}, partition {seat.Partition}: {refusal.Message}");
             }
         }
     }

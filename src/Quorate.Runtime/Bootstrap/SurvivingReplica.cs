@@ -21,14 +21,14 @@ internal sealed class SurvivingReplica
     /// <param name="machine">An empty state machine.</param>
     /// <param name="formed">The configuration at index 0.</param>
     /// <param name="begun">The epoch in which the partition's versions begin.</param>
-    /// <param name="notes">The event log.</param>
-    public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun, INotes notes)
+    /// <param name="eventLog">The event log.</param>
+    public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun, IEventLog eventLog)
     {
         (_store, Number, _begun) = (store, number, begun);
         _log = store.Journal.Partition(number);
         var mesh = Nobody.MeshOf(store.Identity);
         Sessions = new SessionHost(store.Identity.Self, 0, 0, new SessionOptions(), machine, new PeerFrames(mesh, number),
-            Nobody.Instance, notes);
+            Nobody.Instance, eventLog);
         if (number != 0) Sessions.Table.BeginAbove(begun);
         Restore(formed);
     }

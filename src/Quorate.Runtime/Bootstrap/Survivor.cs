@@ -12,12 +12,12 @@ internal sealed class Survivor : IDisposable
     private readonly UntouchedDisk _disk;
     private readonly MemberStore _store;
 
-    private Survivor(UntouchedDisk disk, MemberStore store, FormedList formed, IStateMachine machine, INotes notes)
+    private Survivor(UntouchedDisk disk, MemberStore store, FormedList formed, IStateMachine machine, IEventLog eventLog)
     {
         _disk = disk;
         _store = store;
         Formed = formed;
-        Root = new SurvivingReplica(store, 0, machine, formed.Configuration, 0, notes);
+        Root = new SurvivingReplica(store, 0, machine, formed.Configuration, 0, eventLog);
     }
 
     /// <summary>Gets the member's id, storage level and data directory.</summary>
@@ -59,19 +59,19 @@ internal sealed class Survivor : IDisposable
     /// <see cref="MemberStore.Hold"/>. Throws <see cref="StorageRefusal"/> if no cluster can be recovered from it, and
     /// <see cref="DiskException"/> on an I/O error.
     /// </summary>
-    public static Survivor Read(IDisk disk, StorageOptions options, IStateMachine machine, INotes notes, GroupReader? reader = null)
+    public static Survivor Read(IDisk disk, StorageOptions options, IStateMachine machine, IEventLog eventLog, GroupReader? reader = null)
     {
         var untouched = new UntouchedDisk(disk);
         MemberStore? store = null;
         try
         {
-            store = MemberStore.OpenHeld(untouched, options with { MayBeginAnew = Refuse }, Nobody.Instance, notes);
+            store = MemberStore.OpenHeld(untouched, options with { MayBeginAnew = Refuse }, Nobody.Instance, eventLog);
             var formed = FormedList.Decode(store.Identity.Formation.Span)!;
             var configuration = store.LatestConfiguration(0) ?? formed.Configuration;
-            return new Survivor(untouched, store, formed, machine, notes)
+            return new Survivor(untouched, store, formed, machine, eventLog)
             {
                 Storage = options, Configuration = configuration,
-                Groups = reader is null ? null : new SurvivingGroups(store, machine, reader, notes),
+                Groups = reader is null ? null : new SurvivingGroups(store, machine, reader, eventLog),
             };
         }
         catch

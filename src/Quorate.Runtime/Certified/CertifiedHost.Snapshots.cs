@@ -78,7 +78,7 @@ internal sealed partial class CertifiedHost
         while (_store.Snapshots.TryTakeEvent(Partition, out var e))
         {
             bool stored = e.Kind == SnapshotEventKind.Stored;
-            _notes.Note(stored ? NoteKind.Snapshot : NoteKind.SnapshotFailed, stored ? 1 : 2, stored ? $"snapshot at slot {e.Identity.Index} stored" : $"a snapshot failed: {e.Reason}");
+            _eventLog.Log(stored ? LogEvent.Snapshot : LogEvent.SnapshotFailed, stored ? 1 : 2, stored ? $"snapshot at slot {e.Identity.Index} stored" : $"a snapshot failed: {e.Reason}");
             if (_finished && e.Identity == _writing.Identity)
             {
                 (_writer, _finished) = (null, false);

@@ -40,7 +40,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private const int MaxUnverified = 4096;
 
     public CertifiedHost(PbftCore core, IProtocolCodec codec, INetwork network, PeerFrames mesh, MemberStore store, SessionHost sessions,
-        INotes notes, ISignatures door, KeyedGroup group) : base(core, codec, network, mesh, store, sessions, notes)
+        IEventLog eventLog, ISignatures door, KeyedGroup group) : base(core, codec, network, mesh, store, sessions, eventLog)
     {
         (_core, _sessions, _door, _domain, _group) = (core, sessions, door, group.Domain(0), group);
         _self = new Sender(sessions.Self, store.Identity.Directory);
@@ -65,7 +65,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (Links is not null) _sessions.Direct = connection => new DirectConnection(this, connection);
         foreach (var e in _core.State.Electorates) Know(e.Configuration);
         int voters = (Begun ? _core.Configuration : _group.Latest).VoterCount; // a held core has no configuration yet
-        _notes.Note(NoteKind.Started, 1, $"up to {Byzantine.Faults(voters)} of {voters} members may be Byzantine; a ZooKeeper client "
+        _eventLog.Log(LogEvent.Started, 1, $"up to {Byzantine.Faults(voters)} of {voters} members may be Byzantine; a ZooKeeper client "
             + "trusts the member that it is connected to");
     }
 

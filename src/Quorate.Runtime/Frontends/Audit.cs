@@ -47,7 +47,7 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
     /// <summary>Audits the outcome of the oldest pending request.</summary>
     public void End(string outcome, long zxid)
     {
-        if (_open.TryDequeue(out var change)) Say(change, outcome, zxid);
+        if (_open.TryDequeue(out var change)) Write(change, outcome, zxid);
     }
 
     /// <summary>Takes the oldest one out of the order, because its outcome depends on a further step.</summary>
@@ -59,21 +59,21 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
 
     public void EndPostponed(long number, string outcome, long zxid)
     {
-        if (_postponed is not null && _postponed.Remove(number, out var change)) Say(change, outcome, zxid);
+        if (_postponed is not null && _postponed.Remove(number, out var change)) Write(change, outcome, zxid);
     }
 
     /// <summary>Audits a request that was refused before it became pending.</summary>
     public void Refuse(string who, string what, string name, string outcome, string? transaction = null) =>
-        Say(new(who, what, name, transaction), outcome, 0);
+        Write(new(who, what, name, transaction), outcome, 0);
 
     /// <summary>Audits all pending requests as unknown, because the client has disconnected.</summary>
     public void Leave()
     {
         while (_postponed is { Count: > 0 }) EndPostponed(_postponed.GetKeyAtIndex(0), IAudit.Unknown, 0);
-        while (_open.TryDequeue(out var change)) Say(change, IAudit.Unknown, 0);
+        while (_open.TryDequeue(out var change)) Write(change, IAudit.Unknown, 0);
     }
 
-    private void Say(Request change, string outcome, long zxid)
+    private void Write(Request change, string outcome, long zxid)
     {
         if (change.What.Length == 0) return;
         string from = connection.RemoteAddress;

@@ -8,27 +8,27 @@ namespace Quorate.Runtime.Frontends;
 /// </summary>
 internal sealed class ClientShares
 {
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly Dictionary<string, int> _byAddress = [];
     private readonly Queue<(IAdmittedClient Client, long Deadline)> _fresh = new();
     private readonly List<IAdmittedClient> _newest = [];
     private readonly List<PacedConnection> _awaitingWindow = [], _awaitingProof = [];
 
-    public ClientShares(ServingLimits limits, INotes notes)
+    public ClientShares(ServingLimits limits, IEventLog eventLog)
     {
         Limits = limits;
-        _notes = notes;
+        _eventLog = eventLog;
         Backlog = new Backlog(limits);
         Turns = new TurnShare(limits);
         Memory = new ClientMemory(limits.Memory);
-        Closings = new ClosingNotes(notes);
+        Disconnects = new DisconnectLog(eventLog);
     }
 
     /// <summary>Connections refused since the start: too many of one address, or too many in all.</summary>
     public long Rejected { get; private set; }
 
     internal ServingLimits Limits { get; }
-    internal ClosingNotes Closings { get; }
+    internal DisconnectLog Disconnects { get; }
 
     /// <summary>What clients have not read yet.</summary>
     internal Backlog Backlog { get; }
@@ -45,7 +45,7 @@ internal sealed class ClientShares
         {
             if (Turns.HasWork) return 0;
             long wake = _fresh.Count > 0 ? _fresh.Peek().Deadline : Instant.Never;
-            return Math.Min(wake, Math.Min(Backlog.NextWake, Closings.NextWake));
+            return Math.Min(wake, Math.Min(Backlog.NextWake, Disconnects.NextWake));
         }
     }
 
@@ -59,14 +59,14 @@ internal sealed class ClientShares
         if (Limits.MaxClientCnxns > 0 && others >= Limits.MaxClientCnxns)
         {
             Rejected++;
-            _notes.Note(NoteKind.ConnectionRefused, 2,
+            _eventLog.Log(LogEvent.ConnectionRefused, 2,
                 $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)");
             return false;
         }
         if (!Memory.TryAddConnection(client.IsSecure, ClientAddress.IsLocal(client.Address)))
         {
             Rejected++;
-            Closings.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
+            Disconnects.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
             return false;
         }
         if (Limits.MaxClientCnxns > 0) _byAddress[client.Address] = others + 1;
@@ -99,7 +99,7 @@ internal sealed class ClientShares
             if (client.IsFresh && deadline <= now.Micros) client.EndHandshake();
         }
         if (_fresh.Count > 1024 + 2 * Memory.Connections / ClientMemory.ConnectionBytes) DropGreeted();
-        Closings.Pump(now);
+        Disconnects.Pump(now);
     }
 
     /// <summary>Keeps a silent connection at the head of the queue from holding every closed one behind it in memory.</summary>

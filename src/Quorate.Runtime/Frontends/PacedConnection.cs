@@ -139,7 +139,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     internal virtual void HangUp(int level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone) return;
-        _shares.Closings.Add(level, reason, Remote, _sessionId, detail);
+        _shares.Disconnects.Add(level, reason, Remote, _sessionId, detail);
         Leave();
         _connection.Abort();
     }
@@ -157,7 +157,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     private protected void Refuse(int level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone) return;
-        _shares.Closings.Add(level, reason, Remote, _sessionId, detail);
+        _shares.Disconnects.Add(level, reason, Remote, _sessionId, detail);
         End();
     }
 

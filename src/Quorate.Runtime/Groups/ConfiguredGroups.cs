@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Creates the missing groups that the settings list, while this member leads the root. Existing groups are never changed or deleted,
 /// because other members may have different settings.
 /// </summary>
-internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatalogue catalogue, OwnClient client, INotes notes)
+internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatalogue catalogue, OwnClient client, IEventLog eventLog)
 {
     /// <summary>The delay before a creation that had no effect is repeated.</summary>
     private const long AgainMicros = 5_000_000;
@@ -30,7 +30,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
             {
                 if (_compared[i] || present.State == GroupState.Leaving) continue;
                 _compared[i] = true;
-                if (Difference(group, present) is { } other) notes.Note(NoteKind.Setting, 2, other);
+                if (Difference(group, present) is { } other) eventLog.Log(LogEvent.Setting, 2, other);
             }
             else if (now.Micros - _askedAt[i] >= AgainMicros || _askedAt[i] == 0)
             {
@@ -45,14 +45,14 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
     private bool MayMake(WantedGroup group, string? whyNot)
     {
         if (whyNot is not null && whyNot != _waits)
-            notes.Note(NoteKind.Setting, 1, $"groups: {group.Name} cannot be created yet: {whyNot}");
+            eventLog.Log(LogEvent.Setting, 1, $"groups: {group.Name} cannot be created yet: {whyNot}");
         _waits = whyNot;
         return whyNot is null;
     }
 
     private bool Make(WantedGroup group)
     {
-        notes.Note(NoteKind.Setting, 1, $"groups: creating {group.Name}, which is listed in the settings");
+        eventLog.Log(LogEvent.Setting, 1, $"groups: creating {group.Name}, which is listed in the settings");
         client.Say(GroupOperation.Create, w =>
         {
             w.Text(group.Name);

@@ -59,10 +59,10 @@ internal sealed partial class GroupHost
     {
         _closed[seat.Partition] = new ClosedPartition(seat.Partition, why, epoch);
         string next = bulkhead is null ? "" : ". Restart this member to reopen the partition from its stored data";
-        _doors.Notes.Note(NoteKind.PartitionClosed, 3,
+        _doors.Notes.Log(LogEvent.PartitionClosed, 3,
             $"group {seat.Group}, partition {seat.Partition}: {why}. The partition is closed at this member; other "
                 + $"partitions keep serving{next}");
-        if (bulkhead is not null) _doors.Notes.Note(NoteKind.PartitionClosed, 0, bulkhead.Whole);
+        if (bulkhead is not null) _doors.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.Whole);
         TellClosed();
     }
 
@@ -88,7 +88,7 @@ internal sealed partial class GroupHost
         catch (Exception again) when (partition.Bulkhead!.Holds(again))
         {
             // Remaining clients are no longer read, and disconnect when their pings time out.
-            _doors.Notes.Note(NoteKind.PartitionClosed, 0, again.ToString());
+            _doors.Notes.Log(LogEvent.PartitionClosed, 0, again.ToString());
         }
     }
 }

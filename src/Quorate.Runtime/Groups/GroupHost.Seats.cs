@@ -57,7 +57,7 @@ internal sealed partial class GroupHost
         if (seat is null && !isNamed) return;
         if (!GroupLevels.Knows(group.Storage))
         {
-            NoteUnknown(group);
+            LogUnknownStorage(group);
             return;
         }
         if (_levels.FindStore(group) is not { } store)
@@ -129,9 +129,9 @@ internal sealed partial class GroupHost
 
     private void Write(MemberStore store, Seat seat) => _written[seat.Partition] = store.Seats.Set(seat);
 
-    private void NoteUnknown(GroupRow group)
+    private void LogUnknownStorage(GroupRow group)
     {
-        if (_unknown.Add(group.Name)) _doors.Notes.Note(NoteKind.MemberOutdated, 3,
+        if (_unknown.Add(group.Name)) _doors.Notes.Log(LogEvent.MemberOutdated, 3,
             $"group {group.Name}: it needs the storage level {group.Storage}, which this release does not support: upgrade this member");
     }
 
@@ -172,7 +172,7 @@ internal sealed partial class GroupHost
         }
         Write(_levels.StoreOf(seat.Partition), seat with { State = SeatState.Over, Epoch = epoch });
         _kept.Add(seat.Partition);
-        _doors.Notes.Note(NoteKind.Configuration, 1, $"group {seat.Group}, partition {seat.Partition}: {why}");
+        _doors.Notes.Log(LogEvent.Configuration, 1, $"group {seat.Group}, partition {seat.Partition}: {why}");
     }
 
     /// <summary>

@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>The I/O interfaces and the frontend factory with which partitions are created.</summary>
-internal sealed record PartitionDoors(INetwork Network, ISeed Seed, INotes Notes, IFaceFactory Faces);
+internal sealed record PartitionDoors(INetwork Network, ISeed Seed, IEventLog Notes, IFaceFactory Faces);
 
 /// <summary>
 /// Hosts the group partitions of a member (partitions.md §4), and does the work that they share in a turn. A partition starts from a stored
@@ -292,7 +292,7 @@ internal sealed partial class GroupHost
     private void Begin(Instant now, Seat seat, MemberStore store)
     {
         var options = _member.Options;
-        var notes = new PartitionNotes(_doors.Notes, $"group {seat.Group}, partition {seat.Partition}");
+        var notes = new PartitionEventLog(_doors.Notes, $"group {seat.Group}, partition {seat.Partition}");
         if (GroupProtocol.FindForGroup(seat.Protocol, options.Agreement with
             {
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * BeatMicros),
@@ -319,7 +319,7 @@ internal sealed partial class GroupHost
         }
     }
 
-    private void Begin(Instant now, Seat seat, MemberStore store, GroupProtocol protocol, PartitionNotes notes, Bulkhead bulkhead)
+    private void Begin(Instant now, Seat seat, MemberStore store, GroupProtocol protocol, PartitionEventLog notes, Bulkhead bulkhead)
     {
         var (options, mesh, linked) = (_member.Options, _member.Mesh, _levels.LinkedOf(store).ForPartition());
         var frames = new PeerFrames(mesh, seat.Partition, seat.Incarnation);

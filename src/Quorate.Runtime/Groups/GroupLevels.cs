@@ -55,7 +55,7 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
         }
         catch (Exception no) when (no is DiskException or StorageRefusal)
         {
-            if (!_isRefused) doors.Notes.Note(NoteKind.DiskFailed, 3,
+            if (!_isRefused) doors.Notes.Log(LogEvent.DiskFailed, 3,
                 $"group {group.Name}: cannot open the store for storage level mapped: {no.Message}. Retrying");
             _isRefused = true;
             return null;

@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Groups;
 /// nothing. Every member also uses this class to maintain the partitions that it leads.
 /// </summary>
 internal sealed class GroupPlanner(
-    Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels, LossWatch losses, PrimaryWatch primaries, INotes notes)
+    Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels, LossWatch losses, PrimaryWatch primaries, IEventLog eventLog)
 {
     private const long LookMicros = 250_000;
 
@@ -30,7 +30,7 @@ internal sealed class GroupPlanner(
     private readonly long[] _seenAt = new long[256]; // when each member was last reachable
     private readonly LeaderSpread _spread = new(member);
     private readonly PartitionMover _mover = new(member, client);
-    private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalogue, client, notes);
+    private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalogue, client, eventLog);
     private long _next, _movesPlanned, _planMovesAt;
 
     public required DeadEnds DeadEnds { get; init; }
@@ -154,7 +154,7 @@ internal sealed class GroupPlanner(
             string awaited = Standstill.Of(group, id => !IsHere(id), static (_, _) => false);
             if (awaited.Length > 0) return $"{awaited}. Only if that cannot be: quorate groups delete {group.Name} --force";
             int[] stuck = [.. group.Partitions.Where(p => !IsLeft(group, p) && !DeadEnds.CanEnd(group, p)).Select(static p => p.Number)];
-            return stuck.Length == 0 ? "" : $"{Phrases.Partitions(stuck)} cannot end, because too many replicas are unreachable or have " +
+            return stuck.Length == 0 ? "" : $"{ListFormat.Partitions(stuck)} cannot end, because too many replicas are unreachable or have " +
                 $"lost their data. If they do not return, free the name with: quorate groups delete {group.Name} --force";
         }
         string waits = losses.TroubleOf(group); // the most specific description for a volatile partition

@@ -31,7 +31,7 @@ internal static class Standstill
             awaited.UnionWith(away.Select(static m => m.Id.Value));
         }
         if (stopped.Count == 0) return "";
-        string which = Phrases.Partitions(stopped, "waits", "wait");
+        string which = ListFormat.Partitions(stopped, "waits", "wait");
         return awaited.Count == 1 ? $"{which} for member {awaited.Min}, which is away: start it"
             : $"{which} for members that are away: start {string.Join(", ", awaited)}";
     }
@@ -46,8 +46,8 @@ internal static class Standstill
         if (lost.Length == 0) return "";
         var emptied = lost.SelectMany(static p => p.Replicas).Where(static r => r.Condition == ReplicaCondition.WithoutVote)
             .Select(static r => r.Id).Distinct().OrderBy(static id => id.Value);
-        return $"{Phrases.Partitions([.. lost.Select(static p => p.Number)])} cannot elect a leader, because the data of "
-            + $"{Phrases.Members(emptied)} is lost: do not empty another data directory. If a member still has a copy, stop it and run "
+        return $"{ListFormat.Partitions([.. lost.Select(static p => p.Number)])} cannot elect a leader, because the data of "
+            + $"{ListFormat.Members(emptied)} is lost: do not empty another data directory. If a member still has a copy, stop it and run "
             + $"`quorate recover --data DIR --group {group.Name}` there";
     }
 }

@@ -165,7 +165,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
     {
         if (id == _reported) return;
         _reported = id;
-        member.Notes.Note(NoteKind.TransactionStuck, 2, $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
+        member.Notes.Log(LogEvent.TransactionStuck, 2, $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
             + "A very large transaction is finished once all members run release 0.2.0 or later: complete the upgrade");
     }
 

@@ -26,6 +26,6 @@ internal sealed record ClusterHealth(int MayFail, string WhyNeeded, IReadOnlyLis
         if (member.Removed) return "";
         if (!member.Serving) return "this member is not serving, so it cannot determine whether it is safe to stop";
         string quorum = root.Needs(member.Options.Self) ? "the other voters are not a quorum" : "";
-        return Phrases.Few([.. groups.Select(static g => g.WhyNeeded).Prepend(quorum).Where(static why => why.Length > 0)], "; ");
+        return ListFormat.JoinTruncated([.. groups.Select(static g => g.WhyNeeded).Prepend(quorum).Where(static why => why.Length > 0)], "; ");
     }
 }

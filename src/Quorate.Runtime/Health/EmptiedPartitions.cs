@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Health;
 /// Notices partitions in memory or in mapped files that lost their data (partitions.md §4.6). Such a partition starts again empty and
 /// then looks healthy, so the loss is counted and remembered for a while.
 /// </summary>
-internal sealed class EmptiedPartitions(INotes notes)
+internal sealed class EmptiedPartitions(IEventLog eventLog)
 {
     /// <summary>How long the warning remains after the lost partition was replaced by an empty one.</summary>
     public const long WarningMicros = 600_000_000;
@@ -37,7 +37,7 @@ internal sealed class EmptiedPartitions(INotes notes)
         if (!_recent.ContainsKey(partition))
         {
             Count++;
-            notes.Note(NoteKind.PartitionEmptied, 2, $"group {group.Name}, partition {partition}: its data is lost, because too many of "
+            eventLog.Log(LogEvent.PartitionEmptied, 2, $"group {group.Name}, partition {partition}: its data is lost, because too many of "
                 + $"its members restarted at once (storage {group.Storage}). The partition restarts empty");
         }
         _recent[partition] = (group.Name, group.Epoch, now.Micros + WarningMicros);

@@ -25,7 +25,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, 
         var gossip = member.Groups!.Gossip;
         string needed = !Array.Exists(current, id => id != member.Options.Self) ? $"no other member has caught up in group {row.Name}"
             : gossip?.HoldsUnsharedData(row.Name) == true ? $"group {row.Name} has changes that no other member has yet" : "";
-        string lag = behind.Length == 0 ? "" : $"{Phrases.Members(behind)} {(behind.Length == 1 ? "has" : "have")} not caught up";
+        string lag = behind.Length == 0 ? "" : $"{ListFormat.Members(behind)} {(behind.Length == 1 ? "has" : "have")} not caught up";
         string closed = gossip?.WhyClosed(row.Name) is { } why ? $"it is closed at this member: {why}" : "";
         return new GroupHealth(row, Math.Max(0, current.Length - 1), needed, Joined([row.Trouble, lag, closed]));
     }
@@ -34,10 +34,10 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, 
     {
         PartitionHealth[] partitions = [.. row.Partitions.Select(p => member.Health.Survey.Of(row, p))];
         int[] needing = Numbers(partitions, p => p.Needs(member.Options.Self));
-        string needed = needing.Length == 0 ? "" : $"{Phrases.Partitions(needing)} of group {row.Name} would have too few replicas left";
+        string needed = needing.Length == 0 ? "" : $"{ListFormat.Partitions(needing)} of group {row.Name} would have too few replicas left";
         int[] emptied = member.Health.Emptied.Of(row);
         string loss = emptied.Length == 0 ? ""
-            : $"{Phrases.Partitions(emptied, "was", "were")} emptied, because too many members restarted";
+            : $"{ListFormat.Partitions(emptied, "was", "were")} emptied, because too many members restarted";
         string trouble = Joined(
         [
             row.Trouble, loss, .. Leaderless(row, partitions), .. MissingVoters(partitions),
@@ -49,7 +49,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, 
     private static IEnumerable<string> Leaderless(GroupRow row, PartitionHealth[] partitions)
     {
         if (Numbers(partitions, static p => !p.HasLeader) is { Length: > 0 } leaderless)
-            yield return $"{Phrases.Partitions(leaderless, "has", "have")} no leader";
+            yield return $"{ListFormat.Partitions(leaderless, "has", "have")} no leader";
         // The root's leader writes the same sentence into the catalog.
         if (Standstill.OfLostQuorums(row, partitions) is var lost && !row.Trouble.Contains(lost, StringComparison.Ordinal))
             yield return lost;
@@ -62,7 +62,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, 
         where replica.Condition != ReplicaCondition.Current && (partition.HasLeader || replica.Condition != ReplicaCondition.Behind)
         orderby replica.Id.Value, replica.Condition
         group partition.Number by replica into missing
-        select $"{Phrases.Members([missing.Key.Id])} {Describe(missing.Key.Condition)} {Phrases.Partitions([.. missing])}";
+        select $"{ListFormat.Members([missing.Key.Id])} {Describe(missing.Key.Condition)} {ListFormat.Partitions([.. missing])}";
 
     private static string Describe(ReplicaCondition condition) => condition switch
     {
@@ -76,11 +76,11 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, 
     {
         if (cluster.Members.Length == 1 || row.IsSingleCopyByRequest) yield break;
         if (Numbers(partitions, static p => p.Replicas.Count == 1) is { Length: > 0 } single)
-            yield return $"{Phrases.Partitions(single, "has", "have")} a single copy";
+            yield return $"{ListFormat.Partitions(single, "has", "have")} a single copy";
         int wanted = Math.Min(row.Replicas > 0 ? row.Replicas : GroupRow.DefaultReplicas, cluster.VoterCount);
         if (Numbers(partitions, p => p.Replicas.Count > 1 && p.Replicas.Count < wanted) is { Length: > 0 } few)
             yield return string.Create(CultureInfo.InvariantCulture,
-                $"{Phrases.Partitions(few, "has", "have")} fewer than {wanted} replicas");
+                $"{ListFormat.Partitions(few, "has", "have")} fewer than {wanted} replicas");
     }
 
     private static int[] Numbers(PartitionHealth[] partitions, Func<PartitionHealth, bool> filter) =>

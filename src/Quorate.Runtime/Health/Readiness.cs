@@ -14,11 +14,11 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
     /// <summary>How long a partition that has enough voters may take to elect a leader before it is no longer awaited.</summary>
     public const long ElectionMicros = 10_000_000;
 
-    private const long NoteMicros = 10_000_000;
+    private const long LogIntervalMicros = 10_000_000;
 
     private readonly HashSet<int> _complete = [];
     private readonly Dictionary<int, long> _leaderSeenAt = [];
-    private long _servingSince = Instant.Never, _nextNote;
+    private long _servingSince = Instant.Never, _nextLog;
 
     /// <summary>Gets a value indicating whether the member has caught up. It never becomes false again.</summary>
     public bool HasCaughtUp { get; private set; }
@@ -29,12 +29,12 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
     /// <summary>Evaluates the rule. The root must serve, because only then is the catalog up to date.</summary>
     public void Evaluate(Instant now)
     {
-        if (_servingSince == Instant.Never) (_servingSince, _nextNote) = (now.Micros, now.Micros + NoteMicros);
-        WaitingFor = Phrases.Few([.. Missing(now)], "; ");
+        if (_servingSince == Instant.Never) (_servingSince, _nextLog) = (now.Micros, now.Micros + LogIntervalMicros);
+        WaitingFor = ListFormat.JoinTruncated([.. Missing(now)], "; ");
         HasCaughtUp = WaitingFor.Length == 0;
-        if (HasCaughtUp || now.Micros < _nextNote) return;
-        _nextNote = now.Micros + NoteMicros;
-        member.Notes.Note(NoteKind.Waiting, 1, $"not ready yet: waiting for {WaitingFor}");
+        if (HasCaughtUp || now.Micros < _nextLog) return;
+        _nextLog = now.Micros + LogIntervalMicros;
+        member.Notes.Log(LogEvent.Waiting, 1, $"not ready yet: waiting for {WaitingFor}");
     }
 
     private IEnumerable<string> Missing(Instant now)
@@ -52,7 +52,7 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
             Mutants.Swap(Mutant.ReadyWithoutGossip, ref lacksGossip, false);
             if (lacksGossip) yield return $"the data of gossip group {group.Name}";
             int[] awaited = [.. group.Partitions.Where(p => IsAwaited(now, group, p)).Select(static p => p.Number)];
-            if (awaited.Length > 0) yield return $"its data and vote in {Phrases.Partitions(awaited)} of group {group.Name}";
+            if (awaited.Length > 0) yield return $"its data and vote in {ListFormat.Partitions(awaited)} of group {group.Name}";
         }
     }
 

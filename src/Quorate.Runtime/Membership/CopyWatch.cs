@@ -41,12 +41,12 @@ internal sealed class CopyWatch
     private readonly MemberStore _store;
     private readonly ISeed _seed;
     private readonly PeerFacts _facts;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly ulong _life, _born;
     private readonly Peer[] _peers = new Peer[256];
     private long _began = Instant.Never, _nextTell, _olderSince = Instant.Never, _now;
     private ulong _told;
-    private bool _news, _olderNoted, _aloneNoted, _beginsAnew, _votes;
+    private bool _news, _staleLogged, _adviceLogged, _beginsAnew, _votes;
 
     private enum Word : byte { None, Known, Older }
 
@@ -69,9 +69,9 @@ internal sealed class CopyWatch
     }
 
     /// <summary>Creates the detector. Register groups have no <paramref name="sessions"/>.</summary>
-    public CopyWatch(SessionHost? sessions, MemberStore store, ISeed seed, PeerFacts facts, INotes notes, ulong life)
+    public CopyWatch(SessionHost? sessions, MemberStore store, ISeed seed, PeerFacts facts, IEventLog eventLog, ulong life)
     {
-        (_sessions, _store, _seed, _facts, _notes, _life) = (sessions, store, seed, facts, notes, life);
+        (_sessions, _store, _seed, _facts, _eventLog, _life) = (sessions, store, seed, facts, eventLog, life);
         _self = store.Identity.Self;
         _born = _told = store.Written;
     }
@@ -169,7 +169,7 @@ internal sealed class CopyWatch
                 + "member with `quorate members approve`"
             : "The other members continue without it. After a restart, this member starts with an empty directory "
                 + "and copies the data from them");
-        _notes.Note(NoteKind.OlderCopy, 3, line);
+        _eventLog.Log(LogEvent.OlderCopy, 3, line);
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
 
@@ -187,7 +187,7 @@ internal sealed class CopyWatch
         if (Mutants.On(Mutant.CopiesKnownByRunsAlone)) older = same && fact.Run < known!.Value.Run;
 #endif
         bool isNew = older != p.IsOlder || life != p.Life;
-        if (older != p.IsOlder) NoteOlder(from.Id, older);
+        if (older != p.IsOlder) LogStaleChange(from.Id, older);
         (p.IsOlder, p.Life) = (older, life);
         if (older)
         {
@@ -205,7 +205,7 @@ internal sealed class CopyWatch
     /// </summary>
     private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) => fact.Run <= known.Run || fact.Born < known.Written;
 
-    private void NoteOlder(ReplicaId peer, bool older) => _notes.Note(NoteKind.OlderCopy, older ? 3 : 1, older
+    private void LogStaleChange(ReplicaId peer, bool older) => _eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
         ? $"the data directory of member {peer.Value} is an older copy: it has lost later votes, so its messages are ignored. Start that "
             + "member with an empty directory, or restore all members together"
         : $"the data directory of member {peer.Value} is no longer an older copy");
@@ -220,16 +220,16 @@ internal sealed class CopyWatch
             return true;
         }
         if (_olderSince == Instant.Never) _olderSince = now.Micros;
-        if (!_olderNoted) _notes.Note(NoteKind.OlderCopy, 3,
+        if (!_staleLogged) _eventLog.Log(LogEvent.OlderCopy, 3,
             $"{_store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. This "
                 + "member has lost later votes, so it does not participate in the cluster");
-        _olderNoted = true;
+        _staleLogged = true;
         if (now.Micros - _olderSince < SureMicros) return false;
         if (Membership.CanGoOn(configuration, new OthersWithTheirData(this))) _beginsAnew = true;
-        else if (now.Micros - _olderSince >= AloneMicros && !_aloneNoted)
+        else if (now.Micros - _olderSince >= AloneMicros && !_adviceLogged)
         {
-            _aloneNoted = true;
-            _notes.Note(NoteKind.OlderCopy, 3, string.Create(CultureInfo.InvariantCulture,
+            _adviceLogged = true;
+            _eventLog.Log(LogEvent.OlderCopy, 3, string.Create(CultureInfo.InvariantCulture,
                 $"the other members are not a quorum, so {_store.DataDirectory} is not discarded automatically. Start the missing members, "
                     + $"restore the newest copy of this directory, restore older copies at all members, or form a new cluster from the "
                     + $"data of member {witness.Value}: quorate recover"));

@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Membership;
 /// member campaigns forever. Each member therefore keeps dialing a removed member for a while and sends it the index of the removal. An
 /// unlisted member that connects later is notified too.
 /// </summary>
-internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
+internal sealed class Farewell(SessionHost sessions, Mesh mesh, IEventLog eventLog)
 {
     private const long TellMicros = 1_000_000;
     private const long DialMicros = 60_000_000;
@@ -88,7 +88,7 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, INotes notes)
         if (index < sessions.ConfigurationIndex || index <= _toldIndex) return true;
         bool first = _toldIndex == 0;
         _toldIndex = index;
-        if (first) notes.Note(NoteKind.Removed, 3, $"this member was removed from the cluster: member {from.Id.Value} reports that the "
+        if (first) eventLog.Log(LogEvent.Removed, 3, $"this member was removed from the cluster: member {from.Id.Value} reports that the "
             + $"configuration at index {index} does not list member {sessions.Self.Value}. It no longer serves "
             + "clients; stop it, or add it again");
         return true;

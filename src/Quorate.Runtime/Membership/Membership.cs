@@ -13,7 +13,7 @@ internal enum MembershipChange : byte { Add, Remove, Promote, Keep }
 /// automatically in two committed changes (storage.md §6.3): the old directory loses its vote, and the new one gets a vote after catching
 /// up.
 /// </summary>
-internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom room, MemberStore store, string ownAddress)
+internal sealed class Membership(SessionHost sessions, IEventLog eventLog, WindowRoom room, MemberStore store, string ownAddress)
 {
     private const long RetryMicros = 250_000;
 
@@ -94,7 +94,7 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
 
     public void Pump(Instant now)
     {
-        if (IsRoots) (_watch ??= new QuorumWatch(sessions, store, notes, _linked)).Pump(now, leaderless: !sessions.Serving
+        if (IsRoots) (_watch ??= new QuorumWatch(sessions, store, eventLog, _linked)).Pump(now, leaderless: !sessions.Serving
             && Host is { Standing.Leader.IsNone: true });
         ForgetOldDirectories();
         if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine) return; // operators replace lost members there (pbft.md §17 H6)
@@ -188,11 +188,11 @@ internal sealed class Membership(SessionHost sessions, INotes notes, WindowRoom 
     private void Propose(ClusterConfiguration next, Action<AnswerKind, string?> answer)
     {
         _asked = true;
-        notes.Note(NoteKind.Configuration, 1, $"proposing the configuration {next}");
+        eventLog.Log(LogEvent.Configuration, 1, $"proposing the configuration {next}");
         Host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) =>
         {
             _asked = false;
-            if (outcome != AnswerKind.Done) notes.Note(NoteKind.Configuration, 1, $"configuration not changed: {outcome} {reason}");
+            if (outcome != AnswerKind.Done) eventLog.Log(LogEvent.Configuration, 1, $"configuration not changed: {outcome} {reason}");
             answer(outcome, reason);
         });
     }

@@ -30,7 +30,7 @@ internal readonly record struct OwnPlace(string Address, string? Listens, bool R
     /// Starts listening, and returns the bound address or an empty string. If the member is <paramref name="alone"/>, failing to bind a
     /// recorded address is only a warning.
     /// </summary>
-    public string Open(Mesh mesh, bool alone, INotes notes)
+    public string Open(Mesh mesh, bool alone, IEventLog eventLog)
     {
         if (Listens is not { Length: > 0 } place) return "";
         try
@@ -42,7 +42,7 @@ internal readonly record struct OwnPlace(string Address, string? Listens, bool R
             string line = $"{no.Message}; the recorded configuration lists this member at {place}. If it has moved, specify its new "
                 + "address with --peer HOST:PORT";
             if (!alone) throw new StorageRefusal(line);
-            notes.Note(NoteKind.Setting, 2, line + ". Until then no other member can join it");
+            eventLog.Log(LogEvent.Setting, 2, line + ". Until then no other member can join it");
             return "";
         }
     }

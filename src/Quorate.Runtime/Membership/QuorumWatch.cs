@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Membership;
 /// Logs what to do when no leader can be elected, because voters returned without their data (storage.md §5) or remain unreachable. The
 /// advice matters, because the operator may be about to delete the last copy.
 /// </summary>
-internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INotes notes, ulong[] linked)
+internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, IEventLog eventLog, ulong[] linked)
 {
     /// <summary>
     /// How long there must be no leader before the group is reported lost. The applied configuration may be outdated, and a leader would
@@ -21,24 +21,24 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INote
     private const long AwayMicros = 60_000_000;
 
     private long _lostSince = Instant.Never, _awaySince = Instant.Never;
-    private bool _lostNoted, _awayNoted;
+    private bool _lostLogged, _awayLogged;
 
-    public long NextWake => Math.Min(_lostNoted || _lostSince == Instant.Never ? Instant.Never : _lostSince + LostMicros, _awayNoted
+    public long NextWake => Math.Min(_lostLogged || _lostSince == Instant.Never ? Instant.Never : _lostSince + LostMicros, _awayLogged
         || _awaySince == Instant.Never ? Instant.Never : _awaySince + AwayMicros);
 
     public void Pump(Instant now, bool leaderless)
     {
-        bool lost = leaderless && !_lostNoted && SomebodyLostData() && !Membership.CanGoOn(sessions.Configuration, new WithTheirData(this));
+        bool lost = leaderless && !_lostLogged && AnyVoterLostData() && !Membership.CanGoOn(sessions.Configuration, new IntactVoters(this));
         if (Lasts(lost, now, ref _lostSince, LostMicros))
         {
-            _lostNoted = true;
-            notes.Note(NoteKind.GroupLost, 3, TextOfLoss());
+            _lostLogged = true;
+            eventLog.Log(LogEvent.GroupLost, 3, TextOfLoss());
         }
-        bool away = leaderless && !_lostNoted && !Membership.CanGoOn(sessions.Configuration, new WhoIsHere(linked, sessions.Self));
-        if (!leaderless) _awayNoted = false;
-        if (!Lasts(away && !_awayNoted, now, ref _awaySince, AwayMicros)) return;
-        _awayNoted = true;
-        notes.Note(NoteKind.Waiting, 2, TextOfAbsence());
+        bool away = leaderless && !_lostLogged && !Membership.CanGoOn(sessions.Configuration, new ReachableVoters(linked, sessions.Self));
+        if (!leaderless) _awayLogged = false;
+        if (!Lasts(away && !_awayLogged, now, ref _awaySince, AwayMicros)) return;
+        _awayLogged = true;
+        eventLog.Log(LogEvent.Waiting, 2, TextOfAbsence());
     }
 
     private static bool Lasts(bool holds, Instant now, ref long since, long micros)
@@ -48,7 +48,7 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INote
         return holds && now.Micros - since >= micros;
     }
 
-    private bool SomebodyLostData()
+    private bool AnyVoterLostData()
     {
         foreach (var m in sessions.Configuration.Members)
             if (m.Voter && HasLost(m)) return true;
@@ -82,7 +82,7 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INote
             ? "it is in memory only (storage level memory) and cannot be recovered. To start over, stop all "
                 + "members and then start them again"
             : $"copy {store.DataDirectory} before you do anything else. If an old disk is available, restore it and start that "
-                + $"member; otherwise {WayOn}");
+                + $"member; otherwise {RecoveryAdvice}");
     }
 
     private string TextOfAbsence()
@@ -92,11 +92,11 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INote
             + $"{sessions.Configuration.VoterCount - away.Count} of {sessions.Configuration.VoterCount} voters cannot form a quorum. "
             + "Start the missing members. "
             + (HoldsData && store.Identity.Level != StorageLevel.Memory
-            ? $"Only if they are permanently lost: this member holds the data up to entry {Last}; copy {store.DataDirectory}, then {WayOn}"
+            ? $"Only if they are permanently lost: this member holds the data up to entry {Last}; copy {store.DataDirectory}, then {RecoveryAdvice}"
             : "");
     }
 
-    private string WayOn => sessions.Configuration.Rule.Kind == QuorumKind.Byzantine
+    private string RecoveryAdvice => sessions.Configuration.Rule.Kind == QuorumKind.Byzantine
         ? "replace the lost members: quorate members approve"
         : $"stop this member and form a new cluster from its data: quorate recover --data {store.DataDirectory}";
 
@@ -110,12 +110,12 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, INote
     }
 
     /// <summary>Voters that are known to have lost nothing.</summary>
-    private readonly struct WithTheirData(QuorumWatch watch) : IVoterValues
+    private readonly struct IntactVoters(QuorumWatch watch) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) => watch.HasLost(voter) ? 0 : 1;
     }
 
-    private readonly struct WhoIsHere(ulong[] linked, ReplicaId self) : IVoterValues
+    private readonly struct ReachableVoters(ulong[] linked, ReplicaId self) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) => voter.Id == self || linked[voter.Id.Value] != 0 ? 1 : 0;
     }

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Membership;
 /// Tracks which members have full disks, and logs each by name (storage.md §3). A leader with a full disk transfers leadership to a voter
 /// with free space, because it would otherwise stop the whole cluster.
 /// </summary>
-internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, INotes notes)
+internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog eventLog)
 {
     /// <summary>The minimum time between two transfers, so that leadership does not oscillate.</summary>
     private const long PauseMicros = 5_000_000;
@@ -41,7 +41,7 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, INotes no
     private void NoteOther(ConfiguredMember member)
     {
         bool full = _full[member.Id.Value] = IsFull(member.Id);
-        notes.Note(full ? NoteKind.NoRoom : NoteKind.RoomAgain, full ? 2 : 1, full
+        eventLog.Log(full ? LogEvent.NoRoom : LogEvent.RoomAgain, full ? 2 : 1, full
             ? $"the disk of member {member.Id.Value} ({member.Address}) is full"
             : $"the disk of member {member.Id.Value} ({member.Address}) has free space again");
     }
@@ -57,14 +57,14 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, INotes no
         if (heir.IsNone)
         {
             _next = now.Micros + LookMicros;
-            if (!_stuck) notes.Note(NoteKind.NoRoom, 3,
+            if (!_stuck) eventLog.Log(LogEvent.NoRoom, 3,
                 "new writes are refused: too many disks are full, and the members with free space are not a quorum. "
                     + "Clients can still read and delete");
             _stuck = true;
             return;
         }
         _next = now.Micros + PauseMicros;
-        notes.Note(NoteKind.NoRoom, 1, $"transferring leadership to member {heir.Value}, which has free disk space");
+        eventLog.Log(LogEvent.NoRoom, 1, $"transferring leadership to member {heir.Value}, which has free disk space");
         host.Ask(ProposalKind.Transfer, null, heir, static (_, _) => { });
     }
 }

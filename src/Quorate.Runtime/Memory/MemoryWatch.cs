@@ -160,10 +160,10 @@ internal sealed class MemoryWatch(Member member)
         {
             string accepted = before < MemoryLevel.Full ? "" : Level == MemoryLevel.Full ? ": locks are granted again"
                 : ": this member has memory for writes again";
-            member.Notes.Note(NoteKind.MemoryAgain, 1, usage + accepted);
+            member.Notes.Log(LogEvent.MemoryAgain, 1, usage + accepted);
             return;
         }
-        member.Notes.Note(NoteKind.NoMemory, Level == MemoryLevel.High ? 2 : 3,
+        member.Notes.Log(LogEvent.NoMemory, Level == MemoryLevel.High ? 2 : 3,
             $"{usage}: {EffectOf(Level)}. Delete data or raise memoryBudget");
     }
 }

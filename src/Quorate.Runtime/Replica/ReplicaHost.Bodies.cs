@@ -84,7 +84,7 @@ internal partial class ReplicaHost
             if (host._store.Snapshots.Newest(host.Partition).Snapshot != _named.Snapshot) return false;
             _stream = host._store.Snapshots.OpenBody(_named);
             if (_stream is null) return false; // another file of the same snapshot has taken its place
-            host._notes.Note(NoteKind.Snapshot, 1, $"sending the snapshot at index {_named.Snapshot.Index} ({Length} bytes) to {to}");
+            host._eventLog.Log(LogEvent.Snapshot, 1, $"sending the snapshot at index {_named.Snapshot.Index} ({Length} bytes) to {to}");
             return true;
         }
 

@@ -34,7 +34,7 @@ internal partial class ReplicaHost
     /// </summary>
     private void Install(in BodyHandle body)
     {
-        _notes.Note(NoteKind.Snapshot, 1, $"installing a snapshot at index {body.Snapshot.Index}");
+        _eventLog.Log(LogEvent.Snapshot, 1, $"installing a snapshot at index {body.Snapshot.Index}");
         if (_writer is not null && !_finished)
         {
             _writer.Abandon(); // no event comes of it; a finished one still has its own

@@ -128,7 +128,7 @@ internal partial class ReplicaHost
         _state.BeginSnapshot(_slice, _machineSlice);
         _writer.Append(_slice.Written);
         _writer.Append(_machineSlice.Written);
-        _notes.Note(NoteKind.Snapshot, 1, $"snapshot at index {_writing.Index} begins");
+        _eventLog.Log(LogEvent.Snapshot, 1, $"snapshot at index {_writing.Index} begins");
     }
 
     /// <summary>Drops log before the newest snapshot, without a new one: nothing may have been applied since.</summary>
@@ -156,7 +156,7 @@ internal partial class ReplicaHost
                     _writer = null;
                     Peak.OnSnapshotStored();
                     (_snapshotPause, _snapshotFailure) = (RetrySnapshotMicros, "");
-                    _notes.Note(NoteKind.Snapshot, 1, $"snapshot at index {e.Identity.Index} stored");
+                    _eventLog.Log(LogEvent.Snapshot, 1, $"snapshot at index {e.Identity.Index} stored");
                     AnswerSnapshot($"snapshot at index {e.Identity.Index} stored");
                     WithdrawWaiting();
                     Tell(_now, new SnapshotStored(e.Identity, KeepFrom(e.Identity)));
@@ -165,7 +165,7 @@ internal partial class ReplicaHost
                     _retrySnapshotAt = _now.Micros + _snapshotPause;
                     _snapshotPause = Math.Min(2 * _snapshotPause, MaxRetrySnapshotMicros);
                     EndWriting();
-                    if (e.Reason != _snapshotFailure) _notes.Note(NoteKind.SnapshotFailed, 2,
+                    if (e.Reason != _snapshotFailure) _eventLog.Log(LogEvent.SnapshotFailed, 2,
                         $"a snapshot failed: {e.Reason}; it will be retried");
                     _snapshotFailure = e.Reason;
                     AnswerSnapshot($"the snapshot failed: {e.Reason}");
@@ -174,7 +174,7 @@ internal partial class ReplicaHost
                 case SnapshotEventKind.Received: TakeReceived(e.Body); break;
                 case SnapshotEventKind.ReceiveFailed:
                     NoteUnstored(e.Identity);
-                    _notes.Note(NoteKind.SnapshotFailed, 2, $"a received snapshot was not usable: {e.Reason}");
+                    _eventLog.Log(LogEvent.SnapshotFailed, 2, $"a received snapshot was not usable: {e.Reason}");
                     break;
             }
         }

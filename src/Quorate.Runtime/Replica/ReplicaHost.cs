@@ -25,7 +25,7 @@ internal partial class ReplicaHost
     private protected readonly MemberStore _store;
     private readonly PartitionLog _log;
     private readonly IReplicaState _state;
-    private protected readonly INotes _notes;
+    private protected readonly IEventLog _eventLog;
     private readonly Outbox _outbox = new();
     private protected readonly PayloadChunks _chunks = new();
     private readonly List<HeldSend> _held = [];
@@ -46,7 +46,7 @@ internal partial class ReplicaHost
     private readonly record struct HeldSend(ReplicaId To, ProtocolMessage Message, Ticket After);
 
     public ReplicaHost(IProtocolCore core, IProtocolCodec codec, INetwork network, PeerFrames mesh, MemberStore store, IReplicaState state,
-        INotes notes)
+        IEventLog eventLog)
     {
         _core = core;
         _codec = codec;
@@ -57,7 +57,7 @@ internal partial class ReplicaHost
         _delayed = new DelayedSends(_log) { IsBusy = mesh.IsBusy };
         _applying = new EntryFetch(_log);
         _state = state;
-        _notes = notes;
+        _eventLog = eventLog;
     }
 
     public IProtocolCore Core => _core;
@@ -348,16 +348,16 @@ internal partial class ReplicaHost
     {
         int marked = Standing.Marked;
         Standing = _core.StandingAt(_now);
-        if (Standing.Marked != marked) NoteMark(marked);
+        if (Standing.Marked != marked) LogDamageChange(marked);
         if (CheckInvariants) _core.CheckInvariants();
     }
 
-    private void NoteMark(int before)
+    private void LogDamageChange(int before)
     {
         if (Standing.Marked == 0)
-            _notes.Note(NoteKind.Mended, 1, $"no damaged entries remain (there were {before}): this member may become leader again");
+            _eventLog.Log(LogEvent.Mended, 1, $"no damaged entries remain (there were {before}): this member may become leader again");
         else if (before == 0)
-            _notes.Note(NoteKind.Damage, 2, $"damaged entries: {Standing.Marked}, the highest {Standing.MarkedHighest}. Until a leader has "
+            _eventLog.Log(LogEvent.Damage, 2, $"damaged entries: {Standing.Marked}, the highest {Standing.MarkedHighest}. Until a leader has "
                 + "repaired them, this member does not become leader, and votes only for members that have these entries");
     }
 
@@ -389,8 +389,8 @@ internal partial class ReplicaHost
                 case VerbKind.Answer: TakeAnswer(v); break;
                 case VerbKind.Ask: Asks?.Invoke(v.Result); break;
                 case VerbKind.Note:
-                    var (kind, line) = CoreNotes.Of(v.Level, v.Text!, v.A, v.B, v.C);
-                    _notes.Note(kind, v.Level, line);
+                    var (kind, line) = CoreLogMessages.Of(v.Level, v.Text!, v.A, v.B, v.C);
+                    _eventLog.Log(kind, v.Level, line);
                     break;
             }
         }
@@ -495,7 +495,7 @@ internal partial class ReplicaHost
         _state.MayPrepare = !_log.FirstSpareUsedUp;
         if (_lowSpace == _lowSent) return;
         _retrySnapshotAt = 0;
-        if (Partition == 0) _notes.Note(_lowSpace ? NoteKind.NoRoom : NoteKind.RoomAgain, _lowSpace ? 2 : 1, _lowSpace
+        if (Partition == 0) _eventLog.Log(_lowSpace ? LogEvent.NoRoom : LogEvent.RoomAgain, _lowSpace ? 2 : 1, _lowSpace
             ? $"the disk of this member is full: free space in {_store.DataDirectory}, and the member resumes automatically"
             : "the disk of this member has free space again");
         _lowSent = _lowSpace;

@@ -17,7 +17,7 @@ public sealed class RingMember : IMemberKind
     private Member? _member;
     private ReplicaHost? _host;
     private Deliveries? _deliveries;
-    private bool _strangerTold;
+    private bool _mismatchLogged;
 
     internal Deliveries Deliveries => _deliveries!;
 
@@ -48,10 +48,10 @@ public sealed class RingMember : IMemberKind
     bool IMemberKind.OnFrame(Instant now, in Sender from, FrameKind kind, ReadOnlySpan<byte> body)
     {
         if (kind == FrameKind.Protocol) return _host is null || _host.OnFrame(now, from, body);
-        if (kind == FrameKind.Formation && !_strangerTold)
+        if (kind == FrameKind.Formation && !_mismatchLogged)
         {
-            _strangerTold = true;
-            _member!.Notes.Note(NoteKind.Waiting, 2, $"member {from.Id.Value} is trying to form a cluster because it was started without "
+            _mismatchLogged = true;
+            _member!.Notes.Log(LogEvent.Waiting, 2, $"member {from.Id.Value} is trying to form a cluster because it was started without "
                 + "--totem agreed; this member ignores it");
         }
         return true;

@@ -83,7 +83,7 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
             if (context.ExpiryMicros - s.TouchedAt <= holdBack.TimeoutOf(s) + (s.TouchedAt >= aloneSince ? 0 : extra)) continue;
             if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand())) continue;
             ExpiredCount++;
-            if (s != context.Table.HoldBack) context.Log.Note(NoteKind.SessionExpired, 1, $"session 0x{s.Id:x} expires");
+            if (s != context.Table.HoldBack) context.Log.Log(LogEvent.SessionExpired, 1, $"session 0x{s.Id:x} expires");
             budget -= proposals.ProposeCommand();
             if (!prepare.IsEnding) continue;
             _nextCheck = 0; // the others follow as soon as this one is done

@@ -25,12 +25,12 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         _nextOwn = window.FirstNumber;
         _nextHeartbeat = _coreWokeAt = context.NowMicros;
         expiry.BeginTerm(loss);
-        context.Log.Note(NoteKind.Leading, 1, $"leading: term {term} open at index {context.AppliedIndex}");
+        context.Log.Log(LogEvent.Leading, 1, $"leading: term {term} open at index {context.AppliedIndex}");
     }
 
     public void Close()
     {
-        context.Log.Note(NoteKind.NotLeading, 1, $"no longer leading: term {prepare.Term}");
+        context.Log.Log(LogEvent.NotLeading, 1, $"no longer leading: term {prepare.Term}");
         prepare.Close();
         streams.Clear();
         proposals.Pending.Clear();

@@ -57,7 +57,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
             return !none;
         }
         if (!_differenceLogged)
-            context.Log.Note(NoteKind.Setting, 2, "this member's settings for the tree differ from the group's: " +
+            context.Log.Log(LogEvent.Setting, 2, "this member's settings for the tree differ from the group's: " +
                 "the group's settings apply until every member is restarted with the same new ones");
         _differenceLogged = true;
         return true;
@@ -81,7 +81,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         if (_table.Wish(command.Member, next) < QuorumSystem.Witnesses(context.Configuration)) return; // one member may be Byzantine
         Activate(next);
         _table.Settle(next, BitConverter.ToUInt32(next, 4));
-        context.Log.Note(NoteKind.Setting, 1, $"the group now uses the settings of member {command.Member}");
+        context.Log.Log(LogEvent.Setting, 1, $"the group now uses the settings of member {command.Member}");
     }
 
     /// <summary>Passes the settings to validation. Stops the member if it does not know them, because its state would diverge.</summary>

@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Sessions;
 /// Only the host sets these properties.
 /// </summary>
 internal sealed class SessionContext(ReplicaId self, StreamPosition origin, SessionOptions options, IStateMachine machine, PeerFrames mesh,
-    INotes notes)
+    IEventLog eventLog)
 {
     /// <summary>The latest status of the consensus core. A field, so that reading one value does not copy the struct.</summary>
     public Standing Status;
@@ -22,7 +22,7 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     public SessionOptions Options => options;
     public IStateMachine Machine => machine;
     public PeerFrames Mesh => mesh;
-    public INotes Log => notes;
+    public IEventLog Log => eventLog;
     public SessionTable Table { get; } = new();
     public IFace Frontend { get; set; } = NoFrontend.Instance;
     public TurnTime Time { get; set; } = new();

@@ -35,9 +35,9 @@ internal sealed class SessionHost : ISessions, IReplicaState
     private SpareSessions? _spareSessions;
 
     public SessionHost(ReplicaId self, ulong directory, ulong run, SessionOptions options, IStateMachine machine, PeerFrames mesh,
-        ISeed seed, INotes notes)
+        ISeed seed, IEventLog eventLog)
     {
-        _context = new SessionContext(self, new StreamPosition(directory, run, 0), options, machine, mesh, notes);
+        _context = new SessionContext(self, new StreamPosition(directory, run, 0), options, machine, mesh, eventLog);
         _prepare = new SessionPrepare(Table, machine, options.MaxEntryBytes)
         {
             EndSlice = options.EndSlice, CheckInvariants = options.CheckInvariants,
@@ -446,7 +446,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
         for (byte m = 1; m < 255 && Mutants.On(Mutant.PositionResetByRemoval); m++)
             if (Configuration.Find(new ReplicaId(m)) is null) Table.Advance(m, default);
 #endif
-        _context.Log.Note(NoteKind.Configuration, 1, $"configuration at {AppliedIndex}: {Configuration}");
+        _context.Log.Log(LogEvent.Configuration, 1, $"configuration at {AppliedIndex}: {Configuration}");
     }
 
     /// <summary>

@@ -280,7 +280,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         var (recorded, listed) = (Configuration.Members, Options.Members);
         if (recorded.Length == listed.Count && recorded.All(m => listed.Any(l => l.Id == m.Id && l.Address == m.Address))) return;
         string list = string.Join(",", listed.OrderBy(m => m.Id).Select(m => $"{m.Id.Value}={m.Address}"));
-        _member!.Notes.Note(NoteKind.Setting, 2, $"members: this member's settings list {list}, but the recorded configuration is " +
+        _member!.Notes.Log(LogEvent.Setting, 2, $"members: this member's settings list {list}, but the recorded configuration is " +
             $"{Configuration}: the recorded configuration applies, and the list only supplies addresses");
     }
 }

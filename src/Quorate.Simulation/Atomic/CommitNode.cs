@@ -49,7 +49,7 @@ internal sealed class CommitNode
 
     private Instant Now => _clock.At(_world.Schedule.NowMicros);
 
-    public void Say(string what)
+    public void Log(string what)
     {
         _world.Trace.Line(_world.Schedule.NowMicros, "n" + Number, what);
         _world.Trace.Story?.Happens("n" + Number, Picture.Moment.Note, _world.Schedule.NowMicros, what);
@@ -65,7 +65,7 @@ internal sealed class CommitNode
         _durable = default;
         _pausedUntil = 0;
         _world.Trace.Story?.Ends("n" + Number, Picture.Stretch.Down, _world.Schedule.NowMicros);
-        Say($"starts with {_disk.Count} records");
+        Log($"starts with {_disk.Count} records");
         Step(core => core.Start(Now, new Recovered
         {
             Self = Self, Directory = (ulong)Number, Run = (ulong)Life, Seed = _prng.Next(),
@@ -79,7 +79,7 @@ internal sealed class CommitNode
     {
         if (Core is null) return;
         int survive = (int)_prng.Below(_writing.Count + 1);
-        Say($"is killed; {survive} of {_writing.Count} writes survive");
+        Log($"is killed; {survive} of {_writing.Count} writes survive");
         _world.Trace.Story?.Begins("n" + Number, Picture.Stretch.Down, _world.Schedule.NowMicros, "process down");
         foreach (var w in _writing.Take(survive)) Keep(w);
         _writing.Clear();
@@ -94,7 +94,7 @@ internal sealed class CommitNode
     /// <summary>Nothing happens in it for so long, and it does not notice.</summary>
     public void Pause(long micros)
     {
-        Say($"pauses for {micros / 1000} ms");
+        Log($"pauses for {micros / 1000} ms");
         _pausedUntil = _world.Schedule.NowMicros + micros;
     }
 
@@ -112,7 +112,7 @@ internal sealed class CommitNode
         {
             var message = _world.Protocol.Codec.Decode(bytes, _chunks, default)
                 ?? throw new BreachException("CodecReadsItself", $"n{from} sent what nobody reads");
-            if (_world.Trace.Verbose) Say($"<- n{from}: {CommitProtocol.Say(message)}");
+            if (_world.Trace.Verbose) Log($"<- n{from}: {CommitProtocol.Say(message)}");
             Step(core => core.Receive(Now, new Sender(new ReplicaId((byte)from), (ulong)from), message, _outbox));
         });
     }
@@ -141,7 +141,7 @@ internal sealed class CommitNode
                 case VerbKind.Send: Send(v.To, v.Message!); break;
                 case VerbKind.Ask: Resource.Ask(ResourceWord.Decode(v.Result.Span)); break;
                 case VerbKind.Answer: _world.Answer(this, v.Proposal, v.Answer, v.Text); break;
-                case VerbKind.Note: Say($"{v.Text}: {v.A}, {v.B}"); break;
+                case VerbKind.Note: Log($"{v.Text}: {v.A}, {v.B}"); break;
                 default: throw new BreachException("OnlyWhatIsKnown", $"a core of atomic commit asked for {v.Kind}");
             }
         }

@@ -83,7 +83,7 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     {
         _held.Remove(id, out var part);
         double held = (world.Schedule.NowMicros - part.Since) / 1000.0;
-        if (part.Prepared) node.Say($"{id} {(commits ? "committed" : "undone")}, {held:0.0} ms after it was prepared");
+        if (part.Prepared) node.Log($"{id} {(commits ? "committed" : "undone")}, {held:0.0} ms after it was prepared");
         world.Global.Ended(node.Self, id, commits);
         return true;
     }

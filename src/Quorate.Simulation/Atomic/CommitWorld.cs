@@ -88,7 +88,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
     public void Answer(CommitNode by, long proposal, AnswerKind answer, string? reason)
     {
         var id = _proposals[proposal];
-        by.Say($"{id}: its client hears {answer}{(reason is null ? "" : ", " + reason)}");
+        by.Log($"{id}: its client hears {answer}{(reason is null ? "" : ", " + reason)}");
         if (answer is not (AnswerKind.Done or AnswerKind.Refused)) return;
         Global.Answered(id, answer == AnswerKind.Done);
         _answers[id] = answer == AnswerKind.Done;
@@ -128,7 +128,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
         long proposal = ++_asked;
         _proposals.Add(proposal, id);
         Global.Asked(request);
-        coordinator.Say($"{id} is to commit at {string.Join(", ", request.Participants)}");
+        coordinator.Log($"{id} is to commit at {string.Join(", ", request.Participants)}");
         coordinator.Propose(coordinator.Life, proposal, request);
         return id;
     }

@@ -61,7 +61,7 @@ internal sealed class TreeWorld
 
     public bool IsTold => Trace.Verbose || Trace.Story is not null;
 
-    public void Say(TreeNode node, string what)
+    public void Log(TreeNode node, string what)
     {
         Trace.Line(Schedule.NowMicros, node.Id.ToString(), what);
         Trace.Story?.Happens(node.Id.ToString(), Picture.Moment.Note, Schedule.NowMicros, what);
@@ -100,7 +100,7 @@ internal sealed class TreeWorld
         JudgeTraffic();
         JudgeRest();
         if (IsTold)
-            Say(Nodes[0], $"the end: {Frames} messages, {Payloads} payloads, {Grafts} grafts, {Prunes} prunes, {Refused} refused, " +
+            Log(Nodes[0], $"the end: {Frames} messages, {Payloads} payloads, {Grafts} grafts, {Prunes} prunes, {Refused} refused, " +
                 $"{Oracle.Missed} missed, {Nodes.Sum(static n => n.Core.Late)} late");
     }
 

@@ -20,7 +20,7 @@ internal sealed partial class CasNode
             {
                 case VerbKind.Persist:
                     Busy++;
-                    if (_world.Trace.Verbose) _world.Say(this, $"persists {verb.Persist} ticket {verb.Ticket.Value} from {verb.First} x{verb.EntryCount}");
+                    if (_world.Trace.Verbose) _world.Log(this, $"persists {verb.Persist} ticket {verb.Ticket.Value} from {verb.First} x{verb.EntryCount}");
                     _log!.Gather(verb, _outbox.EntriesOf(verb));
                     Shadow.OnPersist(verb.Ticket, _outbox.EntriesOf(verb));
                     break;
@@ -40,7 +40,7 @@ internal sealed partial class CasNode
                     Answer(verb);
                     break;
                 default:
-                    if (_world.Trace.Verbose) _world.Say(this, $"note {verb.Text} {verb.A} {verb.B} {verb.C}");
+                    if (_world.Trace.Verbose) _world.Log(this, $"note {verb.Text} {verb.A} {verb.B} {verb.C}");
                     break;
             }
         }
@@ -51,12 +51,12 @@ internal sealed partial class CasNode
     {
         if (verb.Answer is AnswerKind.Done or AnswerKind.Refused or AnswerKind.Busy or AnswerKind.Unknown && !_proposals.ContainsKey(verb.Proposal) && verb.Proposal <= _nextProposal)
         {
-            if (_world.Trace.Verbose) _world.Say(this, $"answers the operator: {verb.Answer} {verb.Text}");
+            if (_world.Trace.Verbose) _world.Log(this, $"answers the operator: {verb.Answer} {verb.Text}");
             return;
         }
         if (!_proposals.Remove(verb.Proposal, out var asked)) throw new BreachException("AnsweredOnce", $"n{Number} answers {verb.Proposal}, which nobody asks any more");
         var result = verb.Answer == AnswerKind.Value ? RegisterResult.Decode(verb.Result.Span) ?? throw new BreachException("AnsweredOnce", "an answer is none") : null;
-        if (_world.Trace.Verbose) _world.Say(this, $"answers {asked.Request.Change.Kind} {asked.Request.Change.Key}: {verb.Answer} {result?.Outcome} {result?.Version} {verb.Text}");
+        if (_world.Trace.Verbose) _world.Log(this, $"answers {asked.Request.Change.Kind} {asked.Request.Change.Key}: {verb.Answer} {result?.Outcome} {result?.Version} {verb.Text}");
         if (result is not null) _world.Global.Answered(asked.Request.Change, result, asked.Before);
         asked.Request.Answered(verb.Answer, result);
     }

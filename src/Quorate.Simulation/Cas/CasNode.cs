@@ -100,7 +100,7 @@ internal sealed partial class CasNode : SimMachine
     public override void Note(int level, string text)
     {
         Story?.Happens("n" + Number, Picture.Moment.Note, _world.Schedule.NowMicros, text);
-        if (_world.Trace.Verbose) _world.Say(this, text);
+        if (_world.Trace.Verbose) _world.Log(this, text);
     }
 
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a world is formed.</summary>
@@ -303,7 +303,7 @@ internal sealed partial class CasNode : SimMachine
     private void Receive(Parcel parcel)
     {
         if (_world.Codec.Decode(parcel.Bytes.Written, _chunks, default) is not { } message) return;
-        if (_world.Trace.Verbose) _world.Say(this, $"<- n{parcel.From} {Describe(message)}");
+        if (_world.Trace.Verbose) _world.Log(this, $"<- n{parcel.From} {Describe(message)}");
         _core!.Receive(Now, new Sender(new ReplicaId((byte)parcel.From), parcel.Directory, parcel.Link), message, _outbox);
         Stepped();
     }
@@ -319,7 +319,7 @@ internal sealed partial class CasNode : SimMachine
         }
         while (_groups.TryDequeue(out var next))
         {
-            if (_world.Trace.Verbose) _world.Say(this, $"is asked for [{next}]");
+            if (_world.Trace.Verbose) _world.Log(this, $"is asked for [{next}]");
             _core!.Propose(Now, [new Proposal(++_nextProposal, ProposalKind.Configuration, default, next)], _outbox);
             Stepped();
         }

@@ -87,7 +87,7 @@ internal sealed class CasWorld : ICasPaxosWitness
         Judge();
     }
 
-    public void Say(CasNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
+    public void Log(CasNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
 
     /// <summary>Order numbers of calls and returns.</summary>
     public long NextOrder() => ++_order;

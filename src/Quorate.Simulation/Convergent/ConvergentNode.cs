@@ -5,7 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Convergent;
 
 /// <summary>A simulated member that runs the product's <see cref="GossipGroups"/> with one group.</summary>
-internal sealed class ConvergentNode : IGossipHost, INotes
+internal sealed class ConvergentNode : IGossipHost, IEventLog
 {
     public const string Group = "g";
 
@@ -49,7 +49,7 @@ internal sealed class ConvergentNode : IGossipHost, INotes
 
     public ISeed Seed { get; }
 
-    public INotes Notes => this;
+    public IEventLog EventLog => this;
 
     private long Now => _world.Schedule.NowMicros;
 
@@ -64,7 +64,7 @@ internal sealed class ConvergentNode : IGossipHost, INotes
 
     public void Start()
     {
-        Say("starts");
+        TraceLine("starts");
         (Groups, _knowsGroup, IsDown) = (new GossipGroups(this, _world.Limits), false, false);
         Pump();
     }
@@ -97,9 +97,9 @@ internal sealed class ConvergentNode : IGossipHost, INotes
         _world.Send(this, peer, (GossipMessage)message[0], frame.Written.ToArray());
     }
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
-        if (kind == NoteKind.PartitionClosed && level == 0) throw new BreachException("GroupsStayOpen", $"n{Number}: {text}");
+        if (kind == LogEvent.PartitionClosed && level == 0) throw new BreachException("GroupsStayOpen", $"n{Number}: {text}");
     }
 
     /// <summary>Executes a request as a client's connection does. Returns the answer after its code, or null if it was refused.</summary>
@@ -112,7 +112,7 @@ internal sealed class ConvergentNode : IGossipHost, INotes
         return answer.Written[0] == (byte)AnswerCode.Done ? answer.Written[1..].ToArray() : null;
     }
 
-    public void Say(string what)
+    public void TraceLine(string what)
     {
         if (_world.Trace.Verbose) _world.Trace.Line(Now, $"n{Number}", what);
     }

@@ -107,7 +107,7 @@ internal sealed class ConvergentWorld
     private void Restart(ConvergentNode node)
     {
         RunFor(_chance.Below(Second / 2));
-        node.Say("begins to stop");
+        node.TraceLine("begins to stop");
         node.Groups.Retire();
         RunUntil("HandOverEnds", 1_000, () => node.Groups.IsHandedOver ? null : $"n{node.Number} has not handed its data over");
         node.Exit();

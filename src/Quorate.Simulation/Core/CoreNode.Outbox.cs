@@ -12,7 +12,7 @@ internal sealed partial class CoreNode
                 case VerbKind.Persist:
                     Busy++;
                     _storeWake = 0;
-                    if (_world.Trace.Verbose) _world.Say(this, $"persists {verb.Persist} ticket {verb.Ticket.Value} from {verb.First} x{verb.EntryCount} t{(verb.Persist == PersistKind.Promise ? verb.Promise.Term : verb.Term)}");
+                    if (_world.Trace.Verbose) _world.Log(this, $"persists {verb.Persist} ticket {verb.Ticket.Value} from {verb.First} x{verb.EntryCount} t{(verb.Persist == PersistKind.Promise ? verb.Promise.Term : verb.Term)}");
                     _log!.Gather(verb, _outbox.EntriesOf(verb));
                     Shadow.OnPersist(verb, _outbox.EntriesOf(verb));
                     _log!.Map.TryTermOf(verb.First - 1, out ulong before);
@@ -42,7 +42,7 @@ internal sealed partial class CoreNode
                     _world.Protocol.Asked(this, verb.Result);
                     break;
                 default:
-                    if (_world.Trace.Verbose) _world.Say(this, $"note {verb.Text} {verb.A} {verb.B} {verb.C}");
+                    if (_world.Trace.Verbose) _world.Log(this, $"note {verb.Text} {verb.A} {verb.B} {verb.C}");
                     break;
             }
         }
@@ -93,7 +93,7 @@ internal sealed partial class CoreNode
             else _reads.Add((verb.A, asked));
             return;
         }
-        if (_world.Trace.Verbose) _world.Say(this, $"answers {asked.Kind}: {verb.Answer} {verb.Text}");
+        if (_world.Trace.Verbose) _world.Log(this, $"answers {asked.Kind}: {verb.Answer} {verb.Text}");
         if (asked.Kind == RequestKind.Read && _world.ClientAt(asked.Client) is var client && client.WaitsFor(asked.Asking, this)) client.Hear(Reply.Refused, 0, 0);
     }
 

@@ -74,7 +74,7 @@ internal sealed partial class CoreNode : SimMachine
     public override void Note(int level, string text)
     {
         Story?.Happens("n" + Number, Picture.Moment.Note, _world.Schedule.NowMicros, text);
-        if (_world.Trace.Verbose) _world.Say(this, text);
+        if (_world.Trace.Verbose) _world.Log(this, text);
     }
 
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a world is formed.</summary>
@@ -279,7 +279,7 @@ internal sealed partial class CoreNode : SimMachine
 
     private void Hand(Parcel parcel, ProtocolMessage message)
     {
-        if (_world.Trace.Verbose) _world.Say(this, $"<- n{parcel.From} {_world.Protocol.Describe(message)}");
+        if (_world.Trace.Verbose) _world.Log(this, $"<- n{parcel.From} {_world.Protocol.Describe(message)}");
         var from = new Sender(new ReplicaId((byte)parcel.From), parcel.Directory, parcel.Link, parcel.SentMicros <= _gapEnd);
         var role = Standing.Role;
         if (role == Role.Follower && _core!.Configuration is var now && !now.IsVoter(Self, Directory)) role = Role.Learner;
@@ -348,7 +348,7 @@ internal sealed partial class CoreNode : SimMachine
         if ((!_world.Trace.Verbose && _world.Trace.Story is null) || (Standing.Role is var role && role == _lastRole)) return;
         _lastRole = role;
         _world.Trace.Story?.Begins("n" + Number, Picture.Stretch.Role, _world.Schedule.NowMicros, $"{role} of term {Standing.Term}");
-        if (_world.Trace.Verbose) _world.Say(this, $"is {role} of term {Standing.Term}");
+        if (_world.Trace.Verbose) _world.Log(this, $"is {role} of term {Standing.Term}");
     }
 
     private Recovered WithFormation(Recovered recovered)

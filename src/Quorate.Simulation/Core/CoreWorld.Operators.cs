@@ -38,7 +38,7 @@ internal sealed partial class CoreWorld
         foreach (var node in _nodes)
             if (node.Alive && node.Standing.Role is Role.Leader or Role.Peer)
             {
-                if (Trace.Verbose) Say(node, $"is asked for [{next}]");
+                if (Trace.Verbose) Log(node, $"is asked for [{next}]");
                 node.Ask(new CoreRequest(RequestKind.Configuration) { Configuration = next });
             }
     }

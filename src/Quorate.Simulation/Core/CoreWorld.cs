@@ -93,7 +93,7 @@ internal sealed partial class CoreWorld
         Judge();
     }
 
-    public void Say(CoreNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
+    public void Log(CoreNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
 
     /// <summary>Order numbers of calls and returns.</summary>
     public long NextOrder() => ++_order;

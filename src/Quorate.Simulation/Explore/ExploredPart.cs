@@ -114,10 +114,10 @@ internal sealed class ExploredPart(bool twoPhase, int members) : IProtocolCore
             if (!held) return ResourceSays.NothingHere;
             bool last = _self.Value == members;
             var vote = !last || id.Number % Ways == 0 ? ResourceSays.Yes : id.Number % Ways == 1 ? ResourceSays.ReadOnly : ResourceSays.No;
-            outbox.Note(Votes, (long)vote, (long)id.Run, (long)id.Number);
+            outbox.Log(Votes, (long)vote, (long)id.Run, (long)id.Number);
             if (vote == ResourceSays.Yes) _prepared.Add(id);
             else _gone.Add(id);
-            if (vote == ResourceSays.No) outbox.Note(Ends, 0, (long)id.Run, (long)id.Number);
+            if (vote == ResourceSays.No) outbox.Log(Ends, 0, (long)id.Run, (long)id.Number);
             return vote;
         }
         bool commits = word.Ask == ResourceAsk.Commit;
@@ -125,7 +125,7 @@ internal sealed class ExploredPart(bool twoPhase, int members) : IProtocolCore
         {
             _prepared.Remove(id);
             _gone.Add(id);
-            outbox.Note(Ends, commits ? 1 : 0, (long)id.Run, (long)id.Number);
+            outbox.Log(Ends, commits ? 1 : 0, (long)id.Run, (long)id.Number);
         }
         return commits ? ResourceSays.Done : held ? ResourceSays.Undone : ResourceSays.NothingHere;
     }

@@ -98,7 +98,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         Healed = true;
         Chance = new Prng(seed ^ 0x4EA1);
-        Say("healed");
+        Log("healed");
         MendNetwork();
         bool leaveOne = MayLeaveOneDown && Machines.TrueForAll(m => m.Harm == Harm.None) && Chance.Chance(0.3);
         foreach (var machine in Machines)
@@ -291,7 +291,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         return true;
     }
 
-    protected void Say(string what)
+    protected void Log(string what)
     {
         trace.Story?.Happens("faults", Picture.Moment.Fault, Schedule.NowMicros, what);
         if (trace.Verbose) trace.Line(Schedule.NowMicros, "", $"*** {what}");

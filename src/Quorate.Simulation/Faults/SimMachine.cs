@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Faults;
 /// <summary>
 /// A simulated machine with one process. It manages the clock, the disk, turns, crashes and restarts; a subclass supplies the process.
 /// </summary>
-internal abstract class SimMachine(Schedule schedule, int number, SimClock clock, SimDisk disk) : INotes
+internal abstract class SimMachine(Schedule schedule, int number, SimClock clock, SimDisk disk) : IEventLog
 {
     private Alarm? _turn, _disk;
     private long _freeAt, _ownWake = Instant.Never;
@@ -64,9 +64,9 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     public Action? Stopped { get; set; }
 
     /// <summary>Logs an event. Peer disconnects and reconnects are caused by the scenario, whose transcript already shows them.</summary>
-    void INotes.Note(NoteKind kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, int level, string text)
     {
-        if (kind is not (NoteKind.MemberGone or NoteKind.MemberLinked)) Note(level, text);
+        if (kind is not (LogEvent.MemberGone or LogEvent.MemberLinked)) Note(level, text);
     }
 
     public abstract void Note(int level, string text);

@@ -24,7 +24,7 @@ internal enum FenceUse : byte
 /// One machine with the real client core and a session in each partition that it uses. Unlike the .NET client, it does not mark a fence
 /// before it uses it and does not check that the grant is held, so the members must enforce every rule themselves.
 /// </summary>
-internal sealed class FenceClient : ClientTurns, INotes
+internal sealed class FenceClient : ClientTurns, IEventLog
 {
     private const int SessionTimeoutMillis = 4_000;
     private readonly SimFabric _fabric;
@@ -65,7 +65,7 @@ internal sealed class FenceClient : ClientTurns, INotes
     public void Send(int partition, TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode, byte[]> done) =>
         Post(partition, core => core.Commands.Submit(new TransactionCommand(operation, arguments, done) { IsPatient = true }));
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (_fabric.Trace.Verbose) _fabric.Trace.Line(_fabric.Schedule.NowMicros, "client " + Network.Number, text);
     }
@@ -145,7 +145,7 @@ internal sealed class FenceClient : ClientTurns, INotes
             client.Post(partition, core => core.Waiters.Leave(this));
         }
 
-        protected internal override void OnGranted() => client.Note(NoteKind.ClientWork, 1, $"holds {wanted} with token 0x{Token:x}");
+        protected internal override void OnGranted() => client.Log(LogEvent.ClientWork, 1, $"holds {wanted} with token 0x{Token:x}");
 
         protected internal override void OnEnded(PlaceEnd end, string reason) => IsOver = true;
 

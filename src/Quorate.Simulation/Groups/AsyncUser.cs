@@ -19,7 +19,7 @@ internal sealed class AsyncSights
 /// A client of a group that responds without waiting for backups. Its writes may be lost, but no version may be issued twice (that would
 /// repeat a fencing token), and service must resume after any loss.
 /// </summary>
-internal sealed class AsyncUser : INotes
+internal sealed class AsyncUser : IEventLog
 {
     private const long PauseMicros = 40_000;
 
@@ -51,7 +51,7 @@ internal sealed class AsyncUser : INotes
         Wake();
     }
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (_world.Trace.Verbose) _world.Trace.Line(_world.Schedule.NowMicros, _name, text);
     }

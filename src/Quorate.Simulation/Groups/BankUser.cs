@@ -12,7 +12,7 @@ namespace Quorate.Simulation.Groups;
 /// A machine that transfers money between accounts in three partitions, including the root (transactions.md). It reads all accounts,
 /// prepares, has the root decide, and finishes. At any step it may pause, lose a session or abandon the transaction.
 /// </summary>
-internal sealed class BankUser : INotes
+internal sealed class BankUser : IEventLog
 {
     private const int TimeoutMillis = 3_000;
 
@@ -51,7 +51,7 @@ internal sealed class BankUser : INotes
         _turns.WakeAt(_world.Schedule.NowMicros + 1);
     }
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (_world.Trace.Verbose) _world.Trace.Line(_world.Schedule.NowMicros, _name, text);
     }

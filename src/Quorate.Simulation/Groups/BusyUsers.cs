@@ -68,7 +68,7 @@ internal sealed class BusyUsers
     }
 
     /// <summary>One machine with one session.</summary>
-    private sealed class User : INotes
+    private sealed class User : IEventLog
     {
         private readonly BusyUsers _all;
         private readonly int _number, _partition, _window;
@@ -103,7 +103,7 @@ internal sealed class BusyUsers
             _turns.WakeAt(_all._world.Schedule.NowMicros + 1);
         }
 
-        public void Note(NoteKind kind, int level, string text)
+        public void Log(LogEvent kind, int level, string text)
         {
             if (_all._world.Trace.Verbose) _all._world.Trace.Line(_all._world.Schedule.NowMicros, "busy" + _number, text);
         }

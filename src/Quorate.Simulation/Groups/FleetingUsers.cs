@@ -43,7 +43,7 @@ internal sealed class FleetingUsers
     }
 
     /// <summary>One machine, which creates a new client for each successive partition.</summary>
-    private sealed class User : INotes
+    private sealed class User : IEventLog
     {
         private const int TimeoutMillis = 10_000;
 
@@ -79,9 +79,9 @@ internal sealed class FleetingUsers
             _turns.WakeAt(_all._world.Schedule.NowMicros + 1);
         }
 
-        public void Note(NoteKind kind, int level, string text) => Say(text);
+        public void Log(LogEvent kind, int level, string text) => TraceLine(text);
 
-        private void Say(string text)
+        private void TraceLine(string text)
         {
             if (_all._world.Trace.Verbose) _all._world.Trace.Line(_all._world.Schedule.NowMicros, "m" + _number, text);
         }
@@ -143,21 +143,21 @@ internal sealed class FleetingUsers
                 // Sessions of two partitions may have one number.
                 var entry = new EntryName(core.Session, Number + ((long)partition << 32));
                 _holding = new Holding(user._number, entry, Token, () => IsHeld);
-                user.Say($"holds the lock of partition {partition}: {_holding}");
+                user.TraceLine($"holds the lock of partition {partition}: {_holding}");
                 user._all._holders.Granted(0, _holding);
             }
 
-            protected internal override void OnEnded(PlaceEnd end, string reason) => user.Say($"is not given the lock: {end} {reason}");
+            protected internal override void OnEnded(PlaceEnd end, string reason) => user.TraceLine($"is not given the lock: {end} {reason}");
 
             protected internal override void OnLost()
             {
-                user.Say("has lost the lock");
+                user.TraceLine("has lost the lock");
                 Forget();
             }
 
-            protected internal override void OnUnavailable(string reason) => user.Say($"gives up on the lock: {reason}");
+            protected internal override void OnUnavailable(string reason) => user.TraceLine($"gives up on the lock: {reason}");
 
-            protected internal override void OnLeft() => user.Say("has left");
+            protected internal override void OnLeft() => user.TraceLine("has left");
 
             private void Forget()
             {

@@ -178,7 +178,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
 
         public ISeed Seed => host.Seed;
 
-        public INotes Notes => host.Notes;
+        public IEventLog EventLog => host.EventLog;
 
         public IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups() => host.TakeChangedGroups();
 

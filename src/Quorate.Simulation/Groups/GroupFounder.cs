@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>A machine with an operator that creates and deletes groups.</summary>
-internal sealed class GroupFounder : INotes
+internal sealed class GroupFounder : IEventLog
 {
     private readonly SimFabric _fabric;
     private readonly Turns _turns;
@@ -61,7 +61,7 @@ internal sealed class GroupFounder : INotes
         Wake();
     }
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (_fabric.Trace.Verbose) _fabric.Trace.Line(_fabric.Schedule.NowMicros, "operator", text);
     }

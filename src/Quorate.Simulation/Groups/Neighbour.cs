@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>A machine whose client writes a sequence of values to a map in one partition.</summary>
-internal sealed class Neighbour : INotes
+internal sealed class Neighbour : IEventLog
 {
     private readonly SimFabric _fabric;
     private readonly Turns _turns;
@@ -67,7 +67,7 @@ internal sealed class Neighbour : INotes
     /// <summary>Of its map: it stands in each record of that partition, and in no other one.</summary>
     public static byte[] NameOf(int partition) => System.Text.Encoding.ASCII.GetBytes($"stock of {partition}.");
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (_fabric.Trace.Verbose) _fabric.Trace.Line(_fabric.Schedule.NowMicros, "client of " + Partition, text);
     }

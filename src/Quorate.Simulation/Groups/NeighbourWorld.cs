@@ -253,7 +253,7 @@ internal sealed class NeighbourWorld : IMemberWorld
         return digests;
     }
 
-    public void Noted(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, int level, string text)
     {
         if (Fabric.Trace.Verbose) Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
         if (level > 0) Notes.Add($"n{member.Number} {text}");

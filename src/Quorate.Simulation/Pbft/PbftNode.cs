@@ -78,7 +78,7 @@ internal sealed partial class PbftNode : SimMachine
     public override void Note(int level, string text)
     {
         Story?.Happens("n" + Number, Picture.Moment.Note, _world.Schedule.NowMicros, text);
-        if (_world.Trace.Verbose) _world.Say(this, text);
+        if (_world.Trace.Verbose) _world.Log(this, text);
     }
 
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a group is formed.</summary>

@@ -63,7 +63,7 @@ internal sealed partial class PbftWorld
     {
         if (!node.Alive) return;
         bool rots = power && Plan.Damage && !IsLiar(node) && _chance.Chance(0.3) && MayHarm(node);
-        if (Trace.Verbose) Say(node, power ? "loses its power" : "is killed");
+        if (Trace.Verbose) Log(node, power ? "loses its power" : "is killed");
         Faults.Struck(power ? FaultKind.PowerCut : FaultKind.Kill, 0);
         if (power) node.LosePower();
         else node.Kill();
@@ -87,7 +87,7 @@ internal sealed partial class PbftWorld
         }
         catch (StorageRefusal refusal)
         {
-            Say(node, refusal.Message);
+            Log(node, refusal.Message);
             node.Kill();
             Lose(node);
             return;

@@ -87,7 +87,7 @@ internal sealed partial class PbftWorld
     private void Arrive(PbftNode from, PbftNode to, Sender sender, long sent, byte[] bytes, byte[]? part)
     {
         if (Codec.Decode(bytes, to.Chunks, default) is not { } message) return;
-        if (Trace.Verbose) Say(to, $"<- n{from.Number} {PbftWords.Of(message)}");
+        if (Trace.Verbose) Log(to, $"<- n{from.Number} {PbftWords.Of(message)}");
         if (_puppets.TryGetValue(to.Id, out var puppet)) puppet.Hear(message);
         // A host verifies everything; what those say that do not lie always holds.
         if (IsLiar(from) && !Oracle.Verifies(message)) return;

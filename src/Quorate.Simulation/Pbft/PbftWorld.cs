@@ -82,7 +82,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         RunHealed();
     }
 
-    public void Say(PbftNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
+    public void Log(PbftNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
 
     // ---- Who there is
 

@@ -59,7 +59,7 @@ internal sealed class Borrower : IClientListener
 
     public void OnState(ZooKeeperClient client, ClientState state)
     {
-        if (_world.Trace.Verbose) Say($"is {state}, session 0x{client.Session:x} at {client.Server}");
+        if (_world.Trace.Verbose) Log($"is {state}, session 0x{client.Session:x} at {client.Server}");
         if (state == ClientState.Connected) Write(client);
     }
 
@@ -89,7 +89,7 @@ internal sealed class Borrower : IClientListener
         _turns.WakeAt(_world.Schedule.NowMicros + 1);
     }
 
-    private void Say(string what) => _world.Trace.Line(_world.Schedule.NowMicros, $"b{_owner}", what);
+    private void Log(string what) => _world.Trace.Line(_world.Schedule.NowMicros, $"b{_owner}", what);
 
     private void SetRegister(ZooKeeperClient client)
     {
@@ -105,7 +105,7 @@ internal sealed class Borrower : IClientListener
     {
         long number = _world.NextValue();
         _world.Once.Asked(number, _owner);
-        if (_world.Trace.Verbose) Say($"asks for number {number}");
+        if (_world.Trace.Verbose) Log($"asks for number {number}");
         _asked.Add(++_tag, new Operation { Client = _owner, Key = number, Kind = 0, Called = 0 });
         client.Create(SimClient.NameOf(number), default, 2, _tag);
     }

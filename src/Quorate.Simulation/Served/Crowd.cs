@@ -110,7 +110,7 @@ internal sealed class Crowd
 
         public void OnState(ZooKeeperClient client, ClientState state)
         {
-            if (_crowd._world.Trace.Verbose) Say($"is {state}, session 0x{client.Session:x} at {client.Server}, last zxid 0x{client.LastZxid:x}");
+            if (_crowd._world.Trace.Verbose) Log($"is {state}, session 0x{client.Session:x} at {client.Server}, last zxid 0x{client.LastZxid:x}");
             if (state == ClientState.Expired)
             {
                 _arming = false;
@@ -126,14 +126,14 @@ internal sealed class Crowd
 
         public void OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid)
         {
-            if (_crowd._world.Trace.Verbose) Say($"event {type}");
+            if (_crowd._world.Trace.Verbose) Log($"event {type}");
             _checker.Fired(_register);
             Arm();
         }
 
         public void OnReply(ZooKeeperClient client, in ClientReply reply)
         {
-            if (_crowd._world.Trace.Verbose) Say($"reply: error {reply.Error}, zxid 0x{reply.Zxid:x}, version {(reply.Ok && reply.Tag == GetTag ? reply.Stat.Version : -1)}");
+            if (_crowd._world.Trace.Verbose) Log($"reply: error {reply.Error}, zxid 0x{reply.Zxid:x}, version {(reply.Ok && reply.Tag == GetTag ? reply.Stat.Version : -1)}");
             if (reply.Tag is not (GetTag or LookTag)) return; // a sync's, or its goodbye's: they have no stat
             if (reply.Tag == GetTag) _arming = false;
             if (reply.Ok)
@@ -160,7 +160,7 @@ internal sealed class Crowd
             _checker.Judge(_register, _crowd._world.FinalVersion(_register));
         }
 
-        private void Say(string what) => _crowd._world.Trace.Line(_crowd._world.Schedule.NowMicros, $"w{_number}", what);
+        private void Log(string what) => _crowd._world.Trace.Line(_crowd._world.Schedule.NowMicros, $"w{_number}", what);
 
         private void Arm()
         {

@@ -42,7 +42,7 @@ internal sealed class CallResult
 /// and yields what it waits for. Requests have no timeout, so one ends without an answer only if its session is lost.
 /// </summary>
 internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, string name, ulong seed)
-    : ClientTurns(fabric, clock), INotes
+    : ClientTurns(fabric, clock), IEventLog
 {
     private readonly SimFabric _fabric = fabric;
     private readonly SortedDictionary<int, ClientCore> _cores = [];
@@ -126,7 +126,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         return core;
     }
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (_fabric.Trace.Verbose) _fabric.Trace.Line(Micros, name, text);
     }

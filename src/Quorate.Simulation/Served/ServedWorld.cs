@@ -172,7 +172,7 @@ internal sealed class ServedWorld : IMemberWorld
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => Listed;
 
-    public void Noted(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, int level, string text)
     {
         Trace.Story?.Happens("n" + member.Number, Picture.Moment.Note, Schedule.NowMicros, text);
         if (Trace.Verbose) Trace.Line(Schedule.NowMicros, "n" + member.Number, text);

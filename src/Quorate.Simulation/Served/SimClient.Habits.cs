@@ -65,7 +65,7 @@ internal sealed partial class SimClient
             else
             {
                 _world.Once.AskedAgain(number);
-                if (_world.Trace.Verbose) Say($"asks for number {number} again");
+                if (_world.Trace.Verbose) Log($"asks for number {number} again");
                 string name = NameOf(number);
                 Ask(Doing.Number, 0, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => _client.Create(name, default, 2, tag));
             }

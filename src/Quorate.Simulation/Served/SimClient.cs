@@ -116,7 +116,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
 
     public void OnState(ZooKeeperClient client, ClientState state)
     {
-        if (_world.Trace.Verbose) Say($"is {state}, session 0x{client.Session:x} at {client.Server}");
+        if (_world.Trace.Verbose) Log($"is {state}, session 0x{client.Session:x} at {client.Server}");
         _world.Trace.Add(_world.Schedule.NowMicros, 5, Number, (long)state);
         if (state == ClientState.Connected)
         {
@@ -141,7 +141,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     public void OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid)
     {
         string name = Encoding.UTF8.GetString(path);
-        if (_world.Trace.Verbose) Say($"event {type} at {name}");
+        if (_world.Trace.Verbose) Log($"event {type} at {name}");
         _world.Trace.Add(_world.Schedule.NowMicros, 6, Number, type);
         _watches.Fired(type, name, zxid);
         if (name.StartsWith("/r", StringComparison.Ordinal)) _checker.Fired(int.Parse(name.AsSpan(2), CultureInfo.InvariantCulture));
@@ -150,7 +150,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     public void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
         if (!_asked.Remove(reply.Tag, out var asked)) return;
-        if (_world.Trace.Verbose) Say($"reply to {asked.What} {asked.Node}: error {reply.Error}, zxid 0x{reply.Zxid:x}");
+        if (_world.Trace.Verbose) Log($"reply to {asked.What} {asked.Node}: error {reply.Error}, zxid 0x{reply.Zxid:x}");
         _world.Trace.Add(_world.Schedule.NowMicros, 7, Number, reply.Error * 256 + (int)asked.What);
         _outstanding--;
         if (_world.Trace.Story is { } story && _calledAt.Remove(reply.Tag, out long called))
@@ -360,7 +360,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
                 long number = _world.NextValue();
                 _world.Once.Asked(number, Number);
                 string name = NameOf(number);
-                if (_world.Trace.Verbose) Say($"asks for number {number}");
+                if (_world.Trace.Verbose) Log($"asks for number {number}");
                 Ask(Doing.Number, 0, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => _client.Create(name, default, 2, tag));
                 break;
             default:
@@ -421,7 +421,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
 
     private void WakeAt(long micros) => _turns.WakeAt(micros);
 
-    private void Say(string what) => _world.Trace.Line(_world.Schedule.NowMicros, "c" + Number, what);
+    private void Log(string what) => _world.Trace.Line(_world.Schedule.NowMicros, "c" + Number, what);
 
     private static byte[] Path(int node) => Encoding.UTF8.GetBytes(RegisterPath(node));
 

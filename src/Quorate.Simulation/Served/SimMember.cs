@@ -88,7 +88,7 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
 
     protected override Picture.Story? Story => _world.Fabric.Trace.Story;
 
-    public override void Note(int level, string text) => _world.Noted(this, level, text);
+    public override void Note(int level, string text) => _world.OnLogged(this, level, text);
 
     public IStateMachine CreateMachine() =>
         new TreeAndSpace(new TreeOptions { MembersMayLie = _world.Keys is not null }, views: CataloguedViews.Instance,

@@ -79,7 +79,7 @@ internal sealed class LimitUser
         ];
         foreach (var (activity, steps) in phases)
         {
-            _caller.Note(NoteKind.ClientWork, 1, _activity = activity);
+            _caller.Log(LogEvent.ClientWork, 1, _activity = activity);
             foreach (var step in steps) yield return step;
         }
     }

@@ -66,7 +66,7 @@ internal sealed class SwimNode
         EndedAt = _world.Schedule.NowMicros;
         _alarm.Clear();
         _waiting.Clear();
-        _world.Say(this, "ends");
+        _world.Log(this, "ends");
         _world.Trace.Story?.Begins(Id.ToString(), Picture.Stretch.Down, EndedAt, "down");
     }
 
@@ -88,7 +88,7 @@ internal sealed class SwimNode
     public void Leave()
     {
         if (!IsUp || IsAsleep || IsLeaving) return;
-        _world.Say(this, "leaves");
+        _world.Log(this, "leaves");
         Core.Leave(Now, _out);
         Settle();
     }

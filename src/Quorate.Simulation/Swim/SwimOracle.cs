@@ -22,7 +22,7 @@ internal sealed class SwimOracle(SwimWorld world)
         foreach (var e in step.Events)
         {
             Events++;
-            if (world.IsTold) world.Say(node, $"{e.Id} is {e.State} at {e.Incarnation}");
+            if (world.IsTold) world.Log(node, $"{e.Id} is {e.State} at {e.Incarnation}");
             world.Trace.Add(world.Schedule.NowMicros, (byte)e.State, node.Number, (long)e.Id.Value);
             var about = world.NodeOf(e.Id);
             if (!_highest.TryGetValue(e.Id, out var highest) || e.Incarnation > highest)
@@ -34,7 +34,7 @@ internal sealed class SwimOracle(SwimWorld world)
             if (e.State == PeerState.Dead && about.IsUp && !about.IsAsleep) JudgeDeath(node, about, e);
         }
         if (!world.IsTold) return;
-        foreach (var note in step.Notes) world.Say(node, $"{note.Kind}: {note.About} {note.Incarnation}");
+        foreach (var note in step.Diagnostics) world.Log(node, $"{note.Kind}: {note.About} {note.Incarnation}");
     }
 
     /// <summary>Nobody dies because another table says so (rule 11): only of a rumour, which began with a suspicion that ran out.</summary>

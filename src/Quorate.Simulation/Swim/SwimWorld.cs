@@ -61,7 +61,7 @@ internal sealed class SwimWorld
     /// <summary>Somebody reads the lines.</summary>
     public bool IsTold => Trace.Verbose || Trace.Story is not null;
 
-    public void Say(SwimNode node, string what)
+    public void Log(SwimNode node, string what)
     {
         Trace.Line(Schedule.NowMicros, node.Id.ToString(), what);
         Trace.Story?.Happens(node.Id.ToString(), Picture.Moment.Note, Schedule.NowMicros, what);

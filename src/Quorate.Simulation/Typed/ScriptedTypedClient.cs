@@ -10,7 +10,7 @@ namespace Quorate.Simulation.Typed;
 /// <summary>
 /// A machine with the core of Quorate.Client that acquires and releases locks under script control and reports results to the transcript.
 /// </summary>
-internal sealed class ScriptedTypedClient : IScriptedClient, INotes
+internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
 {
     private const long AnswerPatience = 5_000_000;
     private readonly ScriptedWorld _world;
@@ -133,17 +133,17 @@ internal sealed class ScriptedTypedClient : IScriptedClient, INotes
         Tell(what);
     }
 
-    void INotes.Note(NoteKind kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, int level, string text)
     {
-        if (kind == NoteKind.ClientConnected)
+        if (kind == LogEvent.ClientConnected)
         {
             bool same = Sessions.Count > 0 && Sessions[^1] == Core.Session;
             string session = Sessions.Count == 0 ? "" : same ? ", same session" : ", new session";
         _world.Say($"{Name} connected to {_world.NameAt(Core.Server)}{session}");
             if (!same) Sessions.Add(Core.Session);
         }
-        else if (kind == NoteKind.ClientDisconnected) _world.Say($"{Name} lost its connection to {_world.NameAt(Core.Server)}");
-        else if (kind == NoteKind.ClientLost) _world.Say($"{Name}'s session is lost");
+        else if (kind == LogEvent.ClientDisconnected) _world.Say($"{Name} lost its connection to {_world.NameAt(Core.Server)}");
+        else if (kind == LogEvent.ClientLost) _world.Say($"{Name}'s session is lost");
     }
 
     private void Enter(string name, long until)

@@ -13,7 +13,7 @@ namespace Quorate.Simulation.Typed;
 /// <see cref="MapFollower"/> and a user of a read-write lock. Callers may hold locks for longer than their session lives. All results go to
 /// the checkers.
 /// </summary>
-internal sealed class TypedClient : IServedClient, INotes
+internal sealed class TypedClient : IServedClient, IEventLog
 {
     private readonly ServedWorld _world;
     private readonly Turns _turns;
@@ -152,17 +152,17 @@ internal sealed class TypedClient : IServedClient, INotes
         return _world.Asks(Number, ++_turn) ? own : null;
     }
 
-    public void Say(string what)
+    public void TraceLine(string what)
     {
         if (_world.Trace.Verbose) _world.Trace.Line(_world.Schedule.NowMicros, "c" + Number, what);
     }
 
-    void INotes.Note(NoteKind kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, int level, string text)
     {
-        Say(text);
+        TraceLine(text);
         _world.Trace.Add(_world.Schedule.NowMicros, 8, Number, (long)kind);
-        if (kind == NoteKind.ClientLost) _world.Sights.Losses++;
-        if (kind != NoteKind.ClientConnected) return;
+        if (kind == LogEvent.ClientLost) _world.Sights.Losses++;
+        if (kind != LogEvent.ClientConnected) return;
         Connections++;
         _world.Sights.Connections++;
         if (_lastServer.Length > 0 && _lastServer != Core.Server) _world.Sights.Moves++;

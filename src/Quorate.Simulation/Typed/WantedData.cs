@@ -101,7 +101,7 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
     private void Over(bool done)
     {
         _isOver = true;
-        client.Say($"{asked[0]}: {(asked[0].Fate == DataFate.Open ? "nobody knows" : asked[0].Fate)} {asked[0].Seen}");
+        client.TraceLine($"{asked[0]}: {(asked[0].Fate == DataFate.Open ? "nobody knows" : asked[0].Fate)} {asked[0].Seen}");
         user.Over(done, asked[^1], Version);
     }
 }
@@ -185,7 +185,7 @@ internal sealed class WantedLook : Question
         if (_asked.Token != 0) _world.Data.ToldDone(line, _asked.Token, _mark, writes: false);
         if (IsLinearizable) _world.Data.Sights.Reads++;
         else _world.Data.Sights.SessionReads++;
-        _client.Say($"{_asked} shows {_asked.Seen} of 0x{version:x}");
+        _client.TraceLine($"{_asked} shows {_asked.Seen} of 0x{version:x}");
         _user.Over(true, _asked, version);
     }
 

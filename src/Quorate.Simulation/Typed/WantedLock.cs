@@ -24,7 +24,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     public void GiveBack()
     {
         Forget();
-        client.Say($"leaves line {line}: {State}");
+        client.TraceLine($"leaves line {line}: {State}");
         client.Core.Waiters.Leave(this);
     }
 
@@ -33,14 +33,14 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     protected internal override void OnGranted()
     {
         _holding = new Holding(client.Number, Entry, Token, () => IsHeld);
-        client.Say($"holds lock {line}: {_holding}");
+        client.TraceLine($"holds lock {line}: {_holding}");
         world.Holders.Granted(line, _holding);
         user.Granted(this);
     }
 
     protected internal override void OnEnded(PlaceEnd end, string reason)
     {
-        client.Say($"is not given lock {line}: {end} {reason}");
+        client.TraceLine($"is not given lock {line}: {end} {reason}");
         if (end == PlaceEnd.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not join line {line}: {reason}");
         if (end == PlaceEnd.Taken && Until == 0) world.Lines.ToldTaken(line, _asked, world.Schedule.NowMicros);
         if (State == PlaceState.Out && Number != 0 && end != PlaceEnd.Closed) world.Lines.Refused(Entry);
@@ -49,7 +49,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
 
     protected internal override void OnLost()
     {
-        client.Say($"has lost lock {line}");
+        client.TraceLine($"has lost lock {line}");
         world.Sights.LocksLost++;
         Forget();
         user.Over(this);
@@ -57,7 +57,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
 
     protected internal override void OnUnavailable(string reason)
     {
-        client.Say($"gives up on lock {line}: {reason}");
+        client.TraceLine($"gives up on lock {line}: {reason}");
         world.Sights.Unavailable++;
         user.Over(this);
     }

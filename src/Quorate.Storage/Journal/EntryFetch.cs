@@ -59,7 +59,7 @@ internal sealed class EntryFetch : IEntrySource
         {
             if (IsReading) return EntryRead.Later;
             if (PartitionLog.TryView(_work.Bytes.AsSpan(held.At, EntryRecord.BytesOf(_log.PayloadBytesOf(index, _staged))), _log.Number, index, term, out entry)) return EntryRead.Here;
-            _log.NoteBad(index, position);
+            _log.LogDamagedEntry(index, position);
             return EntryRead.Gone;
         }
         return _staged ? _log.ReadStaged(index, out entry) : _log.Read(index, out entry);

@@ -25,7 +25,7 @@ internal sealed partial class Journal
         if (!_movers.Contains(log)) _movers.Add(log);
     }
 
-    internal void NoteDamage(string text) => _notes.Note(NoteKind.Damage, 3, text);
+    internal void LogDamage(string text) => _eventLog.Log(LogEvent.Damage, 3, text);
 
     private void TakeRead(ReadEntriesWork work)
     {
@@ -36,7 +36,7 @@ internal sealed partial class Journal
             if (--piece.Segment.Reads > 0 || !_leaving.Remove(piece.Segment)) continue;
             _disk.Submit(DiskQueue.Background, new RemoveFile(piece.Segment.Path, piece.Segment.File));
         }
-        if (work.Failure is { } failure) NoteDamage($"old entries could not be read: {failure.Message}");
+        if (work.Failure is { } failure) LogDamage($"old entries could not be read: {failure.Message}");
         work.Owner.Arrived();
     }
 

@@ -62,7 +62,7 @@ internal sealed partial class Journal
         else
         {
             Rules.Reached(Rule.NoRoomForASegment);
-            if (!_cannotMake) _notes.Note(NoteKind.NoRoom, 2, $"the next journal segment cannot be created: {work.Failure?.Message}");
+            if (!_cannotMake) _eventLog.Log(LogEvent.NoRoom, 2, $"the next journal segment cannot be created: {work.Failure?.Message}");
             _cannotMake = true;
 #if MUTANTS
             if (Mutants.On(Mutant.FullDiskStops)) Failed = work.Failure;

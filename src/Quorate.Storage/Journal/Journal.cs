@@ -13,7 +13,7 @@ internal sealed partial class Journal
 
     private readonly IDisk _disk;
     private readonly StorageOptions _options;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly string _folder;
     private readonly byte[] _key;
     private readonly JournalWrite _write;
@@ -36,11 +36,11 @@ internal sealed partial class Journal
     private bool _held;    // the next batch waits for room
     private long _written; // bytes of journal in this run
 
-    internal Journal(IDisk disk, StorageOptions options, INotes notes, string folder, ReadOnlySpan<byte> key)
+    internal Journal(IDisk disk, StorageOptions options, IEventLog eventLog, string folder, ReadOnlySpan<byte> key)
     {
         _disk = disk;
         _options = options;
-        _notes = notes;
+        _eventLog = eventLog;
         _folder = folder;
         _key = key.ToArray();
         _write = new JournalWrite(options.Level == StorageLevel.Disk);
@@ -214,7 +214,7 @@ internal sealed partial class Journal
         if (work.Failure is { } failure)
         {
             Failed = failure;
-            _notes.Note(NoteKind.DiskFailed, 3, $"the journal could not be written: {failure.Message}; this member stops");
+            _eventLog.Log(LogEvent.DiskFailed, 3, $"the journal could not be written: {failure.Message}; this member stops");
             return true;
         }
         _durableNumber = batch.Number;

@@ -7,8 +7,8 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed partial class PartitionLog
 {
-    private const int NotedAtMost = 64;
-    private readonly List<Position> _noted = []; // bad records that were named
+    private const int MaxLoggedDamage = 64;
+    private readonly List<Position> _loggedDamage = []; // bad records that were named
 
     public EntryRead Read(long index, out EntryView entry)
     {
@@ -87,13 +87,13 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Logs the file and offset of a damaged record, once (storage.md §2.1).</summary>
-    internal void NoteBad(long index, Position position)
+    internal void LogDamagedEntry(long index, Position position)
     {
-        if (_noted.Contains(position)) return;
-        if (_noted.Count == NotedAtMost) _noted.RemoveAt(0);
-        _noted.Add(position);
+        if (_loggedDamage.Contains(position)) return;
+        if (_loggedDamage.Count == MaxLoggedDamage) _loggedDamage.RemoveAt(0);
+        _loggedDamage.Add(position);
         ref var place = ref PlaceOf(position);
-        _journal.NoteDamage(string.Create(CultureInfo.InvariantCulture,
+        _journal.LogDamage(string.Create(CultureInfo.InvariantCulture,
             $"{NameOf(Number)}: entry {index} was damaged after it was written: "
             + $"file {place.Segment?.Path}, offset {place.RegionAt + position.Offset}, batch {_journal.Table.NumberOf(position.Batch)}"));
     }

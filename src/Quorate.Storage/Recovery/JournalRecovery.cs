@@ -99,7 +99,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         if (TopIsTorn && Mutants.On(Mutant.TornTakenForDamage))
         {
             TopIsTorn = false;
-            _unknown.Add(new StorageDamage(_top.Segment.Path, h.Offset, -1, 0, 0, Say($"batch {h.Number} is damaged")));
+            _unknown.Add(new StorageDamage(_top.Segment.Path, h.Offset, -1, 0, 0, Format($"batch {h.Number} is damaged")));
         }
 #endif
         Named = TopIsTorn ? h.Previous : h.Number;
@@ -109,7 +109,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
 #endif
         Rules.Reached(Rule.TornBatchCut, TopIsTorn);
         if (TopIsTorn)
-            _warnings.Add(Say($"{_top.Segment.Path}: the last batch ({h.Number}) at offset {h.Offset} was torn and is discarded")
+            _warnings.Add(Format($"{_top.Segment.Path}: the last batch ({h.Number}) at offset {h.Offset} was torn and is discarded")
                 + "; this is expected after a crash during a write");
     }
 
@@ -140,7 +140,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             Rules.Reached(Rule.BatchWithoutHeader);
             var (file, offset) = PlaceOf(number);
             _unknown.Add(new StorageDamage(file, offset, -1, 0, 0,
-                Say($"batch {number} of the journal cannot be read: both copies of its header are damaged")));
+                Format($"batch {number} of the journal cannot be read: both copies of its header are damaged")));
             checksumKnown = false;
             number--;
         }
@@ -207,8 +207,8 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         }
         if (unloads) batch.Unload();
         if (!batch.FrontWhole || !batch.BackWhole)
-            _warnings.Add(Say($"{batch.Segment.Path}: the header {(batch.FrontWhole ? "after" : "before")} batch {h.Number} ")
-                + Say($"at offset {h.Offset} is damaged; the other copy was used"));
+            _warnings.Add(Format($"{batch.Segment.Path}: the header {(batch.FrontWhole ? "after" : "before")} batch {h.Number} ")
+                + Format($"at offset {h.Offset} is damaged; the other copy was used"));
     }
 
     private void Finish(RecoveredPartition p)
@@ -219,16 +219,16 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             if (!e.IsDamaged) continue;
             for (long i = e.First; i <= e.Last; i++) p.Facts.AddDamage(e.Term, i);
             var at = _scan.Found.TryGetValue(e.Batch, out var f) ? (f.Segment.Path, f.Header.Offset) : (folder, 0L);
-            _damage.Add(new StorageDamage(at.Item1, at.Item2, p.Facts.Partition & ~PartitionLog.RecordsBit, e.First, e.Last, Say($"{PartitionLog.NameOf(p.Facts.Partition)}: entries {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")));
+            _damage.Add(new StorageDamage(at.Item1, at.Item2, p.Facts.Partition & ~PartitionLog.RecordsBit, e.First, e.Last, Format($"{PartitionLog.NameOf(p.Facts.Partition)}: entries {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")));
         }
         foreach (var e in p.Log.Staged)
         {
             if (!e.IsDamaged) continue;
             var at = _scan.Found.TryGetValue(e.Batch, out var f) ? (f.Segment.Path, f.Header.Offset) : (folder, 0L);
-            _damage.Add(new StorageDamage(at.Item1, at.Item2, p.Facts.Partition & ~PartitionLog.RecordsBit, e.First, e.Last, Say($"{PartitionLog.NameOf(p.Facts.Partition)}: staged entries {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")));
+            _damage.Add(new StorageDamage(at.Item1, at.Item2, p.Facts.Partition & ~PartitionLog.RecordsBit, e.First, e.Last, Format($"{PartitionLog.NameOf(p.Facts.Partition)}: staged entries {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")));
         }
         if (_unknown.Count == 0 && p.Log.HoleFrom(p.Facts.BeginIndex + 1) is var hole && hole != 0)
-            _unknown.Add(new StorageDamage(folder, 0, p.Facts.Partition & ~PartitionLog.RecordsBit, hole, 0, Say($"{PartitionLog.NameOf(p.Facts.Partition)}: the log has no entry {hole}")));
+            _unknown.Add(new StorageDamage(folder, 0, p.Facts.Partition & ~PartitionLog.RecordsBit, hole, 0, Format($"{PartitionLog.NameOf(p.Facts.Partition)}: the log has no entry {hole}")));
         WarnOfUnneeded();
     }
 
@@ -240,7 +240,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         int bad = 0;
         foreach (var b in _live)
             if (!b.RegionWhole) bad++;
-        if (bad > 0) _warnings.Add(Say($"{folder}: {bad} batches hold damaged entries; those still needed are reported separately"));
+        if (bad > 0) _warnings.Add(Format($"{folder}: {bad} batches hold damaged entries; those still needed are reported separately"));
     }
 
     public void CloseFiles()
@@ -250,5 +250,5 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
 
     private bool _warned;
 
-    private static string Say(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -61,10 +61,10 @@ internal sealed partial class SnapshotStore
             {
                 log.BaseLost = true;
                 bad ??= new StorageDamage(_folder, 0, partition, 0, log.Map.BeginIndex,
-                    Say($"partition {partition}: the snapshot at {log.Map.BeginIndex} that the log depends on is missing"));
+                    Format($"partition {partition}: the snapshot at {log.Map.BeginIndex} that the log depends on is missing"));
             }
             if (bad is not null && log.BaseLost) damage.Add(bad);
-            else if (bad is not null) _notes.Note(NoteKind.Damage, 2, $"{bad}; it was not needed, because the log covers it");
+            else if (bad is not null) _eventLog.Log(LogEvent.Damage, 2, $"{bad}; it was not needed, because the log covers it");
             if (log.BaseLost) continue; // the files stay: they are the evidence
             foreach (var c in rest) Remove(c);
         }
@@ -86,7 +86,7 @@ internal sealed partial class SnapshotStore
         if (!check.Whole)
         {
             Rules.Reached(Rule.DamagedSnapshotPassed);
-            bad ??= new StorageDamage(c.Path, check.BadOffset, c.Partition, 0, c.Index, Say($"partition {c.Partition}: the snapshot at {c.Index} is damaged"));
+            bad ??= new StorageDamage(c.Path, check.BadOffset, c.Partition, 0, c.Index, Format($"partition {c.Partition}: the snapshot at {c.Index} is damaged"));
             return null;
         }
         return new SnapshotFile(0, c.Partition, identity, c.Path, c.Installed, c.File, check.Bytes) { Configuration = check.Configuration, Rows = check.Rows };
@@ -110,5 +110,5 @@ internal sealed partial class SnapshotStore
         _disk.Delete(c.Path);
     }
 
-    private static string Say(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

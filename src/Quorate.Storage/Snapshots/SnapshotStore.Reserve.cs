@@ -83,7 +83,7 @@ internal sealed partial class SnapshotStore
         }
         _reserveBytes = work.Reached; // not what the one before it had
         Rules.Reached(Rule.ReserveNotGrown);
-        if (!_journal.ReserveShort) _notes.Note(NoteKind.NoRoom, 2,
+        if (!_journal.ReserveShort) _eventLog.Log(LogEvent.NoRoom, 2,
             $"the reserve for snapshots cannot be grown to {work.Bytes} bytes: {work.Failure.Message}");
         _journal.ReserveShort = _reserve is null || _reserveBytes < ReserveNeeded;
 #if MUTANTS

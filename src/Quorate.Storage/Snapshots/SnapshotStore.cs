@@ -27,7 +27,7 @@ internal sealed partial class SnapshotStore
 
     private readonly IDisk _disk;
     private readonly StorageOptions _options;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly string _folder;
     private readonly Journal _journal;
     private readonly List<SnapshotFile> _files = [];
@@ -39,11 +39,11 @@ internal sealed partial class SnapshotStore
     private long _nextToken = 1;
     private long _allowance, _allowanceAt;
 
-    internal SnapshotStore(IDisk disk, StorageOptions options, INotes notes, string folder, Journal journal)
+    internal SnapshotStore(IDisk disk, StorageOptions options, IEventLog eventLog, string folder, Journal journal)
     {
         _disk = disk;
         _options = options;
-        _notes = notes;
+        _eventLog = eventLog;
         _folder = folder;
         _journal = journal;
         journal.Snapshots = this;
@@ -246,7 +246,7 @@ internal sealed partial class SnapshotStore
             case ReadBlockWork read:
                 ReadsUnderWay--;
                 if (read.Length == 0)
-                    _notes.Note(NoteKind.Damage, 3, string.Create(System.Globalization.CultureInfo.InvariantCulture,
+                    _eventLog.Log(LogEvent.Damage, 3, string.Create(System.Globalization.CultureInfo.InvariantCulture,
                         $"partition {read.File.Partition}: the snapshot at {read.File.Identity.Index} was damaged after it was stored: "
                         + $"file {read.File.Path}, offset {read.At}{(read.Failure is null ? "" : ": " + read.Failure.Message)}"));
                 read.Stream.Arrived(read);
@@ -262,7 +262,7 @@ internal sealed partial class SnapshotStore
                 purge.IsDone = true;
                 if (purge.Failure is null) return true;
                 _purges.Remove(purge.Partition);
-                _notes.Note(NoteKind.DiskFailed, 2,
+                _eventLog.Log(LogEvent.DiskFailed, 2,
                     $"old snapshots of partition {purge.Partition} could not be deleted: {purge.Failure.Message}; retrying");
                 return true;
             case GrowReserveWork grow:

@@ -21,7 +21,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     private readonly List<EpollListener> _listeners = [];
     private int _ready;
 
-    public EpollNetwork(INotes notes) : base(notes, new EventBell())
+    public EpollNetwork(IEventLog eventLog) : base(eventLog, new EventBell())
     {
         _epoll = new Descriptor(Libc.epoll_create1(Libc.EPOLL_CLOEXEC));
         if (_epoll.IsInvalid) throw new NetworkException("cannot create an epoll set: " + Libc.Error(Marshal.GetLastPInvokeError()));
@@ -169,7 +169,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                 if (error is Libc.EMFILE or Libc.ENFILE or Libc.ENOBUFS or Libc.ENOMEM)
                 {
                     // Epoll is level-triggered, so without a pause the listener would be ready in every turn and the loop would spin.
-                    NoteSeldom($"cannot accept connections for {AcceptPauseMicros / 1000} ms: {Libc.Error(error)}");
+                    LogThrottled($"cannot accept connections for {AcceptPauseMicros / 1000} ms: {Libc.Error(error)}");
                     Pause(listener, true);
                     return;
                 }

@@ -14,7 +14,7 @@ internal sealed class ManagedNetwork : SocketNetwork
     private readonly List<ManagedListener> _listeners = [];
     private readonly List<ManagedConnection> _connections = [];
 
-    public ManagedNetwork(INotes notes) : base(notes, new SocketBell())
+    public ManagedNetwork(IEventLog eventLog) : base(eventLog, new SocketBell())
     {
     }
 
@@ -128,7 +128,7 @@ internal sealed class ManagedNetwork : SocketNetwork
             catch (SocketException failed)
             {
                 if (failed.SocketErrorCode is SocketError.WouldBlock or SocketError.ConnectionAborted or SocketError.ConnectionReset or SocketError.Interrupted) return;
-                NoteSeldom($"cannot accept connections for {AcceptPauseMicros / 1000} ms: {failed.Message}");
+                LogThrottled($"cannot accept connections for {AcceptPauseMicros / 1000} ms: {failed.Message}");
                 listener.ResumeAt = Now + AcceptPauseMicros;
                 return;
             }

@@ -8,7 +8,7 @@ namespace Quorate.Transport.Sockets;
 /// connection. <see cref="EpollNetwork"/> is the Linux implementation and <see cref="ManagedNetwork"/> the portable one. Only
 /// <see cref="Post"/> and <see cref="Sockets.Bell.Ring"/> may be called from other threads.
 /// </summary>
-internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisposable
+internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork, IDisposable
 {
     /// <summary>The size of the shared read buffer, which bounds one read.</summary>
     internal const int ReadBytes = 256 * 1024;
@@ -37,10 +37,10 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     private List<SocketConnection> _again = [], _againNow = [], _late = [], _lateNow = [];
     private long _turn;
     private int _rest;
-    private long _numbers, _sweepAt = Instant.Never, _noted;
+    private long _numbers, _sweepAt = Instant.Never, _loggedAt;
     private SecureSide? _secure;
 
-    protected INotes Notes { get; } = notes;
+    protected IEventLog EventLog { get; } = eventLog;
     internal byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBytes, pinned: true);
 
     /// <summary>Gets the wakeup that other threads signal when they have finished work for the event loop.</summary>
@@ -65,7 +65,7 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     protected long Now { get; private set; } = BootClock.Micros();
 
     /// <summary>Creates the epoll network on Linux, and the portable one elsewhere.</summary>
-    public static SocketNetwork ForThisPlatform(INotes notes) => OperatingSystem.IsLinux() ? new EpollNetwork(notes) : new ManagedNetwork(notes);
+    public static SocketNetwork ForThisPlatform(IEventLog eventLog) => OperatingSystem.IsLinux() ? new EpollNetwork(eventLog) : new ManagedNetwork(eventLog);
 
     /// <summary>Runs an action on the event loop at the start of its next turn. Any thread may call it.</summary>
     public void Post(Action question)
@@ -223,11 +223,11 @@ internal abstract class SocketNetwork(INotes notes, Bell bell) : INetwork, IDisp
     }
 
     /// <summary>Logs a warning at most once in ten seconds.</summary>
-    private protected void NoteSeldom(string text)
+    private protected void LogThrottled(string text)
     {
-        if (_noted != 0 && Now - _noted < 10_000_000) return;
-        _noted = Now;
-        Notes.Note(NoteKind.ConnectionRefused, 2, text);
+        if (_loggedAt != 0 && Now - _loggedAt < 10_000_000) return;
+        _loggedAt = Now;
+        EventLog.Log(LogEvent.ConnectionRefused, 2, text);
     }
 
     /// <summary>

@@ -17,7 +17,7 @@ internal interface IPumped
 /// </summary>
 internal sealed class Strand : IDisposable
 {
-    private const long NoteMicros = 1_000_000;
+    private const long LogIntervalMicros = 1_000_000;
 
     /// <summary>
     /// This many turns without sleep within this many microseconds mean that the loop is spinning. Turns that do real work, such as writing
@@ -27,17 +27,17 @@ internal sealed class Strand : IDisposable
 
     private readonly SocketNetwork _network;
     private readonly IPumped _pumped;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly Thread _thread;
     private volatile bool _stopping;
-    private long _slowNoted, _emptySince;
-    private int _slowUnsaid, _empty;
+    private long _slowLoggedAt, _emptySince;
+    private int _slowUnlogged, _empty;
 
-    public Strand(SocketNetwork network, IPumped pumped, INotes notes, string name = "quorate-strand")
+    public Strand(SocketNetwork network, IPumped pumped, IEventLog eventLog, string name = "quorate-strand")
     {
         _network = network;
         _pumped = pumped;
-        _notes = notes;
+        _eventLog = eventLog;
         _thread = new Thread(Run) { IsBackground = true, Name = name };
     }
 
@@ -91,7 +91,7 @@ internal sealed class Strand : IDisposable
         {
             // The only handler for exceptions on the event loop: the member stops, and its host is notified (DESIGN §9.6).
             Failure = broken;
-            _notes.Note(NoteKind.Stopped, 3, "the event loop stopped: " + broken);
+            _eventLog.Log(LogEvent.Stopped, 3, "the event loop stopped: " + broken);
         }
         finally
         {
@@ -122,7 +122,7 @@ internal sealed class Strand : IDisposable
             _network.Flush();
             Turns++;
             long end = BootClock.Micros();
-            if (Watch.End(now.Micros, end) && !IsStarting) NoteSlow(now.Micros, end);
+            if (Watch.End(now.Micros, end) && !IsStarting) LogSlowTurn(now.Micros, end);
         }
     }
 
@@ -133,7 +133,7 @@ internal sealed class Strand : IDisposable
         if (_empty < EmptyTurns) return false;
         _empty = 0;
         if (now - _emptySince > EmptyMicros) return false;
-        _notes.Note(NoteKind.SlowTurn, 2,
+        _eventLog.Log(LogEvent.SlowTurn, 2,
             $"this member's event loop had nothing to do for {EmptyTurns} turns in a row: this is a bug, please report it");
         return true;
     }
@@ -146,15 +146,15 @@ internal sealed class Strand : IDisposable
     }
 
     /// <summary>At most one line a second.</summary>
-    private void NoteSlow(long began, long now)
+    private void LogSlowTurn(long began, long now)
     {
-        if (now - _slowNoted < NoteMicros)
+        if (now - _slowLoggedAt < LogIntervalMicros)
         {
-            _slowUnsaid++;
+            _slowUnlogged++;
             return;
         }
-        string others = _slowUnsaid == 0 ? "" : $"; turns before it that were slow and not logged: {_slowUnsaid}";
-        (_slowNoted, _slowUnsaid) = (now, 0);
-        _notes.Note(NoteKind.SlowTurn, 2, Watch.Describe(began, now) + others);
+        string others = _slowUnlogged == 0 ? "" : $"; turns before it that were slow and not logged: {_slowUnlogged}";
+        (_slowLoggedAt, _slowUnlogged) = (now, 0);
+        _eventLog.Log(LogEvent.SlowTurn, 2, Watch.Describe(began, now) + others);
     }
 }

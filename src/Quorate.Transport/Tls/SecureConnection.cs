@@ -4,7 +4,7 @@ using Quorate.Wire.Tls;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>A TLS connection. Its owner uses it like any other connection, while background tasks access the socket.</summary>
-internal sealed class SecureConnection(SocketNetwork network, SecureSide side, HandshakeNotes notes) : SocketConnection(network)
+internal sealed class SecureConnection(SocketNetwork network, SecureSide side, HandshakeFailureLog notes) : SocketConnection(network)
 {
     private SecureStream? _stream;
     private bool _heard;
@@ -60,9 +60,9 @@ internal sealed class SecureConnection(SocketNetwork network, SecureSide side, H
         int count = _stream!.Read(into);
         if (count == WouldBlock) return count;
         // A peer that rejects the local certificate reports it only after the local handshake has completed, or simply disconnects.
-        if (!_heard && count == Failed) notes.Say(RemoteAddress, FailureText, TlsWords.IsRefusal(FailureText) ? 2 : 1);
+        if (!_heard && count == Failed) notes.Log(RemoteAddress, FailureText, TlsWords.IsRefusal(FailureText) ? 2 : 1);
         // members that dial each other at once do that
-        else if (!_heard && count == 0) notes.Say(RemoteAddress, TlsWords.Gone, notes.AreMembers ? 0 : 1);
+        else if (!_heard && count == 0) notes.Log(RemoteAddress, TlsWords.Gone, notes.AreMembers ? 0 : 1);
         _heard = true;
         return count;
     }

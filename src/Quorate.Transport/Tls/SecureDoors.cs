@@ -14,7 +14,7 @@ namespace Quorate.Transport.Sockets;
 /// <param name="certificates">The local TLS identity.</param>
 /// <param name="asked">Whether connecting peers must present a certificate.</param>
 /// <param name="notes">The log of failed handshakes.</param>
-internal sealed class SecureDoors(SocketNetwork network, Certificates certificates, AskedCertificate asked, HandshakeNotes notes) : INetwork
+internal sealed class SecureDoors(SocketNetwork network, Certificates certificates, AskedCertificate asked, HandshakeFailureLog notes) : INetwork
 {
     /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
     private const int Strangers = 256;
@@ -55,7 +55,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
             }
             catch (SocketException failed)
             {
-                notes.Say("", "no connection can be accepted: " + failed.Message);
+                notes.Log("", "no connection can be accepted: " + failed.Message);
                 await Task.Delay(PauseMillis).ConfigureAwait(false);
             }
             catch (Exception over) when (over is OperationCanceledException or ObjectDisposedException)
@@ -88,11 +88,11 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
         catch (TlsException refused)
         {
             // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
-            if (!side.End.IsCancellationRequested) notes.Say(from, refused.Message, refused.Message == TlsWords.Silent ? 0 : 2);
+            if (!side.End.IsCancellationRequested) notes.Log(from, refused.Message, refused.Message == TlsWords.Silent ? 0 : 2);
         }
         catch (SocketException gone)
         {
-            notes.Say(from, gone.Message, 0);
+            notes.Log(from, gone.Message, 0);
         }
         finally
         {

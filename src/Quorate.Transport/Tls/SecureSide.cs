@@ -58,7 +58,7 @@ internal sealed class SecureSide : IDisposable
     }
 
     /// <summary>Creates a connection with the network's next number. Only the event loop may call it.</summary>
-    public SecureConnection NewConnection(HandshakeNotes notes, string remote, string certificate = "")
+    public SecureConnection NewConnection(HandshakeFailureLog notes, string remote, string certificate = "")
     {
         var connection = new SecureConnection(_network, this, notes)
         {

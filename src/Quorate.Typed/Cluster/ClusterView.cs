@@ -11,7 +11,7 @@ namespace Quorate.Typed;
 /// The <see cref="ICluster"/> of the root partition. It admits typed clients only after all members have announced support for typed
 /// primitives, because an older member stops at the first such log entry, and again at each restart (primitives.md §1).
 /// </summary>
-internal sealed class ClusterView(Member member, INotes notes) : ICluster
+internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 {
     /// <summary>How long a linked member may take to announce its features. The first release never announces any.</summary>
     private const long SilentMicros = 3_000_000;
@@ -69,7 +69,7 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
 
     public Messenger? Messages => member.Messages;
 
-    public void Watch(Instant now)
+    public void LogOutdatedMembers(Instant now)
     {
         bool hasGroups = member.Groups is { Catalogue.Version: not 0 };
         foreach (var m in member.Sessions.Configuration.Members)
@@ -90,18 +90,18 @@ internal sealed class ClusterView(Member member, INotes notes) : ICluster
         bool knowsTyped = member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed);
         if (knowsTyped && Rules.InUse > RulesLevel.Initial)
         {
-            notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, and this cluster follows the rules of release " +
+            eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, and this cluster follows the rules of release " +
                 "0.2.0: typed commands fail wherever that member leads or executes them. Upgrade that member");
             return;
         }
         if (knowsTyped)
         {
-            notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, which does not support partition " +
+            eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, which does not support partition " +
                 "groups: it cannot host any, and no group can be created, moved or deleted while it is the leader. " +
                 "Upgrade that member");
             return;
         }
-        notes.Note(NoteKind.MemberOutdated, 2, $"member {id} runs an older release, and this cluster uses typed primitives, which that " +
+        eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, and this cluster uses typed primitives, which that " +
             $"release cannot read: it stops at the first such log entry each time it starts. Upgrade member {id} and " +
             "restart it with the same data directory");
     }

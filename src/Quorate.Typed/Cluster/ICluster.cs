@@ -59,5 +59,5 @@ internal interface ICluster
     Messenger? Messages => null;
 
     /// <summary>Logs members whose release is too old for the cluster. Called in each turn while typed primitives are in use.</summary>
-    void Watch(Instant now);
+    void LogOutdatedMembers(Instant now);
 }

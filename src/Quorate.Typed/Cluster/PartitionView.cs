@@ -31,7 +31,7 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
         return string.Join(',', all);
     }
 
-    public void Watch(Instant now)
+    public void LogOutdatedMembers(Instant now)
     {
         // The root's frontend does this for the whole cluster.
     }

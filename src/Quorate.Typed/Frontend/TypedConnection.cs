@@ -56,7 +56,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
 
     public override void OnClosed(Connection connection, string reason)
     {
-        if (_stage == Stage.Open && !IsEndingSession) _shares.Closings.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
+        if (_stage == Stage.Open && !IsEndingSession) _shares.Disconnects.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
         try
         {
             Leave();

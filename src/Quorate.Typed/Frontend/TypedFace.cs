@@ -88,7 +88,7 @@ internal sealed class TypedFace : IFace, IRowWatcher
     {
         while (_clients.Count > 0) _clients[^1].HangUp(reason);
         Feed.OnAllDisconnected();
-        Shares.Closings.Pump(_sessions.Now); // a member that stops does not poll its frontends again
+        Shares.Disconnects.Pump(_sessions.Now); // a member that stops does not poll its frontends again
     }
 
     public void Pump(Instant now)
@@ -98,7 +98,7 @@ internal sealed class TypedFace : IFace, IRowWatcher
         for (int left = RemovalsPerTurn; left > 0 && _leaving.TryDequeue(out var watch); left--) Watches.Remove(watch);
         if (LockWaits.Count > 0 && _sessions.Serving)
             foreach (var waits in LockWaits.ToArray()) waits.Resume(now.Micros);
-        if (Space.WasUsed) Cluster.Watch(now);
+        if (Space.WasUsed) Cluster.LogOutdatedMembers(now);
         if (Space.WasUsed && Cluster.Rules.InUse < RulesLevel.Latest) Cluster.Rules.OnApplied(Space.Level);
         if (_addressesVersion != Cluster.AddressesVersion)
         {

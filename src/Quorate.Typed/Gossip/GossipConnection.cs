@@ -241,7 +241,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     /// <summary>Closes the connection, and logs why.</summary>
     private void Close(int level, string reason, string detail = "")
     {
-        if (!_isGone) shares.Closings.Add(level, reason, ClientAddress.Written(Address, own.RemoteAddress), 0, detail);
+        if (!_isGone) shares.Disconnects.Add(level, reason, ClientAddress.Written(Address, own.RemoteAddress), 0, detail);
         Close();
     }
 

@@ -6,7 +6,7 @@ namespace Quorate.Typed.Gossip;
 /// One gossip group at one member. As with a partition (partitions.md §5), an exception in it closes this group at this member until the
 /// member restarts, and everything else keeps running.
 /// </summary>
-internal sealed class GossipGroup(string name, uint epoch, ConvergentCore core, INotes notes)
+internal sealed class GossipGroup(string name, uint epoch, ConvergentCore core, IEventLog eventLog)
 {
     public string Name => name;
 
@@ -25,8 +25,8 @@ internal sealed class GossipGroup(string name, uint epoch, ConvergentCore core, 
     public void Close(Exception failure)
     {
         (Core, Failure) = (null, $"{failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}");
-        notes.Note(NoteKind.PartitionClosed, 3, $"gossip group {name} is closed at this member after an internal failure ({Failure}). "
+        eventLog.Log(LogEvent.PartitionClosed, 3, $"gossip group {name} is closed at this member after an internal failure ({Failure}). "
             + "The other members still serve it. Restart this member to fetch the group from them");
-        notes.Note(NoteKind.PartitionClosed, 0, failure.ToString());
+        eventLog.Log(LogEvent.PartitionClosed, 0, failure.ToString());
     }
 }

@@ -175,7 +175,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         _isStopped = true;
         foreach (var group in _all)
             if (group.Core is { MayLoseData: true })
-                host.Notes.Note(NoteKind.Stopping, 2, $"gossip group {group.Name}: no other member confirmed this member's data in time, "
+                host.EventLog.Log(LogEvent.Stopping, 2, $"gossip group {group.Name}: no other member confirmed this member's data in time, "
                     + "so some of it may be lost. Stop a member only when its status says that it is safe to stop");
     }
 
@@ -219,7 +219,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         foreach (var group in _all)
             if (!present.Contains((group.Name, group.Epoch))) _groups.Remove(group.Name);
         foreach (var (name, epoch) in present)
-            if (!_groups.ContainsKey(name)) _groups.Add(name, new GossipGroup(name, epoch, NewReplica(), host.Notes));
+            if (!_groups.ContainsKey(name)) _groups.Add(name, new GossipGroup(name, epoch, NewReplica(), host.EventLog));
         _all = [.. _groups.Values];
     }
 

@@ -9,7 +9,7 @@ internal interface IGossipHost
 
     ISeed Seed { get; }
 
-    INotes Notes { get; }
+    IEventLog EventLog { get; }
 
     /// <summary>Gets whether the member knows that it was removed from the cluster. The other members then send it no changes.</summary>
     bool IsRemoved => false;

@@ -19,7 +19,7 @@ internal sealed class MemberGossipHost(Member member, ICatalogue catalogue) : IG
 
     public ISeed Seed => member.Seed;
 
-    public INotes Notes => member.Notes;
+    public IEventLog EventLog => member.Notes;
     public bool IsRemoved => member.Removed;
 
     /// <summary>

@@ -9,7 +9,7 @@ namespace Quorate.Wire.Tls;
 internal sealed class Certificates
 {
     private readonly TlsFiles _files;
-    private readonly Action<int, string> _note;
+    private readonly Action<int, string> _log;
     private readonly Lock _reading = new();
     private string _read, _seen, _reported = "";
     private volatile TlsIdentity _present;
@@ -20,7 +20,7 @@ internal sealed class Certificates
     /// <exception cref="TlsException">A file cannot be used.</exception>
     public Certificates(TlsFiles files, Action<int, string> note)
     {
-        (_files, _note) = (files, note);
+        (_files, _log) = (files, note);
         _read = _seen = Stamps();
         _present = TlsIdentity.Read(files);
         if (Expired(_present) is { } late) note(2, $"{files.Certificate}: {late}: peers and clients will reject it");
@@ -59,13 +59,13 @@ internal sealed class Certificates
             var next = TlsIdentity.Read(_files);
             if (Expired(next) is { } late) throw new TlsException($"{_files.Certificate}: {late}");
             (_present, _read) = (next, stamps);
-            _note(1, "the certificates were reloaded" + (next.Own is { } own
+            _log(1, "the certificates were reloaded" + (next.Own is { } own
                 ? string.Create(CultureInfo.InvariantCulture, $": {own.Subject}, valid until {own.NotAfter.ToUniversalTime():yyyy-MM-dd}")
                     : ""));
         }
         catch (TlsException no)
         {
-            if (_reported != stamps) _note(2, $"a new certificate cannot be used, so the previous one stays in use: {no.Message}");
+            if (_reported != stamps) _log(2, $"a new certificate cannot be used, so the previous one stays in use: {no.Message}");
             _reported = stamps;
         }
     }

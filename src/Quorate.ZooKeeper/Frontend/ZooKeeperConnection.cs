@@ -32,7 +32,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
 
     public override void OnClosed(Connection connection, string reason)
     {
-        if (_stage == Stage.Open && !_noMore) _shares.Closings.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
+        if (_stage == Stage.Open && !_noMore) _shares.Disconnects.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
         Leave();
     }
 

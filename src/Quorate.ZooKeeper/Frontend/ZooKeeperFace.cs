@@ -29,7 +29,7 @@ internal sealed class ZooKeeperFace : IFace
     private (string Written, string Address, byte[] Identities) _newestAddress = ("", "", []);
 
     public ZooKeeperFace(
-        DataTree tree, ISessions sessions, FaceOptions options, INotes notes, IMemberFigures? figures = null, IEnsemble? ensemble = null)
+        DataTree tree, ISessions sessions, FaceOptions options, IEventLog eventLog, IMemberFigures? figures = null, IEnsemble? ensemble = null)
     {
         Tree = tree;
         _sessions = sessions;
@@ -37,7 +37,7 @@ internal sealed class ZooKeeperFace : IFace
         _ensemble = ensemble;
         Long = new LongAnswers(tree);
         Digests = new Digests(tree);
-        Shares = new ClientShares(options, notes);
+        Shares = new ClientShares(options, eventLog);
         Watches = new WatchTable(Shares.Memory);
         FourLetters = new FourLetterWords(this, sessions, figures);
     }
@@ -137,7 +137,7 @@ internal sealed class ZooKeeperFace : IFace
     {
         Digests.Forget(); // the state may be replaced before clients come back
         for (int i = 0; i < _slots.Count; i++) _slots[i]?.HangUp(reason);
-        Shares.Closings.Pump(_sessions.Now); // a member that stops does not poll its frontend again
+        Shares.Disconnects.Pump(_sessions.Now); // a member that stops does not poll its frontend again
     }
 
     public void Pump(Instant now)

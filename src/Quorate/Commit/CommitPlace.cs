@@ -25,12 +25,12 @@ internal sealed class CommitPlace : IDisposable
     /// <param name="log">The resource's partition of the journal.</param>
     /// <param name="turn">The owner, which routes messages.</param>
     /// <param name="post">Runs an action on the event loop.</param>
-    /// <param name="notes">The event log.</param>
-    public CommitPlace(int number, ICommitResource resource, PartitionLog log, CommitTurn turn, Action<Action> post, INotes notes)
+    /// <param name="eventLog">The event log.</param>
+    public CommitPlace(int number, ICommitResource resource, PartitionLog log, CommitTurn turn, Action<Action> post, IEventLog eventLog)
     {
         Number = new ReplicaId((byte)number);
         (_log, _turn) = (log, turn);
-        Resource = new ResourceCalls(number, resource, post, Hear, notes);
+        Resource = new ResourceCalls(number, resource, post, Hear, eventLog);
     }
 
     public ReplicaId Number { get; }

@@ -23,15 +23,15 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
     private readonly PayloadChunks _chunks = new();
     private readonly CommitCodec _codec = new();
     private readonly MemberStore _store;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly Mesh _mesh;
     private long _proposals;
 
     private readonly record struct Word(ReplicaId From, ReplicaId To, ProtocolMessage Message);
 
-    public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, INetwork network, Action<Action> post, INotes notes)
+    public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, INetwork network, Action<Action> post, IEventLog eventLog)
     {
-        (_store, _notes) = (store, notes);
+        (_store, _eventLog) = (store, eventLog);
         _elsewhere = new(options.Elsewhere);
         Self = new ReplicaId((byte)options.Here.Keys.Min());
         foreach (int number in options.Here.Keys) _processes.Add(new ReplicaId((byte)number), Self);
@@ -40,9 +40,9 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
         // The run includes the directory ID, so a directory that was wiped never reuses a transaction name.
         var identity = store.Identity;
         Run = unchecked(identity.Directory + identity.Run);
-        _mesh = new Mesh(network, notes, new MeshIdentity(Self, identity.Directory, identity.Run, Cluster, 1, options.Address), this);
+        _mesh = new Mesh(network, eventLog, new MeshIdentity(Self, identity.Directory, identity.Run, Cluster, 1, options.Address), this);
         foreach (var (number, resource) in options.Here.OrderBy(h => h.Key))
-            _places.Add(new CommitPlace(number, resource, store.Journal.Partition(number), this, post, notes));
+            _places.Add(new CommitPlace(number, resource, store.Journal.Partition(number), this, post, eventLog));
         if (_elsewhere.Count > 0) _mesh.Listen(options.Address);
     }
 
@@ -182,7 +182,7 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
     {
         if (_processes.TryGetValue(id.Coordinator, out var process) && (process != Self || IsOfThisDirectory(id))) return true;
         if (_strangers.Add(id))
-            _notes.Note(NoteKind.Waiting, 2, $"resource {place.Value} has prepared {TransactionName.Of(id)}, but its coordinator's " +
+            _eventLog.Log(LogEvent.Waiting, 2, $"resource {place.Value} has prepared {TransactionName.Of(id)}, but its coordinator's " +
                 "records are lost: check the outcome at the other resources, then commit or roll it back manually");
         return false;
     }

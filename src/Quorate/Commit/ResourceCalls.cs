@@ -7,7 +7,7 @@ namespace Quorate.Commit;
 /// Calls a resource on behalf of its core, off the event loop, and retries failed calls. Calls are sequential within a transaction and
 /// concurrent across transactions. Requests come from the event loop, and results are posted back to it.
 /// </summary>
-internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceWord> hear, INotes notes)
+internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceWord> hear, IEventLog eventLog)
     : IDisposable
 {
     private const int FirstPauseMillis = 50, MaxRetryDelayMillis = 5_000;
@@ -85,7 +85,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         }
         catch (Exception failed) when (!_stopped.IsCancellationRequested)
         {
-            notes.Note(NoteKind.Protocol, 2, $"resource {place} could not prepare {name}, so it aborts: {failed.Message}");
+            eventLog.Log(LogEvent.Protocol, 2, $"resource {place} could not prepare {name}, so it aborts: {failed.Message}");
             return await AbortAsync(name).ConfigureAwait(false) ? ResourceSays.No : ResourceSays.NothingHere;
         }
     }
@@ -113,14 +113,14 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
             {
                 var answer = await ask(_stopped.Token).ConfigureAwait(false);
                 if (failures > 0)
-                    notes.Note(NoteKind.Protocol, 1, string.Create(CultureInfo.InvariantCulture,
+                    eventLog.Log(LogEvent.Protocol, 1, string.Create(CultureInfo.InvariantCulture,
                         $"resource {place} managed to {what} after {failures} failures"));
                 return answer;
             }
             catch (Exception failed) when (!_stopped.IsCancellationRequested)
             {
                 if (failures == 0)
-                    notes.Note(NoteKind.Waiting, 2, $"resource {place} could not {what}, retrying: {failed.Message}");
+                    eventLog.Log(LogEvent.Waiting, 2, $"resource {place} could not {what}, retrying: {failed.Message}");
             }
             await Task.Delay(pause, _stopped.Token).ConfigureAwait(false);
         }

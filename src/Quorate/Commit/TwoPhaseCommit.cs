@@ -29,8 +29,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly NotesRing _notes = new();
-    private readonly Task _telling;
+    private readonly EventLogQueue _eventLog = new();
+    private readonly Task _logTask;
     private readonly SocketNetwork _network;
     private readonly FileDisk _disk;
     private readonly CommitTurn _turn;
@@ -44,7 +44,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     private TwoPhaseCommit(TwoPhaseCommitOptions options)
     {
         _resources = [.. options.Here.Keys, .. options.Elsewhere.Keys];
-        _network = SocketNetwork.ForThisPlatform(_notes);
+        _network = SocketNetwork.ForThisPlatform(_eventLog);
         _disk = new FileDisk(_network.Bell.Ring);
         MemberStore? store = null;
         try
@@ -54,13 +54,13 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
                 DataDirectory = Path.GetFullPath(options.Data), Self = new ReplicaId((byte)options.Here.Keys.Min()), OwnRecords = true,
                 SegmentBytes = SegmentBytes, MaxEntryBytes = MaxEntryBytes,
                 MayBeginAnew = static _ => false, // no other process has a copy of these votes
-            }, new SystemSeed(), _notes);
+            }, new SystemSeed(), _eventLog);
             _certificates = options.TlsCertificate.Length == 0 ? null : new Certificates(
                 new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsPassword, options.TlsAuthority),
-                (level, text) => _notes.Note(NoteKind.Certificate, level, text));
+                (level, text) => _eventLog.Log(LogEvent.Certificate, level, text));
             INetwork links = _certificates is null ? _network
-                : new SecureDoors(_network, _certificates, AskedCertificate.Need, new HandshakeNotes(_notes, areMembers: true));
-            _turn = new CommitTurn(options, store, links, _network.Post, _notes);
+                : new SecureDoors(_network, _certificates, AskedCertificate.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
+            _turn = new CommitTurn(options, store, links, _network.Post, _eventLog);
         }
         catch (Exception no)
         {
@@ -71,8 +71,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
                 throw new QuorateConfigurationException(no.Message.ReplaceLineEndings(" "), no);
             throw;
         }
-        _telling = Task.Run(() => new NoteLog(options.Logger, _turn.Self.Value).TellAsync(_notes));
-        _strand = new Strand(_network, _turn, _notes, "quorate-commit")
+        _logTask = Task.Run(() => new EventLogWriter(options.Logger, _turn.Self.Value).DrainAsync(_eventLog));
+        _strand = new Strand(_network, _turn, _eventLog, "quorate-commit")
         {
             Ended = OnEnded,
             IsStarting = true, // no sessions depend on this loop, so slow turns are not logged
@@ -152,7 +152,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     {
         if (!_ended.Task.IsCompleted) _strand.Post(_turn.BeginClose);
         await _ended.Task.ConfigureAwait(false);
-        await _telling.ConfigureAwait(false);
+        await _logTask.ConfigureAwait(false);
     }
 
     /// <summary>Runs on the event loop's thread as its last action.</summary>
@@ -169,7 +169,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         }
         finally
         {
-            _notes.End();
+            _eventLog.End();
             _ended.TrySetResult(failure);
         }
     }

@@ -41,7 +41,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         {
             if (Settings.Find(given.Name) is not { } setting) TakeUnknown(given, isOurs);
             else if (embedded && setting.OfServe) _ofServe.Add(given.Shown);
-            else if (IsLeftEmpty(setting, given)) Say(2, $"{given.Shown} is empty ({given.Source}): it stays {setting.Show(options)}");
+            else if (IsLeftEmpty(setting, given)) AddNotice(2, $"{given.Shown} is empty ({given.Source}): it stays {setting.Show(options)}");
             else
             {
                 Refuse(setting, _taken.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
@@ -57,13 +57,13 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     public bool IsGiven(string name) => _taken.Exists(taken => taken.Setting.Name == name);
 
     /// <summary>Adds a warning for the member to log at startup.</summary>
-    public void Add(string notice) => Say(2, notice);
+    public void Add(string notice) => AddNotice(2, notice);
 
     /// <summary>Warns of known settings that were written beside the section Quorate, where they have no effect.</summary>
     public void Ignore(IEnumerable<GivenSetting> outside)
     {
         foreach (var given in outside.Where(static g => Settings.Find(g.Name) is not null))
-            Say(2, $"{given.Shown} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
+            AddNotice(2, $"{given.Shown} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
     }
 
     /// <summary>Validates the combined options. An error names the source of the invalid value.</summary>
@@ -77,13 +77,13 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         var members = _taken.LastOrDefault(t => t.Setting.Name == "members");
         if (members.Setting is not null && options.Members.Length + options.Keys.Length == 0)
-            Say(2, $"members is empty ({members.Given.Source}): this member forms a single-member cluster");
-        Say(1, _needless, "of ZooKeeper: no effect here");
-        Say(2, _encryption, "of ZooKeeper: no effect here, and no encryption is enabled: see docs/security.md");
-        Say(2, _login, "of ZooKeeper: no effect here: only the ip and digest schemes are supported, and neither is required");
-        Say(2, _revocation, "of ZooKeeper: no effect here: a revoked certificate is accepted until it expires (docs/security.md)");
-        Say(2, _audit, "of ZooKeeper: no effect here: set auditLog=FILE to keep an audit log");
-        Say(1, _ofServe, "of `quorate serve`: no effect in an application, which controls its own logging and startup");
+            AddNotice(2, $"members is empty ({members.Given.Source}): this member forms a single-member cluster");
+        AddNotice(1, _needless, "of ZooKeeper: no effect here");
+        AddNotice(2, _encryption, "of ZooKeeper: no effect here, and no encryption is enabled: see docs/security.md");
+        AddNotice(2, _login, "of ZooKeeper: no effect here: only the ip and digest schemes are supported, and neither is required");
+        AddNotice(2, _revocation, "of ZooKeeper: no effect here: a revoked certificate is accepted until it expires (docs/security.md)");
+        AddNotice(2, _audit, "of ZooKeeper: no effect here: set auditLog=FILE to keep an audit log");
+        AddNotice(1, _ofServe, "of `quorate serve`: no effect in an application, which controls its own logging and startup");
         options.Notices = [.. options.Notices, .. _notices];
     }
 
@@ -92,7 +92,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         if (ZooKeeperSettings.Instead(given.Name) is { } instead)
         {
             if (isOurs) throw new QuorateConfigurationException($"{given.Shown} ({given.Source}) has another name here: {instead}");
-            Say(2, $"{given.Shown} ({given.Source}) has another name here, and it is ignored: {instead}");
+            AddNotice(2, $"{given.Shown} ({given.Source}) has another name here, and it is ignored: {instead}");
             return;
         }
         switch (ZooKeeperSettings.Find(given.Name))
@@ -109,7 +109,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         if (near is not null && !isOurs) near = Setting.EnvironmentNameOf(near);
         string what = $"there is no setting '{given.Shown}' ({given.Source})", hint = near is null ? "" : $"; did you mean {near}?";
         if (isOurs) throw new QuorateConfigurationException(what + hint);
-        Say(2, $"{what}, and it is ignored{hint}");
+        AddNotice(2, $"{what}, and it is ignored{hint}");
     }
 
     /// <summary>
@@ -149,8 +149,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     /// <summary>Warns of an empty value that takes effect, if it clears an earlier value or leaves a protection off.</summary>
     private void WarnOfEmpty(Setting setting, in GivenSetting given)
     {
-        if (SecuritySettings.EffectOfEmpty(setting) is { } effect) Say(2, $"{given.Shown} is empty ({given.Source}): {effect}");
-        else if (setting.Get(options).Length > 0) Say(2, $"{given.Shown} is empty ({given.Source}): it clears {setting.Show(options)}");
+        if (SecuritySettings.EffectOfEmpty(setting) is { } effect) AddNotice(2, $"{given.Shown} is empty ({given.Source}): {effect}");
+        else if (setting.Get(options).Length > 0) AddNotice(2, $"{given.Shown} is empty ({given.Source}): it clears {setting.Show(options)}");
     }
 
     private static void Refuse(Setting setting, in GivenSetting before, in GivenSetting given)
@@ -171,10 +171,10 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             : string.Create(CultureInfo.InvariantCulture, $" ({given.Source})");
     }
 
-    private void Say(int level, string text) => _notices.Add(new SettingNotice(level, text));
+    private void AddNotice(int level, string text) => _notices.Add(new SettingNotice(level, text));
 
-    private void Say(int level, List<string> names, string what)
+    private void AddNotice(int level, List<string> names, string what)
     {
-        if (names.Count > 0) Say(level, $"{string.Join(", ", names)}: {(names.Count == 1 ? "a setting" : "settings")} {what}");
+        if (names.Count > 0) AddNotice(level, $"{string.Join(", ", names)}: {(names.Count == 1 ? "a setting" : "settings")} {what}");
     }
 }

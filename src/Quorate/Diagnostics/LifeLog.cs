@@ -6,7 +6,7 @@ namespace Quorate.Hosting;
 /// Logs a member's startup and shutdown, and the reason for stopping. A marker file in the data directory reveals an unclean shutdown at
 /// the next start. Thread-safe.
 /// </summary>
-internal sealed class LifeLog(QuorateOptions options, INotes notes)
+internal sealed class LifeLog(QuorateOptions options, IEventLog eventLog)
 {
     private RunningFile? _running;
     private string? _asked;
@@ -18,8 +18,8 @@ internal sealed class LifeLog(QuorateOptions options, INotes notes)
         string data = options.Storage == "memory" ? "no persistent data (storage memory)"
             : $"data {Path.GetFullPath(options.Data)} (storage {options.Storage})";
         string who = string.Create(CultureInfo.InvariantCulture, $"member {options.Id}, {size}, protocol {options.Protocol}");
-        notes.Note(NoteKind.Started, 1, $"quorate {QuorateVersion.Text} starts: {who}, {data}, process {Environment.ProcessId}");
-        foreach (var notice in options.Notices) notes.Note(NoteKind.Setting, notice.Level, notice.Text);
+        eventLog.Log(LogEvent.Started, 1, $"quorate {QuorateVersion.Text} starts: {who}, {data}, process {Environment.ProcessId}");
+        foreach (var notice in options.Notices) eventLog.Log(LogEvent.Setting, notice.Level, notice.Text);
     }
 
     /// <summary>Checks and writes the marker file, once this process owns the data directory.</summary>
@@ -27,10 +27,10 @@ internal sealed class LifeLog(QuorateOptions options, INotes notes)
     public void Opened(string bootId)
     {
         if (options.Storage == "memory") return;
-        if (new NewDirectory(options.Data, options.Storage).CloseToOthers() is { } readable) notes.Note(NoteKind.Setting, 2, readable);
+        if (new NewDirectory(options.Data, options.Storage).CloseToOthers() is { } readable) eventLog.Log(LogEvent.Setting, 2, readable);
         _running = new RunningFile(Path.Join(Path.GetFullPath(options.Data), options.Storage), bootId);
-        if (_running.Before is { } before) notes.Note(NoteKind.Started, 2, $"the previous run did not shut down cleanly: {before}");
-        if (_running.Write() is { } wrong) notes.Note(NoteKind.Started, 1,
+        if (_running.Before is { } before) eventLog.Log(LogEvent.Started, 2, $"the previous run did not shut down cleanly: {before}");
+        if (_running.Write() is { } wrong) eventLog.Log(LogEvent.Started, 1,
             $"an unclean shutdown of this run will not be detected: {wrong}");
     }
 
@@ -38,14 +38,14 @@ internal sealed class LifeLog(QuorateOptions options, INotes notes)
     public void Stopping(string why)
     {
         if (Interlocked.CompareExchange(ref _asked, why, null) is null)
-            notes.Note(NoteKind.Stopping, 1, $"stopping: {why}; finishing work in progress");
+            eventLog.Log(LogEvent.Stopping, 1, $"stopping: {why}; finishing work in progress");
     }
 
     /// <summary>Removes the marker file and logs the final line.</summary>
     public void Ended(Exception? failure)
     {
         _running?.Remove();
-        if (failure is null) notes.Note(NoteKind.Stopped, 1, $"stopped: {_asked ?? "asked to"}");
-        else notes.Note(NoteKind.Stopped, 3, $"stopped by a failure: {failure.Message.ReplaceLineEndings(" ")}");
+        if (failure is null) eventLog.Log(LogEvent.Stopped, 1, $"stopped: {_asked ?? "asked to"}");
+        else eventLog.Log(LogEvent.Stopped, 3, $"stopped by a failure: {failure.Message.ReplaceLineEndings(" ")}");
     }
 }

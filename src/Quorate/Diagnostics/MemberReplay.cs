@@ -27,7 +27,7 @@ public static class MemberReplay
         {
             Named =
             [
-                ("digest", digest), ("audit", new Unheard()), ("clock", clock), ("notes", new Notes(note)),
+                ("digest", digest), ("audit", new Unheard()), ("clock", clock), ("notes", new CallbackEventLog(note)),
                 ("process", new ProcessFigures(_ => Figure(record), isReplay: true)),
             ],
             Pumped = [typeof(MemberFaces)],
@@ -69,8 +69,8 @@ public static class MemberReplay
         }
     }
 
-    private sealed class Notes(Action<int, string>? note) : INotes
+    private sealed class CallbackEventLog(Action<int, string>? note) : IEventLog
     {
-        public void Note(NoteKind kind, int level, string text) => note?.Invoke(level, text);
+        public void Log(LogEvent kind, int level, string text) => note?.Invoke(level, text);
     }
 }

@@ -16,7 +16,7 @@ namespace Quorate.Hosting;
 /// <summary>
 /// Creates a member's state machines and client frontends: the ZooKeeper frontend with its four-letter words, and the typed frontend.
 /// </summary>
-internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INotes notes, TurnClock clock, ProcessFigures process,
+internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, IEventLog eventLog, TurnClock clock, ProcessFigures process,
     IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, OwnFunction>? own = null)
     : IFaceFactory
 {
@@ -43,7 +43,7 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
 
     public IGossipGroups? GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
 
-    public IStateMachine CreatePartitionMachine() => new TreeAndSpace(notes: notes, own: own);
+    public IStateMachine CreatePartitionMachine() => new TreeAndSpace(eventLog: eventLog, own: own);
 
     public IFace CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition) =>
         new TypedFace(((TreeAndSpace)machine).Space, sessions, Face.Shares,
@@ -56,8 +56,8 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, INo
     {
         var both = (TreeAndSpace)machine;
         var words = new Words(member, sessions, options, clock, process);
-        Face = new ZooKeeperFace(both.Tree, sessions, options, notes, words, new EnsembleView(member)) { Audit = audit };
-        var typed = new TypedFace(both.Space, sessions, Face.Shares, new ClusterView(member, notes))
+        Face = new ZooKeeperFace(both.Tree, sessions, options, eventLog, words, new EnsembleView(member)) { Audit = audit };
+        var typed = new TypedFace(both.Space, sessions, Face.Shares, new ClusterView(member, eventLog))
         {
             Gate = _gate, Tally = _typed,
         };

@@ -52,7 +52,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private const long LiveMicros = 10_000_000;
     private static readonly TimeSpan s_watch = TimeSpan.FromSeconds(1);
     private readonly IRunnable _kind;
-    private readonly NoteLog _log;
+    private readonly EventLogWriter _log;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -61,14 +61,14 @@ internal sealed class MemberRunner : IAsyncDisposable
     private MemberTurn? _turn;
     private Strand? _strand;
     private Timer? _watch;
-    private Task _telling = Task.CompletedTask;
+    private Task _logTask = Task.CompletedTask;
     private long _began;
 
     public MemberRunner(IRunnable kind, QuorateOptions options, ILogger logger)
     {
         (_kind, Options) = (kind, options);
-        _log = new NoteLog(logger, options.Id);
-        Life = new LifeLog(options, Notes);
+        _log = new EventLogWriter(logger, options.Id);
+        Life = new LifeLog(options, EventLog);
         Http = options.Http == "none" ? "" : options.Http;
     }
 
@@ -76,7 +76,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(10);
 
     public QuorateOptions Options { get; }
-    public NotesRing Notes { get; } = new();
+    public EventLogQueue EventLog { get; } = new();
 
     /// <summary>Logs startup and shutdown.</summary>
     public LifeLog Life { get; }
@@ -138,13 +138,13 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <param name="hasClientPort">Whether the member has a client port.</param>
     public void Start(int members, string? peer, bool hasClientPort)
     {
-        Tls = MemberTls.Open(Options, Notes);
+        Tls = MemberTls.Open(Options, EventLog);
         var directory = new NewDirectory(Options.Data, Options.Storage);
         if (directory.Refusal(Options.SegmentBytes) is { } small) throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
-        _telling = Task.Run(() => _log.TellAsync(Notes)); // started early, so that a long recovery logs its progress
+        _logTask = Task.Run(() => _log.DrainAsync(EventLog)); // started early, so that a long recovery logs its progress
         Life.Begin(members);
-        if (OpenPorts.Warning(Options, peer, hasClientPort) is { } open) Notes.Note(NoteKind.OpenPort, 2, open);
+        if (OpenPorts.Warning(Options, peer, hasClientPort) is { } open) EventLog.Log(LogEvent.OpenPort, 2, open);
         try
         {
             Open();
@@ -164,12 +164,12 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     private void Open()
     {
-        _network = SocketNetwork.ForThisPlatform(Notes);
+        _network = SocketNetwork.ForThisPlatform(EventLog);
         _disk = new FileDisk(_network.Bell.Ring);
         _turn = _kind.Open();
         _turn.Served = _serving.SetResult;
         _turn.BecameReady = _ready.SetResult;
-        _strand = new Strand(_network, _turn, Notes, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture)) { Ended = OnEnded };
+        _strand = new Strand(_network, _turn, EventLog, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture)) { Ended = OnEnded };
         _turn.Strand = _strand;
         _turn.Member.Start(BootClock.Now());
         _kind.Started();
@@ -192,7 +192,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         Life.Stopping("asked to");
         if (_turn is { Ended: false } turn) _strand.Post(turn.Retire);
         await _ended.Task.ConfigureAwait(false);
-        await _telling.ConfigureAwait(false);
+        await _logTask.ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -259,7 +259,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.Close();
         _disk!.Dispose();
         Life.Ended(failure ?? _turn!.Failed);
-        Notes.End();
+        EventLog.End();
         _ended.TrySetResult(failure ?? _turn!.Failed);
     }
 
@@ -272,7 +272,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         _disk?.Dispose();
         _network?.Dispose();
         _strand = null;
-        Notes.End();
-        _telling.GetAwaiter().GetResult(); // flushes the log before the error is reported
+        EventLog.End();
+        _logTask.GetAwaiter().GetResult(); // flushes the log before the error is reported
     }
 }

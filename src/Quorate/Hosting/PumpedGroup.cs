@@ -94,7 +94,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
             CheckInvariants = true,
 #endif
         };
-        var member = new Member(options, _runner.Disk, _runner.Network, new SystemSeed(), _runner.Notes, (IMemberKind)Kind);
+        var member = new Member(options, _runner.Disk, _runner.Network, new SystemSeed(), _runner.EventLog, (IMemberKind)Kind);
         return new MemberTurn(member, new TurnClock(), this, Describe);
     }
 

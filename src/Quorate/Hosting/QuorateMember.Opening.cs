@@ -64,7 +64,7 @@ public sealed partial class QuorateMember : IRunnable
     MemberTurn IRunnable.Open()
     {
         _recording = OpenRecording();
-        var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.Notes);
+        var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.EventLog);
         _signatures = _place is null ? null : new SignatureThreads(_place.Key, _place.Self, network.Bell.Ring);
         _links = _place is null ? null : new LinkThread(_signatures!, _place.Key, _place.Self, _place.Group, network.Bell.Ring);
         _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
@@ -142,10 +142,10 @@ public sealed partial class QuorateMember : IRunnable
         {
             ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
             EnforceQuota = Options.EnforceQuota, MembersMayLie = _place is not null,
-        }, _runner.Notes, OwnKind.Functions(Own), CataloguedViews.Instance);
+        }, _runner.EventLog, OwnKind.Functions(Own), CataloguedViews.Instance);
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessFigures(record.Figure)) : new ProcessFigures();
-        _faces = new MemberFaces(face, machine, _runner.Notes, _clock, process, _users, _audit, OwnKind.Functions(Own));
+        _faces = new MemberFaces(face, machine, _runner.EventLog, _clock, process, _users, _audit, OwnKind.Functions(Own));
     }
 
     private MemberOptions Settings(FaceOptions face)
@@ -198,7 +198,7 @@ public sealed partial class QuorateMember : IRunnable
             return new Recording(new RecordingOptions
             {
                 Directory = Path.GetFullPath(Options.Record), Bytes = Options.RecordSize, Version = QuorateVersion.Text,
-                Note = (level, text) => _runner.Notes.Note(NoteKind.Recorder, level, text),
+                Log = (level, text) => _runner.EventLog.Log(LogEvent.Recorder, level, text),
                 KeyFile = Options.RecordKey.Length > 0 ? Options.RecordKey : Path.Join(Path.GetFullPath(Options.Data), "record.key"),
             });
         }

@@ -73,7 +73,7 @@ internal static class ClusterSummary
         foreach (int id in s.WithoutVote) yield return $"member {Text(id)} has not regained its vote";
         if (s.WaitingFor.Length > 0) yield return $"this member is not ready: it is waiting for {s.WaitingFor}";
         string[] groups = [.. s.Groups.Select(TroubleOf).OfType<string>()];
-        if (groups.Length > 0) yield return Phrases.Few(groups, "; ");
+        if (groups.Length > 0) yield return ListFormat.JoinTruncated(groups, "; ");
     }
 
     private static string? TroubleOf(GroupStatus g)

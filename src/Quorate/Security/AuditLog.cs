@@ -22,7 +22,7 @@ internal sealed class AuditLog : IAudit
 
     private readonly string _path;
     private readonly int _member;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly Channel<(DateTimeOffset At, AuditedChange Change)> _changes;
     private readonly ArrayBufferWriter<byte> _batch = new(4096);
     private readonly Task _writing;
@@ -30,9 +30,9 @@ internal sealed class AuditLog : IAudit
     private bool _fails;
 
     /// <summary>Throws <see cref="QuorateConfigurationException"/> when the file cannot be opened.</summary>
-    public AuditLog(string path, int member, INotes notes)
+    public AuditLog(string path, int member, IEventLog eventLog)
     {
-        (_path, _member, _notes) = (Path.GetFullPath(path), member, notes);
+        (_path, _member, _eventLog) = (Path.GetFullPath(path), member, eventLog);
         if (Append([]) is { } wrong) throw new QuorateConfigurationException("auditLog: " + wrong);
         _changes = Channel.CreateBounded<(DateTimeOffset, AuditedChange)>(
             new BoundedChannelOptions(MaxQueuedChanges) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
@@ -89,14 +89,14 @@ internal sealed class AuditLog : IAudit
             {
                 Interlocked.Add(ref _missing, lines);
                 if (!_fails)
-                    _notes.Note(NoteKind.Audit, 3, $"the audit log cannot be written, so changes continue without being audited: {wrong}");
+                    _eventLog.Log(LogEvent.Audit, 3, $"the audit log cannot be written, so changes continue without being audited: {wrong}");
                 _fails = true;
                 if (!_changes.Reader.Completion.IsCompleted) await Task.Delay(s_pause).ConfigureAwait(false);
             }
             else if (Interlocked.Exchange(ref _missing, 0) is > 0 and var missing)
             {
                 _fails = false;
-                _notes.Note(NoteKind.Audit, 2,
+                _eventLog.Log(LogEvent.Audit, 2,
                     string.Create(CultureInfo.InvariantCulture,
                     $"the audit log is being written again; changes that were not recorded: {missing}"));
             }

@@ -7,29 +7,29 @@ namespace Quorate.Hosting;
 internal sealed class MemberTls
 {
     private readonly QuorateOptions _options;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly Certificates _certificates;
     private readonly Certificates? _ofMembers;
 
-    private MemberTls(QuorateOptions options, INotes notes)
+    private MemberTls(QuorateOptions options, IEventLog eventLog)
     {
-        (_options, _notes) = (options, notes);
-        _certificates = new Certificates(options.TlsFiles!, Note);
+        (_options, _eventLog) = (options, eventLog);
+        _certificates = new Certificates(options.TlsFiles!, Log);
         if (options.TlsFilesOfMembers is not { } files) return;
         // The own certificate is the same, so only what concerns the members' own authority is reported a second time.
         _ofMembers = files == options.TlsFiles ? _certificates : new Certificates(files, (level, text) =>
         {
-            if (text.Contains(files.Authority, StringComparison.Ordinal)) Note(level, text);
+            if (text.Contains(files.Authority, StringComparison.Ordinal)) Log(level, text);
         });
         var identity = _ofMembers.Present;
         if (!identity.IsForServersAndClients)
         {
-            Note(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so its extended "
+            Log(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so its extended "
                 + "key usage needs both serverAuth and clientAuth");
         }
         if (_ofMembers != _certificates && identity.TrustsRootOfIntermediate)
         {
-            Note(2, $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
+            Log(2, $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
                 + "is accepted as a member: remove the root from the file");
         }
     }
@@ -37,13 +37,13 @@ internal sealed class MemberTls
     /// <summary>
     /// Returns null if no certificate is configured. Throws <see cref="QuorateConfigurationException"/> if the files cannot be used.
     /// </summary>
-    public static MemberTls? Open(QuorateOptions options, INotes notes)
+    public static MemberTls? Open(QuorateOptions options, IEventLog eventLog)
     {
-        foreach (string warning in SecuritySettings.TlsWarnings(options)) notes.Note(NoteKind.Setting, 2, warning);
+        foreach (string warning in SecuritySettings.TlsWarnings(options)) eventLog.Log(LogEvent.Setting, 2, warning);
         if (options.TlsFiles is null) return null;
         try
         {
-            return new MemberTls(options, notes);
+            return new MemberTls(options, eventLog);
         }
         catch (TlsException no)
         {
@@ -59,11 +59,11 @@ internal sealed class MemberTls
     }
 
     public SecureDoors ForClients(SocketNetwork network) =>
-        new(network, _certificates, _options.AskedOfClients, new HandshakeNotes(_notes, areMembers: false));
+        new(network, _certificates, _options.AskedOfClients, new HandshakeFailureLog(_eventLog, areMembers: false));
 
     /// <summary>Returns null if connections between members are not encrypted.</summary>
     public SecureDoors? ForMembers(SocketNetwork network) => _ofMembers is null ? null
-        : new SecureDoors(network, _ofMembers, AskedCertificate.Need, new HandshakeNotes(_notes, areMembers: true));
+        : new SecureDoors(network, _ofMembers, AskedCertificate.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
 
-    private void Note(int level, string text) => _notes.Note(NoteKind.Certificate, level, text);
+    private void Log(int level, string text) => _eventLog.Log(LogEvent.Certificate, level, text);
 }

@@ -11,7 +11,7 @@ internal sealed class UsersFile : IUsers
 
     private static readonly User s_member = new(Member, Proof.Password, "", UserRights.All);
     private readonly string _path;
-    private readonly INotes _notes;
+    private readonly IEventLog _eventLog;
     private readonly Action<Action> _post;
     private readonly PasswordVerifier _verifier;
     private readonly Lock _looking = new();
@@ -21,12 +21,12 @@ internal sealed class UsersFile : IUsers
     private Content _seen, _handled;
 
     /// <param name="path">The file.</param>
-    /// <param name="notes">Receives warnings, and a line for each reload.</param>
+    /// <param name="eventLog">Receives warnings, and a line for each reload.</param>
     /// <param name="post">Runs an action on the member's event loop.</param>
     /// <exception cref="QuorateConfigurationException">The file cannot be read, or one of its lines is invalid.</exception>
-    public UsersFile(string path, INotes notes, Action<Action> post)
+    public UsersFile(string path, IEventLog eventLog, Action<Action> post)
     {
-        (_path, _notes, _post) = (path, notes, post);
+        (_path, _eventLog, _post) = (path, eventLog, post);
         _verifier = new PasswordVerifier(post, UserLine.Matches);
         _seen = _handled = Peek();
         _users = Adopt(Read(path));
@@ -66,7 +66,7 @@ internal sealed class UsersFile : IUsers
             }
             catch (QuorateConfigurationException no)
             {
-                _notes.Note(NoteKind.Users, 2, $"the users file cannot be reloaded, so the previous users remain: {no.Message}");
+                _eventLog.Log(LogEvent.Users, 2, $"the users file cannot be reloaded, so the previous users remain: {no.Message}");
             }
         }
     }
@@ -102,7 +102,7 @@ internal sealed class UsersFile : IUsers
     private Dictionary<string, User> Adopt(Dictionary<string, UserLine> lines)
     {
         foreach (string warning in lines.Values.SelectMany(static line => line.Warnings()))
-            _notes.Note(NoteKind.Users, 2, $"users: {_path}: {warning}");
+            _eventLog.Log(LogEvent.Users, 2, $"users: {_path}: {warning}");
         return lines.ToDictionary(static line => line.Key, static line => line.Value.ToUser());
     }
 
@@ -110,7 +110,7 @@ internal sealed class UsersFile : IUsers
     {
         _users = users;
         Changed?.Invoke();
-        _notes.Note(NoteKind.Users, 1, string.Create(CultureInfo.InvariantCulture,
+        _eventLog.Log(LogEvent.Users, 1, string.Create(CultureInfo.InvariantCulture,
             $"the users file was reloaded: {users.Count} in {_path}"));
     });
 

@@ -4,7 +4,7 @@ using Quorate.Wire;
 namespace Quorate.Client.Tests.Core;
 
 /// <summary>A client's core, a member played by the test, and time that moves when the test says so.</summary>
-internal sealed class Stage : INotes
+internal sealed class Stage : IEventLog
 {
     public const long Second = 1_000_000;
     public const long Session = 0x0100_0000_0000_0007;
@@ -31,7 +31,7 @@ internal sealed class Stage : INotes
 
     private Instant Instant => new(Now, 0);
 
-    void INotes.Note(NoteKind kind, int level, string text) => Notes.Add(text);
+    void IEventLog.Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
     public void Pump() => Core.Pump(Instant);
 

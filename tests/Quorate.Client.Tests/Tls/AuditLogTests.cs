@@ -4,14 +4,14 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.Client.Tests.Tls;
 
 /// <summary>The audit log's file, without a member.</summary>
-public sealed class AuditLogTests : INotes, IDisposable
+public sealed class AuditLogTests : IEventLog, IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-audit-").FullName;
     private readonly List<string> _said = [];
 
     public void Dispose() => Directory.Delete(_directory, true);
 
-    void INotes.Note(NoteKind kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, int level, string text)
     {
         lock (_said) _said.Add(text);
     }

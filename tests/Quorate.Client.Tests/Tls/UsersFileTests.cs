@@ -4,14 +4,14 @@ using Quorate.Typed;
 
 namespace Quorate.Client.Tests.Tls;
 
-public sealed class UsersFileTests : IDisposable, INotes
+public sealed class UsersFileTests : IDisposable, IEventLog
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-users-").FullName;
     private readonly List<string> _warnings = [];
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    void INotes.Note(NoteKind kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, int level, string text)
     {
         if (level > 1) _warnings.Add(text);
     }

@@ -11,7 +11,7 @@ public class PrintedNamesTests
     {
         string[] names =
         [
-            .. Enum.GetValues<NoteKind>().Select(kind => $"event {(int)kind} {kind}"),
+            .. Enum.GetValues<LogEvent>().Select(kind => $"event {(int)kind} {kind}"),
             .. Enum.GetValues<PrimitiveKind>().Select(kind => $"kind {(int)kind} {kind}"),
             .. OperationTable.All.Select(row => $"operation {row.Name}").Distinct(),
         ];

@@ -54,7 +54,7 @@ internal sealed class KeyedStage
     }
 }
 
-internal sealed class KeyedMember : IResident, INotes, IFaceFactory, ISignatures, IKeys, ILinkKeys
+internal sealed class KeyedMember : IResident, IEventLog, IFaceFactory, ISignatures, IKeys, ILinkKeys
 {
     private readonly KeyedStage _stage;
     private readonly ConfiguredMember _named;
@@ -95,7 +95,7 @@ internal sealed class KeyedMember : IResident, INotes, IFaceFactory, ISignatures
     }
 
     public void Pump(Instant now) => Member.Pump(now);
-    public void Note(NoteKind kind, int level, string text) { }
+    public void Log(LogEvent kind, int level, string text) { }
     public IStateMachine CreateMachine() => new DataTree(new TreeOptions { MembersMayLie = true });
     public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member) => new Resident.Faceless();
 

@@ -66,7 +66,7 @@ internal sealed class MemberStage
     }
 }
 
-internal sealed class Resident : IResident, INotes, ISeed, IFaceFactory
+internal sealed class Resident : IResident, IEventLog, ISeed, IFaceFactory
 {
     public const int EntryBytes = 256 * 1024;
     private Prng _chance;
@@ -108,7 +108,7 @@ internal sealed class Resident : IResident, INotes, ISeed, IFaceFactory
 
     public void BeginTurn(Instant now) => Member.BeginTurn(now);
     public void Pump(Instant now) => Wake = Member.Pump(now);
-    public void Note(NoteKind kind, int level, string text) => Notes.Add(text);
+    public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
     public void Fill(Span<byte> bytes)
     {

@@ -3,7 +3,7 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Tests.Harness;
 
 /// <summary>A whole member without clients of its own over the street, at level memory: of a register group, or of a ring alone.</summary>
-internal sealed class PlainResident : IResident, INotes, ISeed
+internal sealed class PlainResident : IResident, IEventLog, ISeed
 {
     private Prng _chance;
 
@@ -32,7 +32,7 @@ internal sealed class PlainResident : IResident, INotes, ISeed
 
     public void BeginTurn(Instant now) => Member.BeginTurn(now);
     public void Pump(Instant now) => Member.Pump(now);
-    public void Note(NoteKind kind, int level, string text) => Notes.Add(text);
+    public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
     public void Fill(Span<byte> bytes)
     {

@@ -5,7 +5,7 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Tests.Harness;
 
 /// <summary>One member of a <see cref="SessionStage"/>.</summary>
-internal sealed class SessionNode : IResident, IMeshHandler, INotes, ISeed
+internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, ISeed
 {
     private readonly SessionStage _stage;
     private readonly List<(long Proposal, long At)> _reads = [];
@@ -105,7 +105,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, INotes, ISeed
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length) { }
     public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) { }
     public void OnBulkEnd(Sender from, bool whole) { }
-    public void Note(NoteKind kind, int level, string text) => Notes.Add(text);
+    public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
     public void Fill(Span<byte> bytes)
     {

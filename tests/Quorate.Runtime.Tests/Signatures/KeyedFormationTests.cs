@@ -42,11 +42,11 @@ public class KeyedFormationTests
         return member;
     }
 
-    private sealed class Nobody : IResident, INotes, IFaceFactory
+    private sealed class Nobody : IResident, IEventLog, IFaceFactory
     {
         public void BeginTurn(Instant now) { }
         public void Pump(Instant now) { }
-        public void Note(NoteKind kind, int level, string text) { }
+        public void Log(LogEvent kind, int level, string text) { }
         public IStateMachine CreateMachine() => new ListMachine();
         public Frontends.IFace CreateFace(IStateMachine machine, Frontends.ISessions sessions, Member member) => new Resident.Faceless();
     }

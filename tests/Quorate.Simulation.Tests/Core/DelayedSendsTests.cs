@@ -11,9 +11,9 @@ public class DelayedSendsTests
     private readonly List<string> _said = [];
     private long _now = 1_000;
 
-    private sealed class Silent : INotes
+    private sealed class Silent : IEventLog
     {
-        public void Note(NoteKind kind, int level, string text)
+        public void Log(LogEvent kind, int level, string text)
         {
             // nobody asks
         }

@@ -25,7 +25,7 @@ public sealed partial class ModelWorld
         _armed = true;
         Failures++;
         var ops = _chance.Chance(0.5) ? SimDiskOp.Sync : SimDiskOp.Write;
-        _notes.Note(NoteKind.Protocol, 0, $"one {ops} will fail");
+        _notes.Log(LogEvent.Protocol, 0, $"one {ops} will fail");
         _disk.FailOnce(ops, _chance.Below(60), DiskFailure.Broken, _chance.Chance(0.7) ? ".segment" : "");
     }
 
@@ -42,7 +42,7 @@ public sealed partial class ModelWorld
             _full = _wasFull = true;
             FullDisks++;
             _disk.Capacity = _disk.UsedBytes + _chance.Below(150_000);
-            _notes.Note(NoteKind.Protocol, 0, "the disk is full");
+            _notes.Log(LogEvent.Protocol, 0, "the disk is full");
             return;
         }
         EmptyDisk();
@@ -58,7 +58,7 @@ public sealed partial class ModelWorld
     {
         _full = false;
         _disk.Capacity = long.MaxValue;
-        _notes.Note(NoteKind.Protocol, 0, "the disk has room");
+        _notes.Log(LogEvent.Protocol, 0, "the disk has room");
     }
 
     /// <summary>
@@ -145,7 +145,7 @@ public sealed partial class ModelWorld
         if (bad.Contains((path, from, to))) return; // a bit that flips twice is whole again
         if (block) _disk.MakeUnreadable(path, offset);
         else _disk.FlipBit(path, offset, (int)_chance.Below(8));
-        _notes.Note(NoteKind.Protocol, 0, Say($"rot in {path} at {offset}{(block ? ", the block cannot be read" : "")}"));
+        _notes.Log(LogEvent.Protocol, 0, Say($"rot in {path} at {offset}{(block ? ", the block cannot be read" : "")}"));
         bad.Add((path, from, to));
         _rottenSegments.Add(path);
         Flips++;
@@ -158,7 +158,7 @@ public sealed partial class ModelWorld
         string path = files[_chance.Below(files.Length)];
         long offset = _chance.Below(_disk.LengthOf(path));
         _disk.FlipBit(path, offset, (int)_chance.Below(8));
-        _notes.Note(NoteKind.Protocol, 0, Say($"rot in {path} at {offset}"));
+        _notes.Log(LogEvent.Protocol, 0, Say($"rot in {path} at {offset}"));
         _rottenSnapshots.Add(path);
         Flips++;
     }
@@ -166,7 +166,7 @@ public sealed partial class ModelWorld
     private void RotIdentity()
     {
         _disk.FlipBit("/data/disk/identity", _chance.Below(2) * Limits.BlockBytes + _chance.Below(120), (int)_chance.Below(8));
-        _notes.Note(NoteKind.Protocol, 0, "rot in one slot of the identity");
+        _notes.Log(LogEvent.Protocol, 0, "rot in one slot of the identity");
         Flips++;
     }
 

@@ -28,12 +28,12 @@ public sealed partial class ModelWorld
             }
             catch (SimCrash)
             {
-                _notes.Note(NoteKind.Protocol, 0, "stopped while opening");
+                _notes.Log(LogEvent.Protocol, 0, "stopped while opening");
                 StopAgain();
             }
             catch (DiskException e) when (_armed || (_full && e.Failure == DiskFailure.Full))
             {
-                _notes.Note(NoteKind.Protocol, 0, $"the disk failed while opening: {e.Message}");
+                _notes.Log(LogEvent.Protocol, 0, $"the disk failed while opening: {e.Message}");
                 if (!_armed) EmptyDisk();
                 StopAgain();
             }
@@ -46,7 +46,7 @@ public sealed partial class ModelWorld
         }
         Recoveries++;
         _rottenBehindCache = false;
-        _notes.Note(NoteKind.Protocol, 0, $"opened: {_store.Identity.Directory:x} run {_store.Identity.Run}");
+        _notes.Log(LogEvent.Protocol, 0, $"opened: {_store.Identity.Directory:x} run {_store.Identity.Run}");
         JudgeIdentity();
         for (int p = 0; p < _models.Length; p++) Recovered(p, _models[p]);
         _hits.Clear();

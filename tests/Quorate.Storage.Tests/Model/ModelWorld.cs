@@ -63,7 +63,7 @@ public sealed partial class ModelWorld
         _kinds = _chance.Chance(0.6);
         _short = _chance.Chance(0.4);
         _disk = new SimDisk(seed * 31 + 7);
-        if (tell) _disk.Trace = t => _notes.Note(NoteKind.Protocol, 0, t);
+        if (tell) _disk.Trace = t => _notes.Log(LogEvent.Protocol, 0, t);
         _doorSeed = new TestSeed(seed);
         _models = new Model[1 + _chance.Below(3)];
         for (int i = 0; i < _models.Length; i++)
@@ -133,7 +133,7 @@ public sealed partial class ModelWorld
         }
         catch (SimCrash)
         {
-            _notes.Note(NoteKind.Protocol, 0, "stopped in the middle of an operation");
+            _notes.Log(LogEvent.Protocol, 0, "stopped in the middle of an operation");
         }
         return false;
     }
@@ -144,7 +144,7 @@ public sealed partial class ModelWorld
         _receiver = null;
         _fetches.Clear();
         _wasFull = _full;
-        _notes.Note(NoteKind.Protocol, 0, power ? "power cut" : "kill");
+        _notes.Log(LogEvent.Protocol, 0, power ? "power cut" : "kill");
         if (power) _disk.Crash();
         else _disk.Kill();
         DisarmFaults();

@@ -21,8 +21,8 @@ public sealed class SecureDoorsTests : IDisposable
     }
 
     private static SecureDoors Doors(Stage stage, TlsFiles files, AskedCertificate asked = AskedCertificate.None) =>
-        new(stage.Network, new Certificates(files, (_, text) => stage.Notes.Note(NoteKind.Setting, 2, text)), asked,
-            new HandshakeNotes(stage.Notes, areMembers: false));
+        new(stage.Network, new Certificates(files, (_, text) => stage.Notes.Log(LogEvent.Setting, 2, text)), asked,
+            new HandshakeFailureLog(stage.Notes, areMembers: false));
 
     private static SslStream Connect(string address, string authority, string? own = null)
     {

@@ -3,7 +3,7 @@ using Quorate.Transport.Sockets;
 
 namespace Quorate.Transport.Tests.Sockets;
 
-internal sealed class Notes : INotes
+internal sealed class Notes : IEventLog
 {
     private readonly List<string> _texts = [];
 
@@ -12,7 +12,7 @@ internal sealed class Notes : INotes
         get { lock (_texts) return [.. _texts]; }
     }
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         lock (_texts) _texts.Add(text);
     }

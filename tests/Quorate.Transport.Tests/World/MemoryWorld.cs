@@ -91,7 +91,7 @@ internal sealed class MemoryWorld(ulong seed)
 }
 
 /// <summary>A member's mesh with its door of peers, and a record of what it heard.</summary>
-internal sealed class MemoryMember : INetwork, IMeshHandler, INotes
+internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
 {
     private readonly MemoryWorld _world;
     private readonly List<MemoryConnection> _dirty = [];
@@ -241,8 +241,8 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, INotes
         _dirty.Add(connection);
     }
 
-    public void Note(NoteKind kind, int level, string text) =>
-        (kind is NoteKind.MemberGone or NoteKind.MemberLinked ? Absences : Notes).Add(text);
+    public void Log(LogEvent kind, int level, string text) =>
+        (kind is LogEvent.MemberGone or LogEvent.MemberLinked ? Absences : Notes).Add(text);
 
     /// <summary>Lines about who is gone and who is back.</summary>
     public List<string> Absences { get; } = [];

@@ -115,7 +115,7 @@ internal sealed class FuzzClient : IConnectionOwner
 }
 
 /// <summary>One member of a <see cref="FuzzStage"/>. It keeps the frames of its peers, and lets no partition fail silently.</summary>
-internal sealed class FuzzedMember : INetwork, INotes, ISeed, IFaceFactory
+internal sealed class FuzzedMember : INetwork, IEventLog, ISeed, IFaceFactory
 {
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;
@@ -156,7 +156,7 @@ internal sealed class FuzzedMember : INetwork, INotes, ISeed, IFaceFactory
         ? _clients.Listen(address, accept)
         : _peers.Listen(address, link => accept(link) is { } mesh ? new Tap(mesh, Received) : null);
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         // What the members log about hostile input is not checked.
     }

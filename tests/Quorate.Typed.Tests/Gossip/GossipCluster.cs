@@ -53,7 +53,7 @@ internal sealed class GossipCluster
     }
 }
 
-internal sealed class GossipMember : IGossipHost, INotes
+internal sealed class GossipMember : IGossipHost, IEventLog
 {
     private readonly GossipCluster _cluster;
     private bool _knowsGroups;
@@ -68,8 +68,8 @@ internal sealed class GossipMember : IGossipHost, INotes
     public ConvergentState State => Groups.Find("a")!.State;
     public ReplicaId Self { get; }
     public ISeed Seed { get; }
-    public INotes Notes => this;
-    public List<string> Log { get; } = [];
+    public IEventLog EventLog => this;
+    public List<string> LogLines { get; } = [];
     public bool IsCutOff { get; set; }
     public bool IsRemoved { get; set; }
     public bool HasFullLinks { get; set; }
@@ -118,7 +118,7 @@ internal sealed class GossipMember : IGossipHost, INotes
         _cluster.Send(Self.Value, peer, (GossipMessage)message[0], frame.Written.ToArray());
     }
 
-    public void Note(NoteKind kind, int level, string text) => Log.Add(text);
+    public void Log(LogEvent kind, int level, string text) => LogLines.Add(text);
 
     private static void WriteReplaced(ByteWriter w, IReadOnlyList<Dot>? over)
     {

@@ -41,8 +41,8 @@ public sealed class GossipFuzzTests
                 if (prng.Chance(0.05)) member.Restart();
                 if (step == 55) cluster[1].Groups.Retire();
                 cluster.Run(500_000);
-                Assert.True(cluster.Members.TrueForAll(static m => m.Log.Count == 0 && m.Groups.Memory.Live < 1_000_000),
-                    $"seed {seed}: {string.Join('\n', cluster.Members.SelectMany(static m => m.Log))}");
+                Assert.True(cluster.Members.TrueForAll(static m => m.LogLines.Count == 0 && m.Groups.Memory.Live < 1_000_000),
+                    $"seed {seed}: {string.Join('\n', cluster.Members.SelectMany(static m => m.LogLines))}");
             }
             unreadable += cluster.Unreadable;
         }
@@ -69,7 +69,7 @@ public sealed class GossipFuzzTests
             byte[] key = GossipCluster.Key(prng.Chance(0.5) ? PrimitiveKind.Counter : PrimitiveKind.Map, (int)prng.Below(3));
             bool isRead = member.Groups.Execute("a", new GossipRequest { Kind = kind, Key = key, ScopeBytes = 3 }, ref r, answer);
             Assert.Equal(isRead, answer.Length > 0);
-            Assert.Empty(member.Log);
+            Assert.Empty(member.LogLines);
         }
     }
 

@@ -112,7 +112,7 @@ public sealed class GossipSyncTests
         cluster[1].Groups.Retire();
         cluster.Run();
         cluster[1].Groups.Stop();
-        Assert.Contains("gossip group a: no other member confirmed", Assert.Single(cluster[1].Log), StringComparison.Ordinal);
+        Assert.Contains("gossip group a: no other member confirmed", Assert.Single(cluster[1].LogLines), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -183,7 +183,7 @@ public sealed class GossipSyncTests
         cluster[1].Groups.Find("a")!.Outbox.Add((0, [])); // a message without a kind breaks the send path
         cluster.Run();
         Assert.Contains("IndexOutOfRangeException", cluster[1].Groups.WhyClosed("a"), StringComparison.Ordinal);
-        Assert.Contains("gossip group a is closed", cluster[1].Log[0], StringComparison.Ordinal);
+        Assert.Contains("gossip group a is closed", cluster[1].LogLines[0], StringComparison.Ordinal);
         Assert.NotNull(cluster[1].Groups.WhyUnavailable("a"));
         Assert.Equal(AnswerCode.Done, cluster[1].Write(Entry(1), 1, group: "b"));
         cluster[2].Restart();

@@ -5,7 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Typed.Tests.Ground;
 
 /// <summary>The very core of the client on the street, and a network that cuts its connections between any two frames.</summary>
-internal sealed class CutClient : IResident, INetwork, INotes
+internal sealed class CutClient : IResident, INetwork, IEventLog
 {
     private readonly Door _door;
     private Prng _chance;
@@ -32,7 +32,7 @@ internal sealed class CutClient : IResident, INetwork, INotes
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
         throw new NotSupportedException("a client does not listen");
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         // Its connections come and go all the time.
     }

@@ -16,7 +16,7 @@ using Quorate.ZooKeeper;
 namespace Quorate.Typed.Tests.Ground;
 
 /// <summary>A whole member with its client port, turned by hand: what came from peers and clients is told, then it is pumped.</summary>
-internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFactory
+internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFaceFactory
 {
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;
@@ -96,7 +96,7 @@ internal sealed class TypedMember : IResident, INetwork, INotes, ISeed, IFaceFac
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
         (address == _clients.Address ? _clients : _peers).Listen(address, accept);
 
-    public void Note(NoteKind kind, int level, string text) => Lines.Add($"{level} {text}");
+    public void Log(LogEvent kind, int level, string text) => Lines.Add($"{level} {text}");
 
     public void Fill(Span<byte> bytes)
     {

@@ -3,7 +3,7 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper.Tests.Ground;
 
 /// <summary>A face over a real tree and fake sessions, with clients that speak raw bytes.</summary>
-internal sealed class FaceWorld : INotes
+internal sealed class FaceWorld : IEventLog
 {
     private readonly List<RawClient> _clients = [];
     private long _numbers;
@@ -25,10 +25,10 @@ internal sealed class FaceWorld : INotes
     /// <summary>What the log says of connections that were closed: level and text.</summary>
     public List<string> Closings { get; } = [];
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         Lines.Add(text);
-        if (kind == NoteKind.ConnectionClosed) Closings.Add($"{level} {text}");
+        if (kind == LogEvent.ConnectionClosed) Closings.Add($"{level} {text}");
     }
 
     public RawClient Accept(string remote = "127.0.0.1:40000")

@@ -11,7 +11,7 @@ namespace Quorate.Lab.Chaos.Clients;
 /// Runs all clients and checkers on one event loop, so that their observations are totally ordered. Only <see cref="Do"/> and
 /// <see cref="Ask"/> may be called from other threads.
 /// </summary>
-internal sealed class ClientWorld : IPumped, INotes, IDisposable
+internal sealed class ClientWorld : IPumped, IEventLog, IDisposable
 {
     public const int Locks = 3, SessionMillis = 3_000;
     public const string Root = "/chaos";
@@ -118,7 +118,7 @@ internal sealed class ClientWorld : IPumped, INotes, IDisposable
         return wake;
     }
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (level >= 3) Console.Error.WriteLine("clients: " + text);
     }

@@ -15,7 +15,7 @@ internal sealed record Route(int Port, int From, int To, int Target, int DialsMi
 /// A loopback proxy for all peer and client connections, which can cut, delay or stall each direction. It runs on its own event loop and
 /// uses the sockets of Quorate.Transport.
 /// </summary>
-internal sealed class Proxies : IPumped, INotes, IDisposable
+internal sealed class Proxies : IPumped, IEventLog, IDisposable
 {
     private readonly List<Pipe> _pipes = [];
     private readonly Strand _strand;
@@ -64,7 +64,7 @@ internal sealed class Proxies : IPumped, INotes, IDisposable
         return wake;
     }
 
-    public void Note(NoteKind kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text)
     {
         if (level >= 3) Console.Error.WriteLine("proxies: " + text);
     }

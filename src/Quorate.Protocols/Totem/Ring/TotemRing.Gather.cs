@@ -11,7 +11,7 @@ internal sealed partial class TotemRing
     /// <summary>G1. What was proposed and who failed is kept over attempts; both are forgotten when a ring is installed.</summary>
     private void EnterGather(string why)
     {
-        _out.Note("forming a new ring: " + why, (long)S.Promise.Term);
+        _out.Log("forming a new ring: " + why, (long)S.Promise.Term);
         Rules.Reached(Rule.GatherEntered);
         if (S.Turning is { } turning)
         {

@@ -132,7 +132,7 @@ internal sealed partial class TotemRing
             case CommitToken m: OnCommitToken(from, m); break;
             case Wanted m: OnWanted(from, m); break;
             case Held m: OnHeld(from, m); break;
-            default: _out.Note("message dropped: not one of the ring's"); break;
+            default: _out.Log("message dropped: not one of the ring's"); break;
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class RecordRing : IDisposable
     private readonly string _directory, _version;
     private readonly byte[] _key;
     private readonly long _limit;
-    private readonly Action<int, string> _note;
+    private readonly Action<int, string> _log;
     private readonly Thread _thread;
     private readonly List<(long Number, long Bytes)> _segments = [];
     private AppendedFile? _file;
@@ -49,7 +49,7 @@ internal sealed class RecordRing : IDisposable
 
     public RecordRing(string directory, byte[] key, long limit, string version, Action<int, string> note)
     {
-        (_directory, _key, _limit, _version, _note) = (directory, key, limit, version, note);
+        (_directory, _key, _limit, _version, _log) = (directory, key, limit, version, note);
         MakeDirectory(directory);
         foreach (string path in Directory.GetFiles(directory, "*" + RecordFormat.Extension))
         {
@@ -139,7 +139,7 @@ internal sealed class RecordRing : IDisposable
         catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
         {
             _failed = true;
-            _note(2, $"the record cannot be written: {no.Message}; recording has stopped, and the member continues without it");
+            _log(2, $"the record cannot be written: {no.Message}; recording has stopped, and the member continues without it");
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class RecordingOptions
     public required string Version { get; init; }
 
     /// <summary>From any thread: level and text.</summary>
-    public required Action<int, string> Note { get; init; }
+    public required Action<int, string> Log { get; init; }
 }
 
 /// <summary>
@@ -64,7 +64,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     public Recording(RecordingOptions options)
     {
         _options = options;
-        _ring = new RecordRing(options.Directory, RecordKeys.OpenOrCreate(options.KeyFile), options.Bytes, options.Version, options.Note);
+        _ring = new RecordRing(options.Directory, RecordKeys.OpenOrCreate(options.KeyFile), options.Bytes, options.Version, options.Log);
         RecordKeys.WritePlace(options.Directory, options.KeyFile);
         _externals = new ImageExternals();
         _image = new ImageWriter(_externals, static c => SocketNetwork.TryState(c, out _));
@@ -317,7 +317,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         Hand();
         _on = _continues = false;
         Gaps++;
-        _options.Note(2, why);
+        _options.Log(2, why);
     }
 
     /// <summary>Ends the segment, and starts the next one with an image of the member and its I/O state.</summary>
@@ -353,7 +353,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         {
             _on = _continues = false;
             _restUntil = _now + RestMicros;
-            _options.Note(2, $"cannot capture the member's state for the record: {no.Message}; retrying in {RestMicros / 1_000_000} s");
+            _options.Log(2, $"cannot capture the member's state for the record: {no.Message}; retrying in {RestMicros / 1_000_000} s");
             return;
         }
         _print = default;
@@ -361,7 +361,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         _handedAt = _now;
         (_on, _continues) = (true, true);
         OpeningMicros = BootClock.Micros() - began;
-        if (_openedAt == 0) _options.Note(1,
+        if (_openedAt == 0) _options.Log(1,
             $"recording to {_options.Directory}: the state image has {_openingBytes >> 10} KiB and took {OpeningMicros} us");
         _openedAt = _now;
     }

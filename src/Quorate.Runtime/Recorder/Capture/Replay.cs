@@ -76,8 +76,8 @@ internal sealed class Replay
     public Replay(RecordReader record, ReplayOptions options)
     {
         (_record, _options) = (record, options);
-        _network = new ReplayNetwork(record, Say);
-        _disk = new ReplayDisk(record, Say);
+        _network = new ReplayNetwork(record, Trace);
+        _disk = new ReplayDisk(record, Trace);
         var externals = new ImageExternals();
         externals.Add("disk", _disk);
         externals.Add("network", _network);
@@ -181,7 +181,7 @@ internal sealed class Replay
         {
             case RecordEvent.Turn: Turn(); break;
             case RecordEvent.Pump:
-                Say("pump");
+                Trace("pump");
                 _member.Pump(_now);
                 break;
             case RecordEvent.TurnEnd: EndTurn(); break;
@@ -194,14 +194,14 @@ internal sealed class Replay
             case RecordEvent.Took: Took(); break;
             case RecordEvent.Ask: Ask(); break;
             case RecordEvent.SegmentEnd:
-                Say("the next segment");
+                Trace("the next segment");
                 _member.Lighten(); // as its recorder did before the opening
                 if (!_record.NextSegment()) _ended = true;
                 else _network.Print = default;
                 break;
             case RecordEvent.End:
                 _outcome.Ended = _record.Text();
-                Say("ended: " + _outcome.Ended);
+                Trace("ended: " + _outcome.Ended);
                 _ended = true;
                 break;
             default: throw new ReplayDifference($"the record says {kind}; the member asked for nothing");
@@ -217,7 +217,7 @@ internal sealed class Replay
         if (_outcome.FirstMillis == 0) _outcome.FirstMillis = _now.WallMillis;
         _outcome.LastMillis = _now.WallMillis;
         _options.Clock(_now);
-        Say("turn");
+        Trace("turn");
         _member.BeginTurn(_now);
     }
 
@@ -236,7 +236,7 @@ internal sealed class Replay
         long number = _record.Var();
         string remote = _record.Text();
         int listener = (int)_record.Var();
-        Say($"accepted c{number} from {remote}");
+        Trace($"accepted c{number} from {remote}");
         if ((uint)listener >= (uint)_network.Listeners.Count) throw new ReplayDifference("a connection came through a listener that the member does not have");
         var connection = _network.Add(number, remote);
         connection.Owner = _network.Listeners[listener](connection);
@@ -246,7 +246,7 @@ internal sealed class Replay
     private ReplayConnection On(string what)
     {
         long number = _record.Var();
-        Say($"{what} c{number}");
+        Trace($"{what} c{number}");
         return _network[number];
     }
 
@@ -254,7 +254,7 @@ internal sealed class Replay
     {
         long number = _record.Var();
         var fresh = _record.Sized();
-        Say($"read c{number}: {fresh.Length} bytes");
+        Trace($"read c{number}: {fresh.Length} bytes");
         _network[number].Deliver(fresh);
     }
 
@@ -262,7 +262,7 @@ internal sealed class Replay
     {
         long number = _record.Var();
         string reason = _record.Text();
-        Say($"closed c{number}: {reason}");
+        Trace($"closed c{number}: {reason}");
         _network[number].Broke(reason);
     }
 
@@ -271,7 +271,7 @@ internal sealed class Replay
         _record.Var();
         long number = _record.Var();
         int length = (int)_record.Var(), unsent = (int)_record.Var();
-        Say($"sent c{number}: {unsent} bytes are left");
+        Trace($"sent c{number}: {unsent} bytes are left");
         var connection = _network[number];
         _network.Hear(connection);
         connection.Left(length, unsent);
@@ -283,7 +283,7 @@ internal sealed class Replay
         string text = _record.Text();
         var numbers = new long[_record.Var()];
         for (int i = 0; i < numbers.Length; i++) numbers[i] = _record.Int64();
-        Say($"asked: {ask} {text} {string.Join(',', numbers)}");
+        Trace($"asked: {ask} {text} {string.Join(',', numbers)}");
         switch (ask)
         {
             case RecordAsk.Add or RecordAsk.Remove or RecordAsk.Promote:
@@ -304,5 +304,5 @@ internal sealed class Replay
         }
     }
 
-    private void Say(string what) => _options.Trace?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{_outcome.Turns,8} {(_now.Micros / 1000) % 100_000_000,10}.{_now.Micros % 1000:d3}  {what}"));
+    private void Trace(string what) => _options.Trace?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{_outcome.Turns,8} {(_now.Micros / 1000) % 100_000_000,10}.{_now.Micros % 1000:d3}  {what}"));
 }

@@ -90,7 +90,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
             _all.Orders(s.Self, s.Term);
         }
         if (s.Commit <= seen.Commit) return;
-        if (World.Trace.Verbose && World.Plan.Members > 2 && IsLast(node)) World.Say(node, "commits, and all others are down");
+        if (World.Trace.Verbose && World.Plan.Members > 2 && IsLast(node)) World.Log(node, "commits, and all others are down");
         bool opens = seen.Commit < s.TermStart;
         seen.Commit = s.Commit;
         if (opens)

@@ -49,7 +49,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 
         protected internal override void OnGranted()
         {
-            user.Client.Say($"goes on in phase 0x{Token:x}");
+            user.Client.TraceLine($"goes on in phase 0x{Token:x}");
             if (user._arrival != this) return;
             user._arrival = null;
             user.Work.Barrier.WentOn(Token, called, user.World.NextOrder());

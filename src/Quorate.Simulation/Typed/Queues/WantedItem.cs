@@ -49,7 +49,7 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
     {
         Holding = new Holding(client.Number, new EntryName(client.Core.Session, Number), Token,
             () => !_isOver && State == PlaceState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil));
-        client.Say($"has item {Value}: {Holding}");
+        client.TraceLine($"has item {Value}: {Holding}");
         world.Work.Items.Given(Value, Holding);
         user.Granted(this);
     }
@@ -62,7 +62,7 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
 
     protected internal override void OnLost()
     {
-        client.Say($"has lost item {Value}");
+        client.TraceLine($"has lost item {Value}");
         world.Sights.LocksLost++;
         Forget();
         user.Over(this);

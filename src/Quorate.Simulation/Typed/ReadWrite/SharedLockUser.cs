@@ -109,13 +109,13 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
                 _holding = new Holding(_user.Client.Number, Entry, Token, () => IsHeld) { IsShared = IsShared };
                 _user.World.Shared.Granted(_holding);
             }
-            _user.Client.Say($"{(WasWriter ? "reads on" : IsShared ? "reads" : "writes")}: {_holding}");
+            _user.Client.TraceLine($"{(WasWriter ? "reads on" : IsShared ? "reads" : "writes")}: {_holding}");
             _user.Granted(this);
         }
 
         protected internal override void OnEnded(PlaceEnd end, string reason)
         {
-            _user.Client.Say($"is not given the {(IsShared ? "read" : "write")} lock: {end} {reason}");
+            _user.Client.TraceLine($"is not given the {(IsShared ? "read" : "write")} lock: {end} {reason}");
             if (end == PlaceEnd.Invalid || (WasWriter && end == PlaceEnd.Lost))
                 throw new BreachException("AnswersFit", $"client {_user.Client.Number} is refused the shared lock: {end} {reason}");
             Forget();

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Quorate.Runtime.Health;
 
 /// <summary>Formats lists for messages to operators, and keeps them short.</summary>
-internal static class Phrases
+internal static class ListFormat
 {
     private const int MaxNumbers = 8, MaxItems = 3;
 
@@ -18,7 +18,7 @@ internal static class Phrases
     public static string Members(IEnumerable<ReplicaId> ids) => Numbered("member", [.. ids.Select(static id => (int)id.Value)]);
 
     /// <summary>Joins the first few items, and counts the rest.</summary>
-    public static string Few(IReadOnlyList<string> items, string separator) =>
+    public static string JoinTruncated(IReadOnlyList<string> items, string separator) =>
         string.Join(separator, items.Take(MaxItems)) + Rest(items.Count - MaxItems);
 
     private static string Numbered(string noun, IReadOnlyList<int> numbers) => $"{noun}{(numbers.Count == 1 ? "" : "s")} "

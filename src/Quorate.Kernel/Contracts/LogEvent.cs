@@ -4,7 +4,7 @@ namespace Quorate.Kernel;
 /// The kinds of log event. Operators filter and alert on the names and on the numbers, which are the event ids. Neither may change, and a
 /// retired number is never reused.
 /// </summary>
-internal enum NoteKind
+internal enum LogEvent
 {
     /// <summary>A protocol event, such as an election or a change of term.</summary>
     Protocol = 1000,

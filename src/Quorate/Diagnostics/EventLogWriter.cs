@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Quorate.Hosting;
 
 /// <summary>The state passed to a logger: the message text, plus the member and time for structured logging.</summary>
-internal readonly record struct LoggedNote(DateTimeOffset At, int Member, string Text) : IReadOnlyList<KeyValuePair<string, object?>>
+internal readonly record struct LogState(DateTimeOffset At, int Member, string Text) : IReadOnlyList<KeyValuePair<string, object?>>
 {
     public int Count => 2;
 
@@ -27,22 +27,22 @@ internal readonly record struct LoggedNote(DateTimeOffset At, int Member, string
 }
 
 /// <summary>Writes log events to an <see cref="ILogger"/>. The kind of event becomes the event ID and name.</summary>
-internal sealed class NoteLog(ILogger logger, int member)
+internal sealed class EventLogWriter(ILogger logger, int member)
 {
     /// <summary>Writes queued events until the queue is completed.</summary>
-    public async Task TellAsync(NotesRing notes)
+    public async Task DrainAsync(EventLogQueue notes)
     {
         await foreach (var note in notes.Reader.ReadAllAsync().ConfigureAwait(false)) Write(note);
         if (notes.Dropped > 0)
-            Write(new TimedNote(DateTimeOffset.UtcNow, NoteKind.Stopped, 2,
+            Write(new TimedLogEvent(DateTimeOffset.UtcNow, LogEvent.Stopped, 2,
                 string.Create(CultureInfo.InvariantCulture, $"{notes.Dropped} log lines were dropped")));
     }
 
-    public void Write(in TimedNote note)
+    public void Write(in TimedLogEvent note)
     {
         var level = note.Level switch { 0 => LogLevel.Debug, 1 => LogLevel.Information, 2 => LogLevel.Warning, _ => LogLevel.Error };
         if (!logger.IsEnabled(level)) return;
-        logger.Log(level, new EventId((int)note.Kind, note.Kind.ToString()), new LoggedNote(note.At, member, note.Text), null,
+        logger.Log(level, new EventId((int)note.Kind, note.Kind.ToString()), new LogState(note.At, member, note.Text), null,
             static (said, _) => said.Text);
     }
 }

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Frontends;
 /// Logs why clients were disconnected: one line each, or a summary when many share a reason. After a summary, that reason is suppressed for
 /// a while and then summarized again, so that a reconnecting client cannot flood the log.
 /// </summary>
-internal sealed class ClosingNotes(INotes notes)
+internal sealed class DisconnectLog(IEventLog eventLog)
 {
     private const int MaxSingleLines = 3, MaxNamedClients = 3;
     private const long SpanMicros = 10_000_000;
@@ -18,7 +18,7 @@ internal sealed class ClosingNotes(INotes notes)
         public readonly List<string> Lines = [], Names = [];
 
         /// <summary>The numbers of disconnects that are not logged yet, and that were logged in this interval.</summary>
-        public int Count, Said;
+        public int Count, Logged;
         public int Level;
 
         /// <summary>Whether a summary was logged, so that the next line waits for the end of the interval.</summary>
@@ -51,7 +51,7 @@ internal sealed class ClosingNotes(INotes notes)
         {
             var group = _groups[i];
             bool over = now.Micros >= group.Until;
-            if (group.Count > 0 && (over || !group.IsQuiet)) Say(group, now);
+            if (group.Count > 0 && (over || !group.IsQuiet)) Log(group, now);
             else if (group.Count == 0 && over) _groups.RemoveAt(i);
         }
     }
@@ -68,15 +68,15 @@ internal sealed class ClosingNotes(INotes notes)
         }
     }
 
-    private void Say(Group group, Instant now)
+    private void Log(Group group, Instant now)
     {
-        bool many = group.IsQuiet || group.Said + group.Count > MaxSingleLines;
-        if (many) notes.Note(NoteKind.ConnectionClosed, group.Level, Summary(group));
+        bool many = group.IsQuiet || group.Logged + group.Count > MaxSingleLines;
+        if (many) eventLog.Log(LogEvent.ConnectionClosed, group.Level, Summary(group));
         else
-            foreach (string line in group.Lines) notes.Note(NoteKind.ConnectionClosed, group.Level, line);
-        if (many || group.Said == 0) group.Until = now.Micros + SpanMicros;
+            foreach (string line in group.Lines) eventLog.Log(LogEvent.ConnectionClosed, group.Level, line);
+        if (many || group.Logged == 0) group.Until = now.Micros + SpanMicros;
         group.IsQuiet = many;
-        group.Said += group.Count;
+        group.Logged += group.Count;
         group.Count = group.Level = 0;
         group.Lines.Clear();
         group.Names.Clear();
