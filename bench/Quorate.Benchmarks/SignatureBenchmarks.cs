@@ -37,8 +37,8 @@ public class SignatureBenchmarks
 
     /// <summary>Never seen before: what does not hold is not remembered, and costs the same.</summary>
     [Benchmark]
-    public bool Verify() => _keys.Holds(_claim with { Signed = new Digest(++_number, 9, 9, 9) });
+    public bool Verify() => _keys.Verify(_claim with { Signed = new Digest(++_number, 9, 9, 9) });
 
     [Benchmark]
-    public bool VerifyAgain() => _keys.Holds(_claim);
+    public bool VerifyAgain() => _keys.Verify(_claim);
 }

@@ -55,7 +55,7 @@ internal static class Limits
     public const int PressingInARow = 4;
 
     /// <summary>Maximum microseconds of a local pause that count toward the timeouts of other members (DESIGN §3, Time).</summary>
-    public const long MaxJudgedGapMicros = 200_000;
+    public const long MaxCountedGapMicros = 200_000;
 
     /// <summary>Maximum number of damaged entries that a replica asks the voters about in one query (storage.md §2.4).</summary>
     public const int MaxLossEntries = 1024;

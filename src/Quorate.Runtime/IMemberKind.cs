@@ -35,7 +35,7 @@ internal interface IMemberKind
     ulong UnformedCluster => 0;
 
     /// <summary>Returns why a member cannot start with these options, or <see langword="null"/> if it can.</summary>
-    string? Refusal(MemberOptions options) => null;
+    string? Validate(MemberOptions options) => null;
 
     /// <summary>The newest configuration that the data directory of a formed member knows.</summary>
     ClusterConfiguration? Recorded(MemberStore store, FormedList? stored) => stored?.Configuration;

@@ -65,7 +65,7 @@ internal sealed partial class Member
     /// </summary>
     public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
-        if (change == MembershipChange.Remove && Groups?.Drains.WhyNotEmpty(id) is { } moving) answer(moving);
+        if (change == MembershipChange.Remove && Groups?.Drains.DrainForRemoval(id) is { } moving) answer(moving);
         else if (change == MembershipChange.Keep && Groups is { } groups) groups.Drains.Keep(id, answer);
         else Membership.Change(change, id, address, answer);
     }

@@ -90,7 +90,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     public void Start(Instant now)
     {
         _now = now;
-        if (_kind.Refusal(_options) is { } wrong) throw new StorageRefusal(wrong);
+        if (_kind.Validate(_options) is { } wrong) throw new StorageRefusal(wrong);
         var storage = PartitionLimits.Fit(_options.Storage) with { EntriesAreVotes = _options.Protocol.EntriesAreVotes };
         _store = MemberStore.Open(Disk, storage, Seed, Notes);
         var identity = _store.Identity;
@@ -140,8 +140,8 @@ internal sealed partial class Member : IFormationStore, IDisposable
     /// </summary>
     public void BeginTurn(Instant now)
     {
-        if (Host is not null && now.Micros - _now.Micros > Limits.MaxJudgedGapMicros
-            && now.Micros - _wakeAsked > Limits.MaxJudgedGapMicros) _mesh!.AfterGap();
+        if (Host is not null && now.Micros - _now.Micros > Limits.MaxCountedGapMicros
+            && now.Micros - _wakeAsked > Limits.MaxCountedGapMicros) _mesh!.AfterGap();
         _now = now;
         _mesh!.BeginTurn(now);
         if (!_closing) _kind.BeginReading(now);

@@ -302,7 +302,7 @@ internal sealed partial class MemberStore : IDisposable
         recovery.Read(identity.Begun);
         if (recovery.Unknown.Count > 0)
         {
-            if (options.Beside is null) JudgeLoss(recovery, recovery.Unknown, options, identity, eventLog);
+            if (options.Beside is null) CheckLoss(recovery, recovery.Unknown, options, identity, eventLog);
             recovery.CloseFiles();
             if (options.Beside is not null) throw new StorageRefusal(recovery.Unknown[0].ToString());
             identity.DrawAnew(seed);
@@ -320,7 +320,7 @@ internal sealed partial class MemberStore : IDisposable
         {
             journal.Dispose();
             snapshots.Dispose();
-            JudgeLoss(recovery, recovery.Damage, options, identity, eventLog);
+            CheckLoss(recovery, recovery.Damage, options, identity, eventLog);
             identity.DrawAnew(seed);
             return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, seats);
         }
@@ -345,7 +345,7 @@ internal sealed partial class MemberStore : IDisposable
     /// Handles a loss of unknown content (§2.1). The member may rejoin under a new directory id only if the other voters form a quorum in
     /// every partition. Otherwise this throws, naming the file and offset.
     /// </summary>
-    private static void JudgeLoss(JournalRecovery recovery, IReadOnlyList<StorageDamage> lost, StorageOptions options, IdentityFile identity, IEventLog eventLog)
+    private static void CheckLoss(JournalRecovery recovery, IReadOnlyList<StorageDamage> lost, StorageOptions options, IdentityFile identity, IEventLog eventLog)
     {
         if (options.Prepared)
         {

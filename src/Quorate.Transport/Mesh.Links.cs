@@ -149,7 +149,7 @@ internal sealed partial class Mesh
         if (kind == FrameKind.SealedHello) ReadSealed(body, out greeting, out card);
         if (!Greeting.TryRead(greeting, _identity.FormatNumber, out link.Theirs))
             Reject(link, "sent unrecognized data to the member port; connection closed");
-        else if (Judge(link.Theirs) is var (reason, text) && reason != 0) Refuse(link, reason, text);
+        else if (ValidateHandshake(link.Theirs) is var (reason, text) && reason != 0) Refuse(link, reason, text);
         else if (kind == FrameKind.SealedHello != _keys is not null) Refuse(link, RefusalReason.WrongKey, _keys is null
             ? $"it was started with keys, {NameOf(_identity.Self)} without"
             : $"it was started without keys, {NameOf(_identity.Self)} with");
@@ -199,7 +199,7 @@ internal sealed partial class Mesh
         DialBack(peer, theirs);
     }
 
-    private (RefusalReason Reason, string Text) Judge(in Greeting theirs)
+    private (RefusalReason Reason, string Text) ValidateHandshake(in Greeting theirs)
     {
         if (theirs.Format > _identity.FormatNumber)
             return (RefusalReason.NewerFormat,

@@ -161,7 +161,7 @@ internal sealed partial class Mesh
     }
 
     /// <summary>
-    /// Handles a local pause longer than <see cref="Limits.MaxJudgedGapMicros"/>. Frames that arrive before a new ping is answered may
+    /// Handles a local pause longer than <see cref="Limits.MaxCountedGapMicros"/>. Frames that arrive before a new ping is answered may
     /// predate the pause, and are marked as old. Call it before the turn reads its sockets.
     /// </summary>
     public void AfterGap()
@@ -185,7 +185,7 @@ internal sealed partial class Mesh
     {
         // At most 200 ms of a local pause counts toward the peers' deadlines (DESIGN §3, Time). A pause is the time beyond the requested
         // wake.
-        long late = _now == 0 ? 0 : now.Micros - Math.Max(_now + Limits.MaxJudgedGapMicros, _nextWake == Instant.Never ? now.Micros : _nextWake);
+        long late = _now == 0 ? 0 : now.Micros - Math.Max(_now + Limits.MaxCountedGapMicros, _nextWake == Instant.Never ? now.Micros : _nextWake);
         _now = now.Micros;
         _nextWake = Instant.Never;
         if (_keys is not null) TakeCards(_keys);

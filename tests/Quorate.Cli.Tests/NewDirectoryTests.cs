@@ -14,12 +14,12 @@ public class NewDirectoryTests
         using var directory = new TemporaryDirectory();
         string data = Path.Combine(directory.Path, "a", "b");
         var small = new NewDirectory(data, "disk", _ => 60_000_000);
-        Assert.Equal($"data: {data} has 60 MB free; a member needs 286 MB to start", small.Refusal(Limits.SegmentBytes));
-        Assert.Null(new NewDirectory(data, "disk", _ => 286_000_000).Refusal(Limits.SegmentBytes));
-        Assert.Null(new NewDirectory(data, "memory", _ => 0).Refusal(Limits.SegmentBytes));
+        Assert.Equal($"data: {data} has 60 MB free; a member needs 286 MB to start", small.Validate(Limits.SegmentBytes));
+        Assert.Null(new NewDirectory(data, "disk", _ => 286_000_000).Validate(Limits.SegmentBytes));
+        Assert.Null(new NewDirectory(data, "memory", _ => 0).Validate(Limits.SegmentBytes));
         Directory.CreateDirectory(Path.Combine(data, "disk"));
         Assert.Null(new NewDirectory(data, "disk",
-            _ => 60_000_000).Refusal(Limits.SegmentBytes)); // a member was here before, and has its room
+            _ => 60_000_000).Validate(Limits.SegmentBytes)); // a member was here before, and has its room
     }
 
     /// <summary>What a new member takes on the disk is what it was asked to have free.</summary>

@@ -22,16 +22,16 @@ public class SessionPrepareTests
     [Fact]
     public void A_number_counts_only_as_the_next_of_the_newest_run_of_the_named_directory()
     {
-        Assert.True(_prepare.Counts(1, At(1), s_members));
-        Assert.False(_prepare.Counts(1, At(2), s_members));
-        Assert.False(_prepare.Counts(1, At(1) with { Directory = 78 }, s_members));
-        Assert.False(_prepare.Counts(2, At(1), s_members));
+        Assert.True(_prepare.IsNextInStream(1, At(1), s_members));
+        Assert.False(_prepare.IsNextInStream(1, At(2), s_members));
+        Assert.False(_prepare.IsNextInStream(1, At(1) with { Directory = 78 }, s_members));
+        Assert.False(_prepare.IsNextInStream(2, At(1), s_members));
         Take(CommandKind.Empty, 1, 0, 1);
-        Assert.False(_prepare.Counts(1, At(1), s_members));
-        Assert.True(_prepare.Counts(1, At(2), s_members));
-        Assert.True(_prepare.Counts(1, At(1) with { Run = Run + 1 }, s_members));
-        Assert.False(_prepare.Counts(1, At(2) with { Run = Run + 1 }, s_members));
-        Assert.False(_prepare.Counts(1, At(1) with { Run = Run - 1 }, s_members));
+        Assert.False(_prepare.IsNextInStream(1, At(1), s_members));
+        Assert.True(_prepare.IsNextInStream(1, At(2), s_members));
+        Assert.True(_prepare.IsNextInStream(1, At(1) with { Run = Run + 1 }, s_members));
+        Assert.False(_prepare.IsNextInStream(1, At(2) with { Run = Run + 1 }, s_members));
+        Assert.False(_prepare.IsNextInStream(1, At(1) with { Run = Run - 1 }, s_members));
     }
 
     [Fact]
@@ -39,8 +39,8 @@ public class SessionPrepareTests
     {
         _table.Advance(1, At(7));
         _prepare.Open(6);
-        Assert.True(_prepare.Counts(1, At(8), s_members));
-        Assert.False(_prepare.Counts(1, At(7), s_members));
+        Assert.True(_prepare.IsNextInStream(1, At(8), s_members));
+        Assert.False(_prepare.IsNextInStream(1, At(7), s_members));
     }
 
     [Fact]

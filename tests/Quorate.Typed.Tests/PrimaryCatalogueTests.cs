@@ -136,7 +136,7 @@ public sealed class PrimaryCatalogueTests
         {
             var now = View.Decode(row)!;
             var word = new ViewRequest(kind, by, of) { Term = now.Term, Version = now.Version, Silent = silent };
-            row = CataloguedViews.Instance.Judge(row, word.Encode().Span)!;
+            row = CataloguedViews.Instance.Decide(row, word.Encode().Span)!;
             return View.Decode(row)!.LossTerm;
         }
         static Seat Never(int member) => Seat(member) with { Run = 0 };

@@ -22,12 +22,12 @@ public class RulesLevelTests
         var client = stage.Connect();
         Write(stage, client, 1);
         AssertLevel(stage, RulesLevel.Initial);
-        Assert.Contains("member 2 runs an older release", stage[1].Member.Rules.WhyNot(RulesLevel.V1), StringComparison.Ordinal);
+        Assert.Contains("member 2 runs an older release", stage[1].Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
 
         stage[2].Member.Facts.Say(MemberFeatures.RulesV1);
         stage.Street.Run(1_000);
         AssertLevel(stage, RulesLevel.Initial); // until it is used, the older release can be installed again
-        Assert.Null(stage[1].Member.Rules.WhyNot(RulesLevel.V1));
+        Assert.Null(stage[1].Member.Rules.Validate(RulesLevel.V1));
 
         Write(stage, client, 2);
         AssertLevel(stage, RulesLevel.V1); // no higher than member 2 has announced
@@ -48,7 +48,7 @@ public class RulesLevelTests
         stage.Street.Run(1_000);
         Write(stage, stage.Connect(leader), 1);
         AssertLevel(stage, RulesLevel.Initial);
-        Assert.Contains($"member {gone.Id} is unreachable", leader.Member.Rules.WhyNot(RulesLevel.V1), StringComparison.Ordinal);
+        Assert.Contains($"member {gone.Id} is unreachable", leader.Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
     }
 
     [Fact]

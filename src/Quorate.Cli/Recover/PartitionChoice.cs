@@ -25,7 +25,7 @@ internal static class PartitionChoice
     {
         var group = survivor.Groups!.Catalogue.Groups.FirstOrDefault(g => g.Name == name)
             ?? throw new CommandException($"--group {name}: this member knows no such group. Recover the default group without --group");
-        if (LostQuorum.WhyNot(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
+        if (LostQuorum.Validate(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
         var all = survivor.Groups.All.Where(p => p.Group.Name == name).ToList();
         if (numbers.Except(all.Select(static p => p.Row.Number)).ToList() is [var unknown, ..])
             throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"--partition {unknown}: {name} has no such partition"));
@@ -33,7 +33,7 @@ internal static class PartitionChoice
         foreach (var partition in all.Where(p => numbers.Length == 0 || numbers.Contains(p.Row.Number)))
         {
             string head = string.Create(CultureInfo.InvariantCulture, $"partition {partition.Row.Number} of {name}");
-            string? why = LostQuorum.WhyNot(survivor, partition) ?? (numbers.Length == 0 ? WhyNotLast(survivor, partition) : null);
+            string? why = LostQuorum.Validate(survivor, partition) ?? (numbers.Length == 0 ? WhyNotLast(survivor, partition) : null);
             if (why is not null && numbers.Length > 0) throw new CommandException($"{head} is not recovered: {why}. Nothing was changed");
             if (why is null) chosen.Add(partition);
             Console.WriteLine(why is not null ? $"{head} stays as it is: {why}"

@@ -16,7 +16,7 @@ internal sealed class SettingFiles : IEventLog
     {
         var room = new WindowRoom(Limits.StreamWindowBytes, Limits.MaxEntryBytes, options.SegmentBytes);
         bool hasLog = GroupProtocol.Names.Contains(options.Protocol) && !options.IsRingAlone;
-        if (hasLog && room.Why(options.ParseMembers().Count) is { } tooSmall) throw new CommandException(tooSmall);
+        if (hasLog && room.Validate(options.ParseMembers().Count) is { } tooSmall) throw new CommandException(tooSmall);
         var notes = new SettingFiles();
         try
         {

@@ -59,7 +59,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     /// <summary>Returns one generator per name, because ids from two generators with separate blocks would not increase together.</summary>
     public override QuorateIdGenerator GetIdGenerator(string name) =>
-        _generators.GetOrAdd(Checked(name), static (said, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, said)), this);
+        _generators.GetOrAdd(ValidateName(name), static (said, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, said)), this);
 
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
         new ConnectedWorkQueue<T>(Of(name), RowsOf(PrimitiveKind.WorkQueue, name), QueuePart.Items, Queues.Checked(options));
@@ -99,7 +99,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => kind switch
     {
         TopicKind.Ordered => GetTopic<T>(name),
-        TopicKind.Quick => new QuickTopic<T>(new ConnectedMessages(_client), Checked(Route is null ? name : $"{Name}/{Checked(name)}")),
+        TopicKind.Quick => new QuickTopic<T>(new ConnectedMessages(_client), ValidateName(Route is null ? name : $"{Name}/{ValidateName(name)}")),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Use Ordered or Quick."),
     };
 
@@ -121,7 +121,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     /// <summary>Validates a name, and gets the client of its partition.</summary>
     public PartitionClient Of(string name)
     {
-        Checked(name);
+        ValidateName(name);
         if (_bySlot is [{ } root]) return root;
         return At(GroupRow.SlotOf(Encoding.UTF8.GetBytes(name)));
     }
@@ -135,7 +135,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     public DataRows RowsOf(PrimitiveKind kind, string name) => new(Of(name), kind, name);
 
-    private static string Checked(string name)
+    private static string ValidateName(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         int bytes = Encoding.UTF8.GetByteCount(name);

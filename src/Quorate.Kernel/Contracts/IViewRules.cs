@@ -12,7 +12,7 @@ internal interface IViewRules
     /// <summary>
     /// Returns the next row after a request from a replica or the root's leader, or null if the request is malformed or has no effect.
     /// </summary>
-    byte[]? Judge(ReadOnlySpan<byte> row, ReadOnlySpan<byte> request);
+    byte[]? Decide(ReadOnlySpan<byte> row, ReadOnlySpan<byte> request);
 
     /// <summary>Returns the row with a new replica added as a learner, which commits do not wait for.</summary>
     byte[] Admit(ReadOnlySpan<byte> row, ConfiguredMember coming);

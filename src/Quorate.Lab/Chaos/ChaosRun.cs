@@ -158,7 +158,7 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
                 clients.FlagHistory.Add(new Operation { Client = -1 - i, Key = key, Kind = PresenceModel.Look, Called = clients.NextOrder(), Returned = clients.NextOrder(), Output = trees[i].ContainsKey(ClientWorld.FlagPath(key)) ? 1 : 0 });
         JudgeOrder(new VersionedModel(), registers, clients.Registers.End, "registers");
         JudgeOrder(new PresenceModel(), clients.FlagHistory, clients.Flags.End, "nodes created and deleted");
-        Try(clients.Ephemerals.Judge);
+        Try(clients.Ephemerals.Check);
         Tally.Checked.Add(("EphemeralLives, EphemeralGone", Words(clients.Ephemerals.Looks, "reads after a sync")));
         Tally.Checked.Add(("LockExclusion, FencingGrows", Words(clients.LockOwners.Owned, "ownerships")));
         Tally.Checked.Add(("EventOnce, EventBeforeReply, EventNotEarly, EventInOrder", Words(clients.Clients.Sum(c => c.Events), "events")));
@@ -179,7 +179,7 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
                 var (number, place) = ChaosClient.NumberIn(path[(slash + 1)..]);
                 found.Add((number, (long.Parse(path.AsSpan(prefix.Length, slash - prefix.Length), CultureInfo.InvariantCulture) << 32) + place));
             }
-            Try(() => clients.Once.Judge(found, clients.NextOrder()));
+            Try(() => clients.Once.Check(found, clients.NextOrder()));
         }
         Tally.Checked.Add(("ExactlyOnce, ClientOrder, NothingAcknowledgedLost", Words(clients.Once.Acknowledgements, "acknowledged numbered nodes")));
     }

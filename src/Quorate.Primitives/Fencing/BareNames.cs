@@ -22,7 +22,7 @@ internal sealed class BareNames(FenceMarks marks)
     /// <param name="byMark">The result of comparing the token with that lock's mark.</param>
     /// <param name="asker">The request.</param>
     /// <returns>Done or Fenced, or <see langword="null"/> if the token must be confirmed.</returns>
-    public AnswerCode? Judge(in FenceMark fence, AnswerCode? byMark, Rows asker)
+    public AnswerCode? CheckToken(in FenceMark fence, AnswerCode? byMark, Rows asker)
     {
         if (AliasOf(fence, asker) is { } alias)
             return alias.Token == fence.Token && TokenIn(alias.Group!, fence, asker) == fence.Token ? AnswerCode.Done : null;
@@ -32,7 +32,7 @@ internal sealed class BareNames(FenceMarks marks)
 
     /// <summary>Checks a token that is about to be marked for the default group's lock, which has this floor.</summary>
     /// <returns>Fenced or Busy, or <see langword="null"/> if nothing speaks against it.</returns>
-    public AnswerCode? Refusal(in FenceMark fence, FenceFloor floor, long askedAt, Rows asker)
+    public AnswerCode? CheckNewMark(in FenceMark fence, FenceFloor floor, long askedAt, Rows asker)
     {
         var alias = AliasOf(fence, asker);
 

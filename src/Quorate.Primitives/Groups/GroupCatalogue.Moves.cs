@@ -21,7 +21,7 @@ internal sealed partial class GroupCatalogue
         bool mayResize = rows.Level >= RulesLevel.V1;
         if (coming.Members is [var newcomer])
         {
-            if (WhyNot(at, newcomer, going, mayResize) is { } why) throw new FunctionException(why);
+            if (ValidateMove(at, newcomer, going, mayResize) is { } why) throw new FunctionException(why);
             newcomer = newcomer with { Voter = true, Returning = false };
             Begin(rows, group, at with { Coming = newcomer, Going = at.Present.Find(going), Moves = at.Moves + 1 });
             return AnswerCode.Done;
@@ -48,7 +48,7 @@ internal sealed partial class GroupCatalogue
         Seat(rows, group, moving, moving.Coming is { } coming ? Views.Admit(view, coming) : view);
     }
 
-    private static string? WhyNot(GroupPartition at, ConfiguredMember coming, ReplicaId going, bool mayResize)
+    private static string? ValidateMove(GroupPartition at, ConfiguredMember coming, ReplicaId going, bool mayResize)
     {
         bool hasLeft = at.HasLeft(coming.Id, coming.Directory);
         Mutants.Swap(Mutant.MoveTakesFormerDirectory, ref hasLeft, false);
@@ -124,9 +124,9 @@ internal sealed partial class GroupCatalogue
             : group.Protocol == GroupRow.Gossip ? "every member holds all of a gossip group"
             : group.State == GroupState.Leaving ? "the group was deleted"
             : group.State != GroupState.Listed ? "the group is still being created: wait for it, or delete it"
-            : Refusal(name, group.Protocol, group.PartitionCount, replicas);
+            : ValidateGroup(name, group.Protocol, group.PartitionCount, replicas);
         if (why is not null) throw new FunctionException($"cannot change the replicas of group \"{name}\": {why}");
-        if (rows.GroupChecks!.WhyNot(GroupOperation.SetReplicas, arguments, CatalogueRows.All(rows)) is { } full)
+        if (rows.GroupChecks!.Validate(GroupOperation.SetReplicas, arguments, CatalogueRows.All(rows)) is { } full)
             throw new FunctionException(full);
         if (group!.Replicas != replicas) Change(rows, group with { Replicas = replicas });
         return AnswerCode.Done;

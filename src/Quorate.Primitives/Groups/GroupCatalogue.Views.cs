@@ -16,7 +16,7 @@ internal sealed partial class GroupCatalogue
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.FindListed(rows, partition) is not { Protocol: GroupRow.PrimaryBackup } group) return AnswerCode.No;
         var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
-        if (Views.Judge(ViewOf(rows, group, at), request) is not { } next) return AnswerCode.No;
+        if (Views.Decide(ViewOf(rows, group, at), request) is not { } next) return AnswerCode.No;
         Seat(rows, group, at, next);
         return AnswerCode.Done;
     }

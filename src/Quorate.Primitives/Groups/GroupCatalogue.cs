@@ -74,7 +74,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // the caller reports it
         string name = wanted.Name, protocol = wanted.Protocol;
         var head = CatalogueRows.Head(rows);
-        if ((Refusal(name, protocol, wanted.PartitionCount, wanted.Replicas) ?? RefusalOf(wanted.Storage)) is { } refusal)
+        if ((ValidateGroup(name, protocol, wanted.PartitionCount, wanted.Replicas) ?? ValidateStorage(wanted.Storage)) is { } refusal)
             throw new FunctionException(refusal);
         if (wanted.IsAsynchronous && protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{protocol} waits for most replicas, always: only {GroupRow.PrimaryBackup} can be asynchronous");
@@ -97,7 +97,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             return AnswerCode.Done;
         }
         var others = CatalogueRows.All(rows);
-        if (rows.GroupChecks!.WhyNot(GroupOperation.Create, arguments, others) is { } full) throw new FunctionException(full);
+        if (rows.GroupChecks!.Validate(GroupOperation.Create, arguments, others) is { } full) throw new FunctionException(full);
         byte[] drained = [.. others.SelectMany(static g => g.Drained).Distinct()];
         CatalogueRows.Put(rows, wanted with { Epoch = highest + 1, Drained = drained });
         answer.Int64(rows.Version);
@@ -105,7 +105,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     }
 
     /// <summary>Returns the reason why a group with these settings is invalid, or null if it is valid.</summary>
-    internal static string? Refusal(string name, string protocol, int partitions, int replicas)
+    internal static string? ValidateGroup(string name, string protocol, int partitions, int replicas)
     {
         bool isName = name.Length is > 0 and <= GroupRow.MaxNameBytes;
         if (!isName || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
@@ -120,7 +120,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             : $"a partition has 1 to {GroupRow.MaxReplicas} replicas, and not {replicas}; 0 is three, or as many as there are members";
     }
 
-    internal static string? RefusalOf(string storage) => storage switch
+    internal static string? ValidateStorage(string storage) => storage switch
     {
         GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory => null,
         _ => $"a group's storage is \"{GroupRow.Disk}\", \"{GroupRow.Mapped}\" or \"{GroupRow.Memory}\", and not \"{storage}\"",

@@ -12,7 +12,7 @@ internal sealed class GroupChecks
     public delegate string? Admission(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow> groups);
 
     /// <summary>Gets or sets the check of a command against the groups as all earlier commands leave them.</summary>
-    public Admission WhyNot { get; set; } = static (_, _, _) => null;
+    public Admission Validate { get; set; } = static (_, _, _) => null;
 
     /// <summary>Gets or sets the source of all groups, each with everything that this member knows to be wrong with it.</summary>
     public Func<IReadOnlyList<GroupRow>> WithHealth { get; set; } = static () => [];

@@ -53,7 +53,7 @@ internal sealed partial class KeyedData : IPrimitive
         for (int i = 0; i < count && r.Ok; i++)
         {
             var change = DataChange.Read(ref r);
-            if (Refusal(change) is { } refusal) return Refuse(answer, refusal);
+            if (Validate(change) is { } refusal) return Refuse(answer, refusal);
             if (change.Condition == DataCondition.Always) continue;
             bool isThere = rows.TryGet(change.Key, out var row);
             bool holds = Holds(change, isThere, row.Version);
@@ -82,7 +82,7 @@ internal sealed partial class KeyedData : IPrimitive
         _ => isThere && version == change.Version,
     };
 
-    private static string? Refusal(in DataChange change)
+    private static string? Validate(in DataChange change)
     {
         if (change.Action is < DataAction.Set or > DataAction.Check) return "the leader's release does not know this change";
         if (change.Condition > DataCondition.HasVersion) return "the leader's release does not know this condition";

@@ -54,11 +54,11 @@ internal sealed class Fences
     {
         if (asker.Level < RulesLevel.V1 && !(asker.Reads && AnnouncedLevel() >= RulesLevel.V1)) return _initial.Refuses(fence, asker);
         ThrowIfMalformed(fence);
-        return Judge(fence, asker) is { } code ? code == AnswerCode.Fenced : throw Unconfirmed(fence, asker, isMark: false);
+        return CheckToken(fence, asker) is { } code ? code == AnswerCode.Fenced : throw Unconfirmed(fence, asker, isMark: false);
     }
 
     /// <summary>Determines whether a fence that passed earlier still passes without another confirmation.</summary>
-    public bool StillPasses(in FenceMark fence, Rows asker) => Judge(fence, asker) == AnswerCode.Done;
+    public bool StillPasses(in FenceMark fence, Rows asker) => CheckToken(fence, asker) == AnswerCode.Done;
 
     /// <summary>Determines whether a confirmed token waits for the transactions that were prepared with this fence.</summary>
     public bool IsMarkWaiting(in FenceMark fence, Rows asker) => _waiting.Contains(KeyOf(fence), asker);
@@ -71,7 +71,7 @@ internal sealed class Fences
         ThrowIfMalformed(fence);
         bool isLocal = IsLocal(fence.Name);
         Mutants.Swap(Mutant.FenceJudgedByOtherLog, ref isLocal, true);
-        if (Judge(fence, asker) is { } code) return code;
+        if (CheckToken(fence, asker) is { } code) return code;
         if (!isLocal) throw Unconfirmed(fence, asker, isMark: true);
         var floor = LocalFloor(fence, asker);
         bool mayBeOfGroup = FenceName.IsBare(fence.Name) && !floor.IsHeldWith(fence.Token) && BareNames.OwnGroup() is not null;
@@ -87,11 +87,11 @@ internal sealed class Fences
         // Without a trusted leader the sender may be lying. Such a cluster has no groups, so all of its locks are local.
         if (!asker.IsLed && !(request.Floor == default && IsLocal(fence.Name)))
             throw new FunctionException($"cannot use {FenceName.Describe(fence)} as a fence: this cluster has no partition groups");
-        if (Judge(fence, asker) is { } known) return known;
+        if (CheckToken(fence, asker) is { } known) return known;
         if (request.Floor == default) return Raise(fence, LocalFloor(fence, asker), asker.Version, asker);
         if (request.Group is not { Length: > 0 } group) return Raise(fence, request.Floor, request.AskedAt, asker);
         var inGroup = new FenceMark { Kind = fence.Kind, Name = FenceName.In(group, fence.Name), Token = fence.Token };
-        var code = Judge(inGroup, asker) ?? Raise(inGroup, request.Floor, request.AskedAt, asker);
+        var code = CheckToken(inGroup, asker) ?? Raise(inGroup, request.Floor, request.AskedAt, asker);
         if (code == AnswerCode.Done) BareNames.SetAlias(fence, group, asker);
         return code;
     }
@@ -116,12 +116,12 @@ internal sealed class Fences
     }
 
     /// <returns>Done or Fenced, or <see langword="null"/> if the token must be confirmed first.</returns>
-    private AnswerCode? Judge(in FenceMark fence, Rows asker)
+    private AnswerCode? CheckToken(in FenceMark fence, Rows asker)
     {
         var mark = _marks.Find(asker, KeyOf(fence)).GetValueOrDefault();
         AnswerCode? code = !mark.IsConfirmed || fence.Token > mark.Token ? null
             : fence.Token == mark.Token ? AnswerCode.Done : AnswerCode.Fenced;
-        return (code is not null && mark.WasHeld) || !FenceName.GroupOf(fence.Name).IsEmpty ? code : BareNames.Judge(fence, code, asker);
+        return (code is not null && mark.WasHeld) || !FenceName.GroupOf(fence.Name).IsEmpty ? code : BareNames.CheckToken(fence, code, asker);
     }
 
     private UnconfirmedFenceException Unconfirmed(in FenceMark fence, Rows asker, bool isMark)
@@ -158,7 +158,7 @@ internal sealed class Fences
         var mark = _marks.Find(asker, KeyOf(fence)).GetValueOrDefault();
         bool isMarked = mark.IsConfirmed;
         if (isMarked && token < mark.Token) return AnswerCode.Fenced;
-        if (FenceName.GroupOf(fence.Name).IsEmpty && BareNames.Refusal(fence, floor, askedAt, asker) is { } refusal) return refusal;
+        if (FenceName.GroupOf(fence.Name).IsEmpty && BareNames.CheckNewMark(fence, floor, askedAt, asker) is { } refusal) return refusal;
         if (!floor.Admits(token)) throw new FunctionException(FenceName.NeverIssued(fence));
         ThrowIfLocked(fence, asker);
         _waiting.Remove(KeyOf(fence));

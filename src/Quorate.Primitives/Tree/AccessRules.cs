@@ -41,7 +41,7 @@ internal static class AccessRules
                 count += added;
                 continue;
             }
-            if (!CanBe(list.Scheme, list.Id, word) && (rules > TreeOptions.FirstRules || !TookFirst(list.Scheme, list.Id))) return false;
+            if (!IsSatisfiable(list.Scheme, list.Id, word) && (rules > TreeOptions.FirstRules || !WasAcceptedByFirstRules(list.Scheme, list.Id))) return false;
             TreeRequests.Acl(into, list.Perms, list.Scheme, list.Id);
             count++;
         }
@@ -108,7 +108,7 @@ internal static class AccessRules
     /// Checks whether any client can have the identity that an entry names. SASL and X.509 identities do not exist here, and ZooKeeper
     /// without a provider for them also rejects them.
     /// </summary>
-    private static bool CanBe(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, Word word)
+    private static bool IsSatisfiable(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, Word word)
     {
         if (scheme.SequenceEqual("world"u8)) return id.SequenceEqual("anyone"u8);
         if (scheme.SequenceEqual("digest"u8)) return IsDigest(id);
@@ -119,21 +119,21 @@ internal static class AccessRules
     /// <summary>
     /// Checks whether a list grants Admin only to identities that no client can have. Only the first release accepted such lists.
     /// </summary>
-    public static bool LocksEverybodyOut(ReadOnlySpan<byte> list, Word word)
+    public static bool HasNoUsableAdmin(ReadOnlySpan<byte> list, Word word)
     {
         bool names = false;
         var entries = new AclReader(list);
         while (entries.Next())
         {
             if ((entries.Perms & TreePerms.Admin) == 0) continue;
-            if (CanBe(entries.Scheme, entries.Id, word)) return false;
+            if (IsSatisfiable(entries.Scheme, entries.Id, word)) return false;
             names = true;
         }
         return names;
     }
 
-    private static bool TookFirst(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) =>
-        FirstRules.Takes(scheme, id) || (scheme.SequenceEqual("ip"u8) && TryNet(id, out _, out _, out _));
+    private static bool WasAcceptedByFirstRules(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) =>
+        FirstRules.Accepts(scheme, id) || (scheme.SequenceEqual("ip"u8) && TryNet(id, out _, out _, out _));
 
     /// <summary>
     /// An IPv4 address in IPv6 notation: ZooKeeper's provider refuses it, and a client of that address is known by its IPv4 form.

@@ -128,7 +128,7 @@ internal sealed partial class DataTree
 
     private int PrepareCreate(in Asker asker, in SubRequest sub, ByteWriter transaction)
     {
-        int error = JudgeMode(sub, asker.Session, out long owner);
+        int error = ValidateMode(sub, asker.Session, out long owner);
         if (error != 0) return error;
         if (sub.Path.IndexOf((byte)'/') < 0 || sub.Path.IndexOf((byte)0) >= 0) return TreeError.BadArguments;
         if (!Normalize(sub.Acl, asker)) return TreeError.InvalidAcl;
@@ -140,7 +140,7 @@ internal sealed partial class DataTree
         if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
         if (Look(path, out ulong hash, out var node)) return TreeError.NodeExists;
         if (NodeOwner.IsSession(parent.Owner)) return TreeError.NoChildrenForEphemerals;
-        error = JudgeQuota(path, 1, sub.Data.Length, asker.TimeMillis);
+        error = CheckQuota(path, 1, sub.Data.Length, asker.TimeMillis);
         if (error != 0) return error;
 
         // The stored counter sticks at its end (zookeeper.md §2.2).
@@ -166,7 +166,7 @@ internal sealed partial class DataTree
     /// Validates flags and TTL, before all else. createTTL without TTL flags would crash ZooKeeper when applied; here it fails with -8
     /// (zookeeper.md §1.4, Poison).
     /// </summary>
-    private int JudgeMode(in SubRequest sub, long session, out long owner)
+    private int ValidateMode(in SubRequest sub, long session, out long owner)
     {
         owner = NodeOwner.None;
         if (sub.Flags is < 0 or > 6) return TreeError.BadArguments;
@@ -220,7 +220,7 @@ internal sealed partial class DataTree
     {
         int error = LookAllowed(asker, sub.Path, TreePerms.Write, out ulong hash, out var node);
         if (error != 0) return error;
-        error = JudgeQuota(sub.Path, 0, sub.Data.Length - node.DataLength, asker.TimeMillis);
+        error = CheckQuota(sub.Path, 0, sub.Data.Length - node.DataLength, asker.TimeMillis);
         if (error != 0) return error;
         if (sub.Version != -1 && sub.Version != node.Version) return TreeError.BadVersion;
         var changed = node;
@@ -269,7 +269,7 @@ internal sealed partial class DataTree
     private bool MayOpen(in Asker asker, ReadOnlySpan<byte> path, NodeFacts node)
     {
         if (!_options.MembersMayLie || _options.Rules == TreeOptions.FirstRules) return false;
-        while (!TreePaths.IsRoot(path) && AccessRules.LocksEverybodyOut(_access.BytesOf(node.Access), asker.Word))
+        while (!TreePaths.IsRoot(path) && AccessRules.HasNoUsableAdmin(_access.BytesOf(node.Access), asker.Word))
         {
             path = TreePaths.Parent(path);
             if (!Look(path, out _, out node)) return false;

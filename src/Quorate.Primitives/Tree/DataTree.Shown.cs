@@ -69,7 +69,7 @@ internal sealed partial class DataTree
     /// Checks a write against the nearest quota that has limits (ZooKeeperServer.checkQuota). A hard limit takes precedence; exceeding a
     /// soft limit is only logged.
     /// </summary>
-    private int JudgeQuota(ReadOnlySpan<byte> path, int nodes, long bytes, long timeMillis)
+    private int CheckQuota(ReadOnlySpan<byte> path, int nodes, long bytes, long timeMillis)
     {
         if (!_options.EnforceQuota || !_quotas.Any) return 0;
         Quota? nearest = null;

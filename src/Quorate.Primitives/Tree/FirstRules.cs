@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal static class FirstRules
 {
-    public static bool Takes(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) =>
+    public static bool Accepts(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) =>
         scheme.SequenceEqual("sasl"u8) ? IsPrincipal(id) : scheme.SequenceEqual("x509"u8) && IsSubject(id);
 
     /// <summary>KerberosName: a service name, or service[/host]@realm.</summary>

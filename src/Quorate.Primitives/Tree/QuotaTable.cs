@@ -11,7 +11,7 @@ internal sealed class QuotaTable
     private readonly Dictionary<ulong, Quota> _byHash = [];
     private readonly Dictionary<int, Quota> _byStats = [];
     private readonly List<Quota> _over = [];
-    private readonly List<Ahead> _judging = [];
+    private readonly List<Ahead> _uncommitted = [];
     private readonly Queue<Ahead> _ahead = new();
 
     /// <summary>The usage that a pending transaction adds to a quota.</summary>
@@ -51,7 +51,7 @@ internal sealed class QuotaTable
         if (!Any || (nodes == 0 && bytes == 0)) return;
         foreach (var quota in Over(path))
         {
-            _judging.Add(new Ahead(quota, 0, nodes, bytes));
+            _uncommitted.Add(new Ahead(quota, 0, nodes, bytes));
             quota.NodesAhead += nodes;
             quota.BytesAhead += bytes;
         }
@@ -59,14 +59,14 @@ internal sealed class QuotaTable
 
     public void Commit(long sequence)
     {
-        foreach (var ahead in _judging) _ahead.Enqueue(ahead with { Sequence = sequence });
-        _judging.Clear();
+        foreach (var ahead in _uncommitted) _ahead.Enqueue(ahead with { Sequence = sequence });
+        _uncommitted.Clear();
     }
 
     public void Rollback()
     {
-        foreach (var ahead in _judging) Forget(ahead);
-        _judging.Clear();
+        foreach (var ahead in _uncommitted) Forget(ahead);
+        _uncommitted.Clear();
     }
 
     public void Release(long sequence)
@@ -122,7 +122,7 @@ internal sealed class QuotaTable
     {
         _byHash.Clear();
         _byStats.Clear();
-        _judging.Clear();
+        _uncommitted.Clear();
         _ahead.Clear();
     }
 

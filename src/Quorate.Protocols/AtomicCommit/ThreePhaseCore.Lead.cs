@@ -7,7 +7,7 @@ internal sealed partial class ThreePhaseCore
     private protected override void BeginVote(long proposal, CommitRequest request)
     {
         var id = request.Id;
-        if (request.Refusal(S.Self, S.Configuration) is { } reason) _out.Answer(proposal, AnswerKind.Refused, reason: reason);
+        if (request.Validate(S.Self, S.Configuration) is { } reason) _out.Answer(proposal, AnswerKind.Refused, reason: reason);
         else if (id.Run != S.Run || S.Sites.ContainsKey(id))
             _out.Answer(proposal, AnswerKind.Unknown, reason: $"{id} may have been decided before");
         else if (!request.Participants.Contains(S.Self))
@@ -56,7 +56,7 @@ internal sealed partial class ThreePhaseCore
     /// <summary>Who did not answer is dead. This is what no real network promises.</summary>
     private void LeadDue(Site t, Lead lead)
     {
-        if (lead.Step == LeadStep.States) Judge(t, lead);
+        if (lead.Step == LeadStep.States) ApplyTerminationRule(t, lead);
         else Decide(t, lead.Step == LeadStep.Acknowledgements, S.Self);
     }
 
@@ -84,11 +84,11 @@ internal sealed partial class ThreePhaseCore
     {
         if (t is not { Lead: { Step: LeadStep.States } lead, IsDecided: false } || m.Attempt != lead.Attempt) return;
         lead.States[from] = m.State;
-        if (Answered(lead, from)) Judge(t, lead);
+        if (Answered(lead, from)) ApplyTerminationRule(t, lead);
     }
 
     /// <summary>TR1 to TR4.</summary>
-    private void Judge(Site t, Lead lead)
+    private void ApplyTerminationRule(Site t, Lead lead)
     {
         var states = lead.States;
         states.TryAdd(S.Self, t.State);

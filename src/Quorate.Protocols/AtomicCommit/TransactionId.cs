@@ -38,7 +38,7 @@ internal readonly record struct TransactionId(ReplicaId Coordinator, ulong Run, 
 internal sealed record CommitRequest(TransactionId Id, ReplicaId[] Participants)
 {
     /// <summary>Why this member cannot coordinate it; null: it can.</summary>
-    public string? Refusal(ReplicaId self, ClusterConfiguration configuration)
+    public string? Validate(ReplicaId self, ClusterConfiguration configuration)
     {
         if (Id.Coordinator != self) return $"{Id} is coordinated by {Id.Coordinator}";
         foreach (var p in Participants)

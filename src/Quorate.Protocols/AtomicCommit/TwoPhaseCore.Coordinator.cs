@@ -9,7 +9,7 @@ internal sealed partial class TwoPhaseCore
     private protected override void BeginVote(long proposal, CommitRequest request)
     {
         var id = request.Id;
-        if (request.Refusal(S.Self, S.Configuration) is { } reason) _out.Answer(proposal, AnswerKind.Refused, reason: reason);
+        if (request.Validate(S.Self, S.Configuration) is { } reason) _out.Answer(proposal, AnswerKind.Refused, reason: reason);
         else if (id.Run != S.Run || S.Coordinated.ContainsKey(id))
             _out.Answer(proposal, AnswerKind.Unknown, reason: $"{id} may have been decided before");
         else if (request.Participants.Length == 0) _out.Answer(proposal, AnswerKind.Done);

@@ -102,7 +102,7 @@ internal sealed partial class CasPaxosCore
         string? wrong = S.Aside is { } aside ? "this member is not participating: " + aside
             : !S.Votes ? "this member is catching up: ask another one"
             : p.Configuration is not { } next ? "no configuration was given"
-            : S.Epoch.Refusal(next) ?? Unreachable(next);
+            : S.Epoch.ValidateSuccessor(next) ?? Unreachable(next);
         if (wrong is not null) _out.Answer(p.Id, AnswerKind.Refused, reason: wrong);
         else if (S.Change is not null) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change of the group is under way");
         else if (S.LogSpaceLow) _out.Answer(p.Id, AnswerKind.Busy, reason: "the journal is low on disk space");

@@ -14,7 +14,7 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
     /// <summary>
     /// Why this configuration cannot follow; null when it can. Of two neighbours every majority of the one must meet every majority of the other (QuorumsMeet), and it does when they differ by one voter at most, a voter being a member with its directory.
     /// </summary>
-    public string? Refusal(ClusterConfiguration next)
+    public string? ValidateSuccessor(ClusterConfiguration next)
     {
         if (next.Outgoing.Length > 0 || next.Rule != default || next.Members.Any(m => m.Weight != 1))
             return "registers support only unweighted majority quorums";

@@ -163,7 +163,7 @@ internal sealed partial class SwimCore
             if (earliest == Instant.Never) return Instant.Never;
 
             // A gap counts only so much, so a farther deadline needs a look in between.
-            return S.LastMicros + Math.Clamp(earliest - S.Now, 0, _options.MaxJudgedGapMicros * 3 / 4);
+            return S.LastMicros + Math.Clamp(earliest - S.Now, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
@@ -172,7 +172,7 @@ internal sealed partial class SwimCore
     private void Enter(Instant now, SwimOutbox outbox)
     {
         _out = outbox;
-        long micros = Math.Max(now.Micros, S.LastMicros), max = _options.MaxJudgedGapMicros;
+        long micros = Math.Max(now.Micros, S.LastMicros), max = _options.MaxCountedGapMicros;
         Mutants.Swap(Mutant.SwimSleepCounts, ref max, long.MaxValue);
         S.Now += Math.Min(micros - S.LastMicros, max); // rule 15
         S.LastMicros = micros;

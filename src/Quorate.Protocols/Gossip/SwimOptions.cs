@@ -61,7 +61,7 @@ internal sealed record SwimOptions
     public int RumourBytes { get; init; } = 1_200;
 
     /// <summary>The most that a gap between two steps counts toward timeouts, so that a local pause does not fail other peers.</summary>
-    public long MaxJudgedGapMicros { get; init; } = 400_000;
+    public long MaxCountedGapMicros { get; init; } = 400_000;
 
     /// <summary>Returns the minimum time that a suspect has to refute in a group of the given size.</summary>
     public long ShortestSuspicionMicros(int peers) =>

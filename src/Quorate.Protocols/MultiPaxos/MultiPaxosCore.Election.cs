@@ -16,7 +16,7 @@ internal sealed partial class MultiPaxosCore
     {
         if (min < 0) min = _options.ElectionTimeoutMicros;
         if (S.LogSpaceLow || S.Mark.Count > 0) min += _options.ElectionSpreadMicros;
-        S.ElectionDeadline = S.SelfVotes ? S.Judged + min + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
+        S.ElectionDeadline = S.SelfVotes ? S.CountedNow + min + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>A ballot was lost: it waits a random time, from a width that doubles, so that two candidates do not overtake each other for ever.</summary>
@@ -26,13 +26,13 @@ internal sealed partial class MultiPaxosCore
         Rules.Reached(Rule.BallotBackedOff);
         long width = Math.Min(_options.BackoffMaxMicros, _options.BackoffMinMicros << Math.Min(S.LostBallots, 20));
         S.LostBallots++;
-        S.ElectionDeadline = S.Judged + _options.HintStaggerMicros + S.Chance.Below(width);
+        S.ElectionDeadline = S.CountedNow + _options.HintStaggerMicros + S.Chance.Below(width);
     }
 
     /// <summary>Somebody else stands: he gets time to finish, and no more. One who fails again and again must not hold up the only one who reaches enough.</summary>
     private void LetStand()
     {
-        long min = S.Judged + _options.ElectionTimeoutMicros / 2 + S.Chance.Below(_options.ElectionSpreadMicros);
+        long min = S.CountedNow + _options.ElectionTimeoutMicros / 2 + S.Chance.Below(_options.ElectionSpreadMicros);
         if (S.SelfVotes) S.ElectionDeadline = S.ElectionDeadline == Instant.Never ? min : Math.Max(S.ElectionDeadline, min);
     }
 
@@ -77,7 +77,7 @@ internal sealed partial class MultiPaxosCore
     private void OnElectionTimeout()
     {
         if (S.Role == Role.Leader) S.ElectionDeadline = Instant.Never;
-        else if (Leased(S.Self, Ballot.None)) S.ElectionDeadline = S.Judged + S.LeasedUntil - S.LastNow; // its own acceptor gave its word, too
+        else if (Leased(S.Self, Ballot.None)) S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow; // its own acceptor gave its word, too
         else if (MayStand) BecomePreCandidate();
         else ArmElection();
     }
@@ -95,13 +95,13 @@ internal sealed partial class MultiPaxosCore
         S.Leader = ReplicaId.None;
         var fetching = S.Fetching; // a snapshot may take longer than many attempts
         ForgetCandidacy();
-        S.Fetching = fetching.Deadline > S.Judged ? fetching : default;
+        S.Fetching = fetching.Deadline > S.CountedNow ? fetching : default;
         if (hinted)
         {
             // The others may not have seen the reset yet: ask again soon, a few times.
             Rules.Reached(Rule.PrePrepareAskedOnHint);
             S.HintedTries++;
-            S.ElectionDeadline = S.Judged + 4 * _options.HintStaggerMicros + S.Chance.Below(2 * _options.HintStaggerMicros);
+            S.ElectionDeadline = S.CountedNow + 4 * _options.HintStaggerMicros + S.Chance.Below(2 * _options.HintStaggerMicros);
         }
         else ArmElection();
         _out.Log("asks before it stands, for round", NextBallot.Round);
@@ -115,7 +115,7 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Role == Role.Leader) return true;
         if (S.LeaderSuspected || asker == S.Leader) return false;
-        return S.Judged - S.HeardLeader < _options.ElectionTimeoutMicros;
+        return S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros;
     }
 
     /// <summary>No timer, no promise. A round that was promised already is another candidate's: let it finish.</summary>
@@ -229,16 +229,16 @@ internal sealed partial class MultiPaxosCore
     private void CheckQuorum()
     {
         long heard = QuorumHeardAt;
-        if (heard < S.Judged - _options.ElectionTimeoutMicros)
+        if (heard < S.CountedNow - _options.ElectionTimeoutMicros)
         {
             Rules.Reached(Rule.QuorumLost);
             BecomeFollower(ReplicaId.None, "no quorum is heard");
             return;
         }
-        S.QuorumDeadline = Math.Min(heard, S.Judged) + _options.ElectionTimeoutMicros + 1;
+        S.QuorumDeadline = Math.Min(heard, S.CountedNow) + _options.ElectionTimeoutMicros + 1;
     }
 
-    private long QuorumHeardAt => QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, Counted.Contact, S.Judged));
+    private long QuorumHeardAt => QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, Counted.Contact, S.CountedNow));
 
     // ---- Hints
 
@@ -255,7 +255,7 @@ internal sealed partial class MultiPaxosCore
         int rank = Succession.RankOf(S.Self, S.Configuration, S.Leader, _options.Rotation);
         if (!S.LeaderSuspected) S.HintedTries = 0;
         S.LeaderSuspected = true;
-        if (S.SelfVotes && S.Mark.Count == 0) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.Judged + (1 + rank) * _options.HintStaggerMicros);
+        if (S.SelfVotes && S.Mark.Count == 0) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.CountedNow + (1 + rank) * _options.HintStaggerMicros);
         Rules.Reached(Rule.LeaderSuspected);
         _out.Log("the leader is suspected", S.Leader.Value, rank);
     }
@@ -301,7 +301,7 @@ internal sealed partial class MultiPaxosCore
     {
         S.TransferTarget = target.Id;
         S.TransferSent = false;
-        S.TransferDeadline = S.Judged + _options.ElectionTimeoutMicros;
+        S.TransferDeadline = S.CountedNow + _options.ElectionTimeoutMicros;
         _out.Log("transfer to", target.Id.Value);
         HandOverIfCaughtUp(target);
     }

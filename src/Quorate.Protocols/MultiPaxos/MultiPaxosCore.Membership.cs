@@ -21,7 +21,7 @@ internal sealed partial class MultiPaxosCore
         else if (S.StopAt > 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (S.Transferring) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
-        else if (WhyNot(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
+        else if (ValidateConfiguration(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
         else if (NotCaughtUp(next) is { } lagging) _out.Answer(p.Id, AnswerKind.Busy, reason: $"{lagging} is not caught up yet");
         else
         {
@@ -32,12 +32,12 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    private string? WhyNot(ClusterConfiguration next)
+    private string? ValidateConfiguration(ClusterConfiguration next)
     {
         if (next.Outgoing.Length > 0) return "joint configurations cannot be proposed";
         if (next.VoterCount == 0) return "a configuration needs a voter";
         if (next.VoterCount > Limits.MaxVoters) return "more voters than MaxVoters";
-        if (QuorumSystem.Refusal(next) is { } refusal) return refusal;
+        if (QuorumSystem.Validate(next) is { } refusal) return refusal;
         int changed = 0;
         foreach (var m in S.Configuration.Members)
             if (m.Voter && !next.IsVoter(m.Id, m.Directory)) changed++;
@@ -89,8 +89,8 @@ internal sealed partial class MultiPaxosCore
             if (!peers.Exists(q => q.Id == p.Id)) peers.Add(p);
         peers.Sort((a, b) => a.Id.CompareTo(b.Id));
         S.Peers = [.. peers];
-        S.HeartbeatDeadline = S.Peers.Length == 0 ? Instant.Never : Math.Min(S.HeartbeatDeadline, S.Judged + _options.HeartbeatMicros);
-        S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.Judged + _options.ElectionTimeoutMicros);
+        S.HeartbeatDeadline = S.Peers.Length == 0 ? Instant.Never : Math.Min(S.HeartbeatDeadline, S.CountedNow + _options.HeartbeatMicros);
+        S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.CountedNow + _options.ElectionTimeoutMicros);
 
         void Keep(ConfiguredMember m)
         {
@@ -98,7 +98,7 @@ internal sealed partial class MultiPaxosCore
             var p = S.Peer(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
             // A new peer counts as heard once, or adding it topples the leader.
-            peers.Add(p ?? new PeerProgress(m.Id, m.Directory) { Contact = S.Judged, AckedRound = S.Reads.Confirmed });
+            peers.Add(p ?? new PeerProgress(m.Id, m.Directory) { Contact = S.CountedNow, AckedRound = S.Reads.Confirmed });
         }
     }
 

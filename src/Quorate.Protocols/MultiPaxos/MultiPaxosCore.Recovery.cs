@@ -191,9 +191,9 @@ internal sealed partial class MultiPaxosCore
 
     private void AskForValues(ReplicaId holder, long first, long last)
     {
-        if (S.Fetching.From == holder && S.Fetching.First == first && S.Judged < S.Fetching.Deadline) return;
+        if (S.Fetching.From == holder && S.Fetching.First == first && S.CountedNow < S.Fetching.Deadline) return;
         Rules.Reached(Rule.ValuesAskedFor);
-        S.Fetching = new Fetching(S.Reads.NextToken(), holder, first, S.Judged + _options.FetchMicros);
+        S.Fetching = new Fetching(S.Reads.NextToken(), holder, first, S.CountedNow + _options.FetchMicros);
         _out.Send(holder, new Fetch(S.Reads.LastToken, first, last));
     }
 
@@ -202,7 +202,7 @@ internal sealed partial class MultiPaxosCore
         if (m.Token != S.Fetching.Token || from.Id != S.Fetching.From || S.Role is not (Role.PreCandidate or Role.Candidate)) return;
         if (m.Count == 0)
         {
-            S.Fetching = S.Fetching with { Deadline = S.Judged + 100 * _options.FetchMicros }; // a snapshot comes instead
+            S.Fetching = S.Fetching with { Deadline = S.CountedNow + 100 * _options.FetchMicros }; // a snapshot comes instead
             return;
         }
         S.Fetching = default;

@@ -35,8 +35,8 @@ internal sealed partial class MultiPaxosCore
         S.LeaderSuspected = S.LeaseGivenUp = false;
         S.HintedTries = S.LostBallots = 0;
         S.Reads.BeginLeadership();
-        S.QuorumDeadline = S.Judged + _options.ElectionTimeoutMicros;
-        S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros;
+        S.QuorumDeadline = S.CountedNow + _options.ElectionTimeoutMicros;
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         S.Tip = S.StopAt > 0 ? S.StopAt : S.Log.Last;
         S.Connected = true;
         SyncPeers();
@@ -76,9 +76,9 @@ internal sealed partial class MultiPaxosCore
 
     private void Beat()
     {
-        S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros;
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         // Use the election timeout instead of counting heartbeats, because the host may skip some (partitions.md §2).
-        S.Connected = QuorumHeardAt >= S.Judged - 2 * _options.ElectionTimeoutMicros / 3;
+        S.Connected = QuorumHeardAt >= S.CountedNow - 2 * _options.ElectionTimeoutMicros / 3;
         StartRound();
         foreach (var p in S.Peers)
         {
@@ -97,7 +97,7 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    private bool RecentlyHeard(PeerProgress p) => S.Judged - p.Contact < _options.ElectionTimeoutMicros;
+    private bool RecentlyHeard(PeerProgress p) => S.CountedNow - p.Contact < _options.ElectionTimeoutMicros;
 
     private void SendEntries(PeerProgress p)
     {
@@ -314,7 +314,7 @@ internal sealed partial class MultiPaxosCore
     private PeerProgress? HeardFrom(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
-        p.RecordContact(from, S.Judged, sentMicros);
+        p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }
 

@@ -58,8 +58,8 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         S.Role = Role.Follower;
 
         // The replica may have heard from a leader just before the restart, so it waits a full timeout.
-        S.HeardLeader = S.Judged;
-        if (S.SoleVoter) S.ElectionDeadline = S.Judged;
+        S.HeardLeader = S.CountedNow;
+        if (S.SoleVoter) S.ElectionDeadline = S.CountedNow;
         else ArmElection();
         _out.Log("recovered: round, last, chosen", S.Promised.Round, S.Log.Last, S.Chosen);
     }
@@ -128,11 +128,11 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         Enter(now, outbox);
         if (S.Role == Role.Leader)
         {
-            if (S.Judged >= S.QuorumDeadline) CheckQuorum();
-            if (S.Judged >= S.TransferDeadline) GiveTransferUp();
-            if (S.Judged >= S.HeartbeatDeadline) Beat();
+            if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
+            if (S.CountedNow >= S.TransferDeadline) GiveTransferUp();
+            if (S.CountedNow >= S.HeartbeatDeadline) Beat();
         }
-        if (S.Judged >= S.ElectionDeadline) OnElectionTimeout();
+        if (S.CountedNow >= S.ElectionDeadline) OnElectionTimeout();
     }
 
     // ---- Properties
@@ -145,7 +145,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
             if (earliest == Instant.Never) return Instant.Never;
 
             // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
-            return S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
+            return S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
@@ -176,7 +176,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
     {
         _out = outbox;
         long micros = Math.Max(now.Micros, S.LastNow);
-        S.Judged += Math.Min(micros - S.LastNow, _options.MaxJudgedGapMicros);
+        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
         S.LastNow = micros;
     }
 

@@ -91,7 +91,7 @@ internal sealed class MultiPaxosState
     /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
     /// </summary>
     public long LastNow;
-    public long Judged;
+    public long CountedNow;
 
     /// <summary>
     /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.

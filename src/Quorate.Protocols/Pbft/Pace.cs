@@ -45,12 +45,12 @@ internal sealed class Pace
     {
         _demand &= waits;
         if (now - _began < PeriodMicros) return;
-        if (_demand && _known > 0) Judge(view, _executed * 1_000_000 / (now - _began), Math.Max(1, _waited / _known), patience);
+        if (_demand && _known > 0) Evaluate(view, _executed * 1_000_000 / (now - _began), Math.Max(1, _waited / _known), patience);
         else if (!_demand) _slow = 0;
         BeginPeriod(now);
     }
 
-    private void Judge(View view, long executed, long waited, long patience)
+    private void Evaluate(View view, long executed, long waited, long patience)
     {
         long maxExecuted = 0, minWaited = long.MaxValue;
         bool compared = false;

@@ -67,7 +67,7 @@ internal sealed partial class PbftCore
         PumpTransfer();
         bool moved = S.DecidedAtBeat != S.Log.Last;
         S.DecidedAtBeat = S.Log.Last;
-        if (S.Judged < S.FetchUntil || (moved && S.Mark.Count == 0 && S.Log.Last >= S.Low)) return;
+        if (S.CountedNow < S.FetchUntil || (moved && S.Mark.Count == 0 && S.Log.Last >= S.Low)) return;
         Fetch();
     }
 
@@ -90,7 +90,7 @@ internal sealed partial class PbftCore
             return;
         }
         Rules.Reached(Rule.PbftDecisionsFetched);
-        S.FetchUntil = S.Judged + FetchPatience / 4;
+        S.FetchUntil = S.CountedNow + FetchPatience / 4;
         _out.Send(peer.Who.Id, new GetDecisions(next));
     }
 

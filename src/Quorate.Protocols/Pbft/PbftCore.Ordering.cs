@@ -24,7 +24,7 @@ internal sealed partial class PbftCore
     {
         if (number <= S.Low || number > S.Low + 2 * _options.Window) return null;
         ref var slot = ref S.Slots[(int)(number % S.Slots.Length)];
-        if (slot is null || slot.Number != number) slot = new PbftSlot(number, S.Ruler.Voters.Length) { Since = S.Judged };
+        if (slot is null || slot.Number != number) slot = new PbftSlot(number, S.Ruler.Voters.Length) { Since = S.CountedNow };
         return slot;
     }
 
@@ -270,7 +270,7 @@ internal sealed partial class PbftCore
         S.Log.Append(LogTerm, entry.Payload.Length);
         foreach (var e in decision.Batch.Envelopes)
         {
-            S.Pace.Executed(S.Judged, S.Queues.Execute(e.Id, slot, S.Judged));
+            S.Pace.Executed(S.CountedNow, S.Queues.Execute(e.Id, slot, S.CountedNow));
             AnswerOrdered(e.Id, slot);
         }
     }

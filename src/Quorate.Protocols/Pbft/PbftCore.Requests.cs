@@ -80,7 +80,7 @@ internal sealed partial class PbftCore
     {
         if (envelope.Length > _options.MaxEnvelopeBytes) return false;
         bool own = envelope.Origin == S.Self.Directory; // Standing offered the room for it
-        if (!S.Queues.Add(envelope, S.Judged, own ? long.MaxValue : _options.MaxOriginBytes)) return false;
+        if (!S.Queues.Add(envelope, S.CountedNow, own ? long.MaxValue : _options.MaxOriginBytes)) return false;
         while (S.Queues.Bytes > _options.MaxWaitingBytes && S.Queues.Count > 1)
         {
             Rules.Reached(Rule.PbftFloodDropped);
@@ -118,7 +118,7 @@ internal sealed partial class PbftCore
         bool passedOver = false;
         foreach (var queue in S.Queues.Origins)
         {
-            long waited = S.Judged - queue.HeadSince;
+            long waited = S.CountedNow - queue.HeadSince;
             queue.IsSlow |= waited >= patience;
             passedOver |= waited >= patience && IsPassedOver(queue, patience);
             if (waited < patience / 2 || queue.Spread) continue;
@@ -140,7 +140,7 @@ internal sealed partial class PbftCore
     /// overtook it, if nothing was executed, or if its queue has been late for several timeouts.
     /// </summary>
     private bool IsPassedOver(OriginQueue queue, long patience) =>
-        S.Queues.Executed >= queue.DueAt || S.Judged - Math.Max(S.ViewSince, S.Queues.ExecutedAt) >= patience || S.Judged - queue.SlowSince >= MostPatience * patience;
+        S.Queues.Executed >= queue.DueAt || S.CountedNow - Math.Max(S.ViewSince, S.Queues.ExecutedAt) >= patience || S.CountedNow - queue.SlowSince >= MostPatience * patience;
 
     private const int MostPatience = 8;
 

@@ -12,9 +12,9 @@ internal sealed partial class PbftCore
 
     private void Beat()
     {
-        S.BeatDeadline = S.Judged + _options.BeatMicros;
+        S.BeatDeadline = S.CountedNow + _options.BeatMicros;
         foreach (var p in S.Peers) p.Served = 0;
-        JudgePrimary();
+        CheckPrimary();
         EnterByWord();
         TryOpen();
         if (S.Active) ConsiderAll(); // stamps that lay ahead
@@ -27,34 +27,34 @@ internal sealed partial class PbftCore
     /// <summary>
     /// Complains if the primary is silent or slow, ignores a client, fails to open its view, or delays a membership change.
     /// </summary>
-    private void JudgePrimary()
+    private void CheckPrimary()
     {
         if (S.Place < 0) return;
         ArmViewDeadline();
         bool lost = S.Peer(S.Primary) is { Lost: true };
         long patience = lost ? S.Timeout / 4 : S.Timeout;
         bool passedOver = SpreadOldRequests(patience);
-        S.Pace.Look(S.Judged, S.View, S.Queues.Count > 0, _options.TimeoutMicros / 4);
+        S.Pace.Look(S.CountedNow, S.View, S.Queues.Count > 0, _options.TimeoutMicros / 4);
         bool wants = S.Blamed;
         if (S.Active)
         {
             wants |= passedOver;
-            wants |= !S.IsPrimary && (S.Judged - Math.Max(S.ViewSince, S.Peer(S.Primary)?.Heard ?? 0) >= patience || S.Peer(S.Primary)?.Said?.View > S.View); // silent, or gone from its own view
-            wants |= _options.JudgesPace && !S.IsPrimary && S.Pace.IsSlow;
+            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.Heard ?? 0) >= patience || S.Peer(S.Primary)?.Said?.View > S.View); // silent, or gone from its own view
+            wants |= _options.MonitorsPrimary && !S.IsPrimary && S.Pace.IsSlow;
             wants |= FillsTooSlowly(patience);
         }
-        else wants |= S.Judged >= S.ViewDeadline || PassesOver();
+        else wants |= S.CountedNow >= S.ViewDeadline || PassesOver();
         if (wants) Complain(); // and may be in another view from here on
         else S.Complains = false;
     }
 
     /// <summary>A scheduled change waits for slots that only the primary can fill.</summary>
-    private bool FillsTooSlowly(long patience) => FillTo > S.Log.Last && S.Judged - Math.Max(S.ViewSince, S.DecidedSince) >= patience;
+    private bool FillsTooSlowly(long patience) => FillTo > S.Log.Last && S.CountedNow - Math.Max(S.ViewSince, S.DecidedSince) >= patience;
 
     /// <summary>The beat that is due should have been a while ago.</summary>
     public bool IsLate(Instant now)
     {
-        long judged = S.Judged + Math.Min(now.Micros - S.LastNow, _options.MaxJudgedGapMicros);
+        long judged = S.CountedNow + Math.Min(now.Micros - S.LastNow, _options.MaxCountedGapMicros);
         return S.BeatDeadline != Instant.Never && judged >= S.BeatDeadline + _options.BeatMicros / 4;
     }
 
@@ -116,10 +116,10 @@ internal sealed partial class PbftCore
         if (peer.Said is { } said && said.Round >= m.Round) return; // it overtook a later one, or comes again
         peer.Said = m;
         OnHeard(peer, m, old);
-        JudgeViews();
+        CheckViewChange();
         EnterByWord();
-        if (S.Judged - peer.Helped < _options.BeatMicros / 2) return;
-        peer.Helped = S.Judged;
+        if (S.CountedNow - peer.Helped < _options.BeatMicros / 2) return;
+        peer.Helped = S.CountedNow;
         Help(peer, m);
     }
 
@@ -131,7 +131,7 @@ internal sealed partial class PbftCore
     {
         if (m.Round <= peer.Round) return;
         peer.Round = m.Round;
-        if (!old) (peer.Heard, peer.Lost) = (S.Judged, false);
+        if (!old) (peer.Heard, peer.Lost) = (S.CountedNow, false);
         if (m.EchoTo == S.Self.Directory) peer.Echoed = Math.Max(peer.Echoed, Math.Min(m.Echo, S.Round));
         ProveServing();
     }
@@ -201,7 +201,7 @@ internal sealed partial class PbftCore
             long n = m.Decided + 1 + i;
             if (n <= S.Log.Last) continue; // it fetches the decision
             if (S.Find(n) is not { } slot) return;
-            if (S.Judged - slot.Since < _options.BeatMicros) continue;
+            if (S.CountedNow - slot.Since < _options.BeatMicros) continue;
             var held = i < m.Slots.Length ? m.Slots[i] : default;
             if (!held.Assigned && S.IsPrimary && slot is { Order: { } order, Batch: { } batch }) _out.Send(peer.Who.Id, new Assignment(order, batch));
             if ((held.Prepares & mine) == 0 && slot.Prepares[S.Place] is { } prepare) _out.Send(peer.Who.Id, prepare);

@@ -36,7 +36,7 @@ internal sealed partial class PbftCore
     private void AskForState()
     {
         if (NextPeer(p => p.Said is { Snapshot: > 0 } s && (S.StateLost || s.Snapshot >= Missing)) is not { } peer) return;
-        S.FetchUntil = S.Judged + FetchPatience / 4;
+        S.FetchUntil = S.CountedNow + FetchPatience / 4;
         S.WantsState = true;
         _out.Send(peer.Who.Id, new GetStateList());
     }
@@ -47,7 +47,7 @@ internal sealed partial class PbftCore
         if (m.State.SnapshotSlot < Math.Max(1, S.Log.BeginIndex) || S.Transfer?.Slot >= m.State.SnapshotSlot) return;
         if (!S.WantsState || (!S.StateLost && m.State.SnapshotSlot < Missing)) return;
         Rules.Reached(Rule.PbftTransferBegan);
-        S.Transfer = new StateTransfer(m) { Moved = S.Judged };
+        S.Transfer = new StateTransfer(m) { Moved = S.CountedNow };
     }
 
     private void OnStateList(StateList m)
@@ -57,7 +57,7 @@ internal sealed partial class PbftCore
         t.Held = new bool[m.Parts.Length];
         t.Asked = new int[m.Parts.Length];
         t.Until = new long[m.Parts.Length];
-        t.Moved = S.Judged;
+        t.Moved = S.CountedNow;
         _out.Send(S.Self.Id, m); // what stands here already need not travel: the host says which (PartsHeld)
     }
 
@@ -87,7 +87,7 @@ internal sealed partial class PbftCore
             t.Held[m.Part] = true;
             t.Token = m.Body.Token;
             t.Bytes += m.Body.Bytes;
-            t.Moved = S.Judged;
+            t.Moved = S.CountedNow;
         }
         PumpTransfer();
     }
@@ -97,7 +97,7 @@ internal sealed partial class PbftCore
     {
         if (S.Transfer is not { } t) return;
         bool needed = S.StateLost || t.Slot >= Missing;
-        if (!needed || S.Judged - t.Moved > 4 * FetchPatience)
+        if (!needed || S.CountedNow - t.Moved > 4 * FetchPatience)
         {
             if (needed) _out.Log("snapshot transfer timed out: slot", t.Slot);
             S.Transfer = null;
@@ -105,8 +105,8 @@ internal sealed partial class PbftCore
         }
         if (t.Parts is null)
         {
-            if (S.Judged < t.ListAskedUntil || NextPeer(p => p.Said?.Snapshot == t.Slot) is not { } peer) return;
-            t.ListAskedUntil = S.Judged + FetchPatience / 4;
+            if (S.CountedNow < t.ListAskedUntil || NextPeer(p => p.Said?.Snapshot == t.Slot) is not { } peer) return;
+            t.ListAskedUntil = S.CountedNow + FetchPatience / 4;
             _out.Send(peer.Who.Id, new GetStateList());
             return;
         }
@@ -119,10 +119,10 @@ internal sealed partial class PbftCore
     {
         Span<int> busy = stackalloc int[S.Peers.Length];
         for (int part = 0; part < t.Held.Length; part++)
-            if (!t.Held[part] && S.Judged < t.Until[part]) busy[t.Asked[part]]++;
+            if (!t.Held[part] && S.CountedNow < t.Until[part]) busy[t.Asked[part]]++;
         for (int part = 0; part < t.Held.Length; part++)
         {
-            if (t.Held[part] || S.Judged < t.Until[part]) continue;
+            if (t.Held[part] || S.CountedNow < t.Until[part]) continue;
             int place = -1;
             for (int i = 0; i < S.Peers.Length && place < 0; i++)
             {
@@ -131,7 +131,7 @@ internal sealed partial class PbftCore
             }
             if (place < 0) return;
             busy[place]++;
-            (t.Asked[part], t.Until[part]) = (place, S.Judged + FetchPatience / 2);
+            (t.Asked[part], t.Until[part]) = (place, S.CountedNow + FetchPatience / 2);
             _out.Send(S.Peers[place].Who.Id, new GetStatePart(t.Slot, part));
         }
     }

@@ -31,14 +31,14 @@ internal sealed partial class PbftCore
         S.Complains = true;
         Rules.Reached(Rule.PbftComplained);
         SayStatus();
-        JudgeViews();
+        CheckViewChange();
     }
 
     /// <summary>Returns the view that a peer wants: the next one if it complains, and otherwise its current one.</summary>
     private long WantOf(PbftPeer p) => p.Said is { } said && said.View.Configuration == S.Ruler.Number ? (long)said.View.Number + (said.Complains ? 1 : 0) : -1;
 
     /// <summary>V3: moves to the highest view that f + 1 members want, so Byzantine members cannot force one (pbft.md §14.12).</summary>
-    private void JudgeViews()
+    private void CheckViewChange()
     {
         if (S.Place < 0) return;
         int count = S.Ruler.Weak;
@@ -58,7 +58,7 @@ internal sealed partial class PbftCore
         S.Progressed |= planned;
         // T3: each view that came to nothing doubles the time that the next one gets.
         if (!S.Progressed) S.Timeout = Math.Min(2 * S.Timeout, _options.MaxTimeoutMicros);
-        S.TimeoutFell = S.Judged;
+        S.TimeoutFell = S.CountedNow;
         BeginView(view);
         (S.Active, S.Planned) = (false, planned);
         S.ViewTicket = PersistView();
@@ -74,7 +74,7 @@ internal sealed partial class PbftCore
         S.View = view;
         foreach (var slot in S.Slots)
         {
-            slot?.LeaveView(S.Ruler.Voters.Length, S.Judged);
+            slot?.LeaveView(S.Ruler.Voters.Length, S.CountedNow);
 #if MUTANTS
             if (Mutants.On(Mutant.PbftForgetsPrepared) && slot is not null) slot.Certificate = null;
 #endif
@@ -85,12 +85,12 @@ internal sealed partial class PbftCore
 
     private void SettleInView()
     {
-        (S.Blamed, S.Complains, S.Progressed, S.ViewDeadline, S.ViewSince) = (false, false, false, Instant.Never, S.Judged);
+        (S.Blamed, S.Complains, S.Progressed, S.ViewDeadline, S.ViewSince) = (false, false, false, Instant.Never, S.CountedNow);
         if (S.ViewChanges.Length != S.Ruler.Voters.Length) S.ViewChanges = new Signed<ViewChange>?[S.Ruler.Voters.Length];
         for (int i = 0; i < S.ViewChanges.Length; i++)
             if (S.ViewChanges[i]?.Statement.View < S.View) S.ViewChanges[i] = null;
-        S.Queues.BeginView(S.Judged);
-        S.Pace.BeginView(S.Judged, Math.Max(1, S.Ruler.Voters.Length));
+        S.Queues.BeginView(S.CountedNow);
+        S.Pace.BeginView(S.CountedNow, Math.Max(1, S.Ruler.Voters.Length));
     }
 
     /// <summary>D1: view and whether it is open are one record, before anything is said in it; and so is what may be said there without a record of its own.</summary>
@@ -191,8 +191,8 @@ internal sealed partial class PbftCore
         S.OpenedUpTo = plan.Last;
         RecordOpened(m);
         S.ViewTicket = PersistView();
-        (S.ViewDeadline, S.ViewSince) = (Instant.Never, S.Judged);
-        S.Queues.BeginView(S.Judged);
+        (S.ViewDeadline, S.ViewSince) = (Instant.Never, S.CountedNow);
+        S.Queues.BeginView(S.CountedNow);
         S.Next = Math.Max(Math.Max(plan.Last, S.Low), S.Log.Last) + 1; // V10: nothing new inside the plan
         BeginTurn(Math.Max(plan.Last, S.Low));
 #if MUTANTS
@@ -276,10 +276,10 @@ internal sealed partial class PbftCore
     /// </summary>
     private void LetTimeoutFall()
     {
-        (S.Progressed, S.DecidedSince) = (true, S.Judged);
-        if (S.Timeout <= _options.TimeoutMicros || S.Judged - S.TimeoutFell < S.Timeout) return;
+        (S.Progressed, S.DecidedSince) = (true, S.CountedNow);
+        if (S.Timeout <= _options.TimeoutMicros || S.CountedNow - S.TimeoutFell < S.Timeout) return;
         S.Timeout = Math.Max(_options.TimeoutMicros, S.Timeout / 2);
-        S.TimeoutFell = S.Judged;
+        S.TimeoutFell = S.CountedNow;
     }
 
     /// <summary>T1: the time of a view that is not open begins when a quorum has come to it.</summary>
@@ -289,6 +289,6 @@ internal sealed partial class PbftCore
         int count = S.Ruler.Quorum;
         Mutants.Swap(Mutant.PbftViewTimedAtOnce, ref count, 1);
         long there = S.Reach(static p => p.Said is { } s ? (long)s.View.Packed : -1, (long)S.View.Packed, count);
-        if (there >= (long)S.View.Packed) S.ViewDeadline = S.Judged + S.Timeout;
+        if (there >= (long)S.View.Packed) S.ViewDeadline = S.CountedNow + S.Timeout;
     }
 }

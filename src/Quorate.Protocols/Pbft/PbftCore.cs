@@ -67,7 +67,7 @@ internal sealed partial class PbftCore : IProtocolCore
     public void Wake(Instant now, Outbox outbox)
     {
         Enter(now, outbox);
-        if (S.Judged >= S.BeatDeadline) Beat();
+        if (S.CountedNow >= S.BeatDeadline) Beat();
     }
 
     // ---- Properties
@@ -79,7 +79,7 @@ internal sealed partial class PbftCore : IProtocolCore
             if (S.BeatDeadline == Instant.Never) return Instant.Never;
 
             // A silent gap counts 200 ms at most, so a farther deadline needs a look in between.
-            return S.LastNow + Math.Clamp(S.BeatDeadline - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
+            return S.LastNow + Math.Clamp(S.BeatDeadline - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
@@ -132,7 +132,7 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         _out = outbox;
         long micros = Math.Max(now.Micros, S.LastNow);
-        S.Judged += Math.Min(micros - S.LastNow, _options.MaxJudgedGapMicros);
+        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
         S.LastNow = micros;
         S.LastWall = now.WallMillis;
     }

@@ -68,7 +68,7 @@ internal sealed record PbftOptions
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
 
     /// <summary>How much of a gap between two inputs counts against others (DESIGN §3, Time).</summary>
-    public long MaxJudgedGapMicros { get; init; } = Limits.MaxJudgedGapMicros;
+    public long MaxCountedGapMicros { get; init; } = Limits.MaxCountedGapMicros;
 
     /// <summary>
     /// D3' (pbft.md §9): a PREPARE does not wait for the disk, so that a decision takes one sync in a row and not two. A replica that restarts then abstains from what it may have voted on.
@@ -76,5 +76,5 @@ internal sealed record PbftOptions
     public bool Abstaining { get; init; }
 
     /// <summary>Whether to detect a primary that is slow but responsive (pbft.md §8.7).</summary>
-    public bool JudgesPace { get; init; } = true;
+    public bool MonitorsPrimary { get; init; } = true;
 }

@@ -223,7 +223,7 @@ internal sealed class PbftState
 
     public long LastNow;
     public long LastWall;
-    public long Judged;
+    public long CountedNow;
     public long BeatDeadline = Instant.Never;
 
     // Catching up.

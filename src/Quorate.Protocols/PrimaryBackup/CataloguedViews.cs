@@ -9,7 +9,7 @@ internal sealed class CataloguedViews : IViewRules
         View.Founded(formed.Members.Select(static m => new Seat(m.Id, m.Directory, 0)),
             mode: isAsynchronous ? ReplicationMode.Async : ReplicationMode.Sync).Encode().Span.ToArray();
 
-    public byte[]? Judge(ReadOnlySpan<byte> row, ReadOnlySpan<byte> request)
+    public byte[]? Decide(ReadOnlySpan<byte> row, ReadOnlySpan<byte> request)
     {
         if (ViewRequest.Decode(request) is not { } asked || !IsOfReplicas(asked.Kind)) return null;
         return View.Decode(row) is { } now ? Next(now, asked) : null;
@@ -26,7 +26,7 @@ internal sealed class CataloguedViews : IViewRules
         bool hasCome = coming is null || IsInSync(row, coming);
         Mutants.Swap(Mutant.OldBackupLeavesFirst, ref hasCome, true);
         if (!hasCome) return null;
-        var verdict = ViewRules.Judge(now, new ViewRequest(ViewRequestKind.Dismiss, Of: seat) { Term = now.Term, Version = now.Version });
+        var verdict = ViewRules.Decide(now, new ViewRequest(ViewRequestKind.Dismiss, Of: seat) { Term = now.Term, Version = now.Version });
         return verdict.Refusal is null ? verdict.View.Encode().Span.ToArray() : null;
     }
 
@@ -34,7 +34,7 @@ internal sealed class CataloguedViews : IViewRules
     {
         var now = Read(row);
         var named = new ViewRequest(ViewRequestKind.AcceptLoss, Of: now.SeatOf(member)) { Term = now.Term, Version = now.Version };
-        var verdict = ViewRules.Judge(now, named);
+        var verdict = ViewRules.Decide(now, named);
         refusal = verdict.Refusal ?? "";
         return verdict.Refusal is null ? verdict.View.Encode().Span.ToArray() : null;
     }
@@ -74,7 +74,7 @@ internal sealed class CataloguedViews : IViewRules
 
     private static byte[]? Next(View now, ViewRequest asked)
     {
-        var next = ViewRules.Judge(now, asked).View;
+        var next = ViewRules.Decide(now, asked).View;
         return ReferenceEquals(next, now) ? null : next.Encode().Span.ToArray();
     }
 }

@@ -44,7 +44,7 @@ internal sealed partial class PrimaryBackupCore
         if (S.View.Primary.IsNone) return false; // that incarnation has ended, so it is no longer the primary
         bool its = from.Id == S.View.Primary.Id || term < S.Term;
         Invariant.That(its, "OnePrimaryPerTerm", $"{from.Id} orders in term {term}, which is {S.View.Primary}'s");
-        if (!from.Old) S.HeardPrimary = S.Judged;
+        if (!from.Old) S.HeardPrimary = S.CountedNow;
 
         // Echoing a round grants a lease, which this replica must wait out if it takes over (§5.2).
         if (round > 0) S.GrantUntil = Math.Max(S.GrantUntil, S.LastNow + _options.GrantMicros);

@@ -26,11 +26,11 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Looked at with every beacon.</summary>
     private void TendInSync()
     {
-        if (S.DurableIndex >= S.DiskMarkIndex) (S.DiskMarkIndex, S.DiskMarkAt) = (S.Log.Last, S.Judged);
+        if (S.DurableIndex >= S.DiskMarkIndex) (S.DiskMarkIndex, S.DiskMarkAt) = (S.Log.Last, S.CountedNow);
         if (S.Asked is not null) return;
         foreach (var p in S.Peers)
         {
-            if (p.Match >= S.Log.Last) p.CaughtUpAt = S.Judged;
+            if (p.Match >= S.Log.Last) p.CaughtUpAt = S.CountedNow;
             if (!p.Gates || !Lags(p)) continue;
             _out.Log("asks for the removal of, match, last", p.Id.Value, p.Match, S.Log.Last, level: 1);
             Rules.Reached(Rule.BackupRemovalAsked);
@@ -61,9 +61,9 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Silence, or nothing made durable for long: beacons that flow on say nothing of a disk that hangs (race 22).</summary>
     private bool Lags(PeerProgress p)
     {
-        bool behind = S.Judged - p.CaughtUpAt >= _options.LagMicros;
+        bool behind = S.CountedNow - p.CaughtUpAt >= _options.LagMicros;
         Mutants.Swap(Mutant.LagForgivenByWords, ref behind, false);
-        return behind || S.Judged - p.Contact >= _options.SilenceMicros;
+        return behind || S.CountedNow - p.Contact >= _options.SilenceMicros;
     }
 
     /// <summary>Nothing is committed without the primary's own disk. Somebody else is to order while it hangs (race 22).</summary>
@@ -71,7 +71,7 @@ internal sealed partial class PrimaryBackupCore
     {
         get
         {
-            bool hangs = S.DurableIndex < S.DiskMarkIndex && S.Judged - S.DiskMarkAt >= _options.LagMicros;
+            bool hangs = S.DurableIndex < S.DiskMarkIndex && S.CountedNow - S.DiskMarkAt >= _options.LagMicros;
             Mutants.Swap(Mutant.OwnDiskForgiven, ref hangs, false);
             return hangs;
         }
@@ -88,14 +88,14 @@ internal sealed partial class PrimaryBackupCore
         return holds && RecentlyHeard(p) && S.Log.BytesOf(Math.Max(p.Match, S.Log.BeginIndex) + 1, S.Log.Last) <= _options.JoinLagBytes;
     }
 
-    private bool RecentlyHeard(PeerProgress p) => S.Judged - p.Contact < _options.SilenceMicros;
+    private bool RecentlyHeard(PeerProgress p) => S.CountedNow - p.Contact < _options.SilenceMicros;
 
     /// <summary>The end of the log at the time when the peer last was caught up with what was the end then.</summary>
     private void MeasureLag(PeerProgress p)
     {
-        if (p.Match >= S.Log.Last) p.CaughtUpAt = S.Judged;
+        if (p.Match >= S.Log.Last) p.CaughtUpAt = S.CountedNow;
         if (p.Match < p.MarkIndex) return;
         p.CaughtUpAt = Math.Max(p.CaughtUpAt, p.MarkAt);
-        (p.MarkIndex, p.MarkAt) = (S.Log.Last, S.Judged);
+        (p.MarkIndex, p.MarkAt) = (S.Log.Last, S.CountedNow);
     }
 }

@@ -31,7 +31,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void Beat()
     {
-        S.BeaconDeadline = S.Judged + _options.BeaconMicros;
+        S.BeaconDeadline = S.CountedNow + _options.BeaconMicros;
         StartRound();
         foreach (var p in S.Peers) SendBeacon(p);
         ConfirmRounds(); // needed when no other replica could take over
@@ -115,8 +115,8 @@ internal sealed partial class PrimaryBackupCore
     {
         StopReplicating(peer);
         if (S.Place != Place.Backup || peer != S.View.Primary.Id) return;
-        S.HeardPrimary = S.Judged - _options.SilenceMicros; // only a hint: the management group needs more than one report
-        S.ReportDeadline = S.Judged;
+        S.HeardPrimary = S.CountedNow - _options.SilenceMicros; // only a hint: the management group needs more than one report
+        S.ReportDeadline = S.CountedNow;
     }
 
     // ---- Replies
@@ -155,7 +155,7 @@ internal sealed partial class PrimaryBackupCore
         bool itself = p.Seat.Directory == from.Directory && p.Seat.Run == m.Run;
         Mutants.Swap(Mutant.AckByNamesake, ref itself, true);
         if (!itself) return null;
-        p.RecordContact(from, S.Judged, m.SentMicros);
+        p.RecordContact(from, S.CountedNow, m.SentMicros);
         return p;
     }
 

@@ -14,9 +14,9 @@ internal sealed partial class PrimaryBackupCore
         Mutants.Swap(Mutant.GrantForgottenInNewTerm, ref S.GrantUntil, 0);
         S.Reads.BeginLeadership();
         S.Peers = [];
-        (S.DiskMarkIndex, S.DiskMarkAt) = (S.DurableIndex, S.Judged);
+        (S.DiskMarkIndex, S.DiskMarkAt) = (S.DurableIndex, S.CountedNow);
         SyncPeers();
-        S.BeaconDeadline = S.Judged + _options.BeaconMicros;
+        S.BeaconDeadline = S.CountedNow + _options.BeaconMicros;
 #if MUTANTS
         if (Mutants.On(Mutant.PromotionCutsToDelivered) && S.Log.Last > S.Commit)
         {
@@ -77,7 +77,7 @@ internal sealed partial class PrimaryBackupCore
     {
         var p = new PeerProgress(seat)
         {
-            Next = S.Log.Last + 1, Contact = S.Judged, CaughtUpAt = S.Judged, MarkIndex = S.Log.Last, MarkAt = S.Judged,
+            Next = S.Log.Last + 1, Contact = S.CountedNow, CaughtUpAt = S.CountedNow, MarkIndex = S.Log.Last, MarkAt = S.CountedNow,
         };
 #if MUTANTS
         // Its former life's column is taken over with its name.
@@ -134,7 +134,7 @@ internal sealed partial class PrimaryBackupCore
     private void BeginHandover(PeerProgress target)
     {
         S.HandoverTarget = target.Id;
-        S.HandoverDeadline = S.Judged + _options.HandoverMicros;
+        S.HandoverDeadline = S.CountedNow + _options.HandoverMicros;
         Rules.Reached(Rule.BackupHandoverBegan);
         _out.Log("hands over to", target.Id.Value);
         HandOverWhenAllIsCommitted();

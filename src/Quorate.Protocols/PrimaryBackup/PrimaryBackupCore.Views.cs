@@ -17,7 +17,7 @@ internal sealed partial class PrimaryBackupCore
     private void AskToRegister()
     {
         Ask(Word(ViewRequestKind.Register, S.Term, S.Well));
-        S.ReportDeadline = S.Judged + _options.AskAgainMicros;
+        S.ReportDeadline = S.CountedNow + _options.AskAgainMicros;
     }
 
     /// <summary>
@@ -30,9 +30,9 @@ internal sealed partial class PrimaryBackupCore
             AskToRegister();
             return;
         }
-        S.ReportDeadline = S.Judged + _options.ReportMicros;
+        S.ReportDeadline = S.CountedNow + _options.ReportMicros;
         if (S.NeedsState) return; // it could not take over: nobody is to count on it
-        bool hears = S.Leads ? !OwnDiskHangs : (!S.View.Primary.IsNone && S.Judged - S.HeardPrimary < _options.SilenceMicros);
+        bool hears = S.Leads ? !OwnDiskHangs : (!S.View.Primary.IsNone && S.CountedNow - S.HeardPrimary < _options.SilenceMicros);
         Ask(Word(ViewRequestKind.Report, S.View.Term, hears));
     }
 
@@ -44,7 +44,7 @@ internal sealed partial class PrimaryBackupCore
         Rules.Reached(Rule.BackupAskedAgain, S.AskedBefore);
         S.AskedBefore = true;
         Ask(S.Asked);
-        S.AskDeadline = S.Judged + _options.AskAgainMicros;
+        S.AskDeadline = S.CountedNow + _options.AskAgainMicros;
     }
 
     private void AskOnce(ViewRequest request)
@@ -101,7 +101,7 @@ internal sealed partial class PrimaryBackupCore
             _out.PersistCut(S.DamagedFrom - 1);
         }
         S.DamagedFrom = 0;
-        S.ReportDeadline = S.Judged;
+        S.ReportDeadline = S.CountedNow;
     }
 
     /// <summary>The row lists another life of it, or none.</summary>
@@ -110,7 +110,7 @@ internal sealed partial class PrimaryBackupCore
         Rules.Reached(Rule.BackupStoodAside, S.Place != Place.Unregistered);
         if (S.Leads) StepDown("no seat any more");
         S.Place = Place.Unregistered;
-        S.ReportDeadline = Math.Min(S.ReportDeadline, S.Judged + _options.AskAgainMicros / 4);
+        S.ReportDeadline = Math.Min(S.ReportDeadline, S.CountedNow + _options.AskAgainMicros / 4);
     }
 
     private void ForgetPrimary()
@@ -118,7 +118,7 @@ internal sealed partial class PrimaryBackupCore
         S.EchoedRound = S.AckedMatch = 0;
         S.AckedGate = Ticket.None;
         S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0); // what was reported went to another primary (sessions.md §6.1)
-        S.HeardPrimary = S.Judged;
+        S.HeardPrimary = S.CountedNow;
         S.Reads.RefuseForwarded(_out);
     }
 

@@ -127,12 +127,12 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     public void Wake(Instant now, Outbox outbox)
     {
         Enter(now, outbox);
-        if (S.Judged >= S.ReportDeadline) Report();
-        if (S.Judged >= S.AskDeadline) AskAgain();
+        if (S.CountedNow >= S.ReportDeadline) Report();
+        if (S.CountedNow >= S.AskDeadline) AskAgain();
         if (!S.Leads) return;
-        if (S.Judged >= S.HandoverDeadline) GiveHandoverUp("the target did not catch up in time");
+        if (S.CountedNow >= S.HandoverDeadline) GiveHandoverUp("the target did not catch up in time");
         AdvanceCommit(); // the previous primary's lease may have expired
-        if (S.Judged < S.BeaconDeadline) return;
+        if (S.CountedNow < S.BeaconDeadline) return;
         Beat();
         TendInSync();
     }
@@ -147,7 +147,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
             if (earliest == Instant.Never) return Instant.Never;
 
             // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
-            long wake = S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
+            long wake = S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
             return S.Leads && S.GrantUntil > S.LastNow ? Math.Min(wake, S.GrantUntil) : wake;
         }
     }
@@ -180,7 +180,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     {
         _out = outbox;
         long micros = Math.Max(now.Micros, S.LastNow);
-        S.Judged += Math.Min(micros - S.LastNow, _options.MaxJudgedGapMicros);
+        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
         S.LastNow = micros;
     }
 

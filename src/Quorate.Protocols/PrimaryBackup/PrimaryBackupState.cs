@@ -69,7 +69,7 @@ internal sealed class PrimaryBackupState
     /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
     /// </summary>
     public long LastNow;
-    public long Judged;
+    public long CountedNow;
 
     /// <summary>
     /// The monotonic time at which the last lease granted to any primary expires. Until then this replica commits and answers nothing as a

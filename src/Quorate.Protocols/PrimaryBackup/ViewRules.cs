@@ -9,7 +9,7 @@ internal readonly record struct ViewVerdict(View View, string? Refusal);
 /// </summary>
 internal static class ViewRules
 {
-    public static ViewVerdict Judge(View now, ViewRequest r) => r.Kind switch
+    public static ViewVerdict Decide(View now, ViewRequest r) => r.Kind switch
     {
         ViewRequestKind.Register => Register(now, r),
         ViewRequestKind.Admit => Admit(now, r),
@@ -41,7 +41,7 @@ internal static class ViewRules
         return new ViewVerdict(now with { Version = version }, why);
     }
 
-    private static ViewVerdict Decide(View next) => new(next with { Version = next.Version + 1 }, null);
+    private static ViewVerdict NextView(View next) => new(next with { Version = next.Version + 1 }, null);
 
     // ---- Lives
 
@@ -73,7 +73,7 @@ internal static class ViewRules
         if (former == now.Primary) next = AfterPrimaryRestarted(next, keeps ? seat : default);
         // This group lost what it had decided (primary-backup.md §13): it goes on above what it hears of.
         if (r.Term > next.Term) next = next with { Term = r.Term, Primary = default };
-        return Decide(next);
+        return NextView(next);
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ internal static class ViewRules
     private static ViewVerdict Admit(View now, ViewRequest r)
     {
         if (!now.SeatOf(r.Of.Id).IsNone) return new ViewVerdict(now, "it has a seat");
-        return Decide(now with { Learners = With(now.Learners, r.Of with { Run = 0 }) });
+        return NextView(now with { Learners = With(now.Learners, r.Of with { Run = 0 }) });
     }
 
     private static ViewVerdict Dismiss(View now, ViewRequest r)
@@ -100,7 +100,7 @@ internal static class ViewRules
         if (now.Primary.IsNone && now.IsInSync(r.Of)) return Refuse(now, "there is no primary, and it may be the one that comes back");
         if (now.IsInSync(r.Of) && now.InSync.Length <= now.MinInSync) return Refuse(now, "too few others are in sync");
         if (now.IsEligible(r.Of)) return Refuse(now, "too few are in sync, and it may be needed");
-        return Decide(now with { InSync = Without(now.InSync, r.Of), Learners = Without(now.Learners, r.Of) });
+        return NextView(now with { InSync = Without(now.InSync, r.Of), Learners = Without(now.Learners, r.Of) });
     }
 
     // ---- The in-sync set (§3.3)
@@ -114,7 +114,7 @@ internal static class ViewRules
 #endif
         if (now.IsInSync(seat)) return Refuse(now, "it is in sync");
         if (!now.Lists(seat)) return Refuse(now, "this life of it is not registered"); // race 9
-        return Decide(Settle(now with
+        return NextView(Settle(now with
         {
             InSync = With(now.InSync, seat),
             Eligible = Without(now.Eligible, seat),
@@ -130,7 +130,7 @@ internal static class ViewRules
         // With fewer than the least number nothing is committed, so who leaves now lacks nothing as long as that lasts.
         bool lacksNothing = left.Length < now.MinInSync;
         Mutants.Swap(Mutant.RemovedIsEligible, ref lacksNothing, true);
-        return Decide(lacksNothing
+        return NextView(lacksNothing
             ? now with { InSync = left, Eligible = With(now.Eligible, r.Of) }
             : now with { InSync = left, Learners = With(now.Learners, r.Of) });
     }
@@ -159,7 +159,7 @@ internal static class ViewRules
             // In asynchronous mode the one before may have answered what nobody else has. Before the first term there was nothing.
             bool mayLose = now.Mode == ReplicationMode.Async && now.Term > 0;
             Mutants.Swap(Mutant.AsyncLossUntold, ref mayLose, false);
-            return Decide(now with
+            return NextView(now with
             {
                 Term = now.Term + 1, Primary = r.Of, Released = false, LossTerm = mayLose ? now.Term + 1 : now.LossTerm,
             });
@@ -167,7 +167,7 @@ internal static class ViewRules
         if (!now.IsEligible(r.Of)) return Refuse(now, "it may lack committed entries");
         if (!Array.TrueForAll(now.InSync, s => Array.IndexOf(r.Silent, s) >= 0)) return Refuse(now, "somebody in sync speaks");
         var others = now.InSync.Concat(now.Eligible).Where(s => s != r.Of).OrderBy(s => s.Id);
-        return Decide(now with { Term = now.Term + 1, Primary = r.Of, Released = false, InSync = [r.Of], Eligible = [.. others] });
+        return NextView(now with { Term = now.Term + 1, Primary = r.Of, Released = false, InSync = [r.Of], Eligible = [.. others] });
     }
 
     /// <summary>
@@ -177,7 +177,7 @@ internal static class ViewRules
     private static ViewVerdict Vacate(View now, ViewRequest r)
     {
         if (now.Primary.IsNone) return Refuse(now, "there is no primary");
-        return now.InSync.Concat(now.Eligible).All(s => r.Silent.Contains(s)) ? Decide(now with { Primary = default })
+        return now.InSync.Concat(now.Eligible).All(s => r.Silent.Contains(s)) ? NextView(now with { Primary = default })
             : Refuse(now, "somebody who could take over speaks");
     }
 
@@ -185,7 +185,7 @@ internal static class ViewRules
     private static ViewVerdict Resign(View now, ViewRequest r)
     {
         if (r.By != now.Primary || r.Of == r.By || !now.IsInSync(r.Of)) return Refuse(now, "a primary hands over to another one in sync");
-        return Decide(now with { Term = now.Term + 1, Primary = r.Of, Released = true });
+        return NextView(now with { Term = now.Term + 1, Primary = r.Of, Released = true });
     }
 
     /// <summary>Never by itself: an operator names who goes on, and what only others had is lost (§6.4).</summary>
@@ -197,7 +197,7 @@ internal static class ViewRules
         if (now.IsInSync(r.Of) || now.IsEligible(r.Of)) return Refuse(now, "it lacks nothing: it takes over without a loss");
         if (!now.Lists(r.Of) || r.Of.Run == 0) return Refuse(now, "this life of it is not registered");
         var others = now.InSync.Concat(now.Eligible).Concat(now.Learners).Where(s => s != r.Of).OrderBy(s => s.Id);
-        return Decide(now with
+        return NextView(now with
         {
             Term = now.Term + 1,
             Primary = r.Of,

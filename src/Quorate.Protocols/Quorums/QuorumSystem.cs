@@ -36,7 +36,7 @@ internal static class QuorumSystem
     /// <summary>
     /// Returns why the quorum rule is invalid, such as an election quorum that could miss a write, or null if it is valid.
     /// </summary>
-    public static string? Refusal(ClusterConfiguration configuration)
+    public static string? Validate(ClusterConfiguration configuration)
     {
         var rule = configuration.Rule;
         int voters = configuration.VoterCount;

@@ -15,11 +15,11 @@ internal sealed partial class RaftCore
 #if MUTANTS
         if (Mutants.On(Mutant.NonVoterCampaigns) && !S.Electable)
         {
-            S.ElectionDeadline = S.Judged + min + S.Chance.Below(_options.ElectionSpreadMicros);
+            S.ElectionDeadline = S.CountedNow + min + S.Chance.Below(_options.ElectionSpreadMicros);
             return;
         }
 #endif
-        S.ElectionDeadline = S.Electable ? S.Judged + min + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
+        S.ElectionDeadline = S.Electable ? S.CountedNow + min + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>It may campaign: it is electable by its own log's configurations, nothing of its log is damaged, it is not about to stop.</summary>
@@ -105,7 +105,7 @@ internal sealed partial class RaftCore
         BecomeCandidateIfPreElected();
     }
 
-    private long AskAgainSoon() => S.Judged + 4 * _options.HintStaggerMicros + S.Chance.Below(2 * _options.HintStaggerMicros);
+    private long AskAgainSoon() => S.CountedNow + 4 * _options.HintStaggerMicros + S.Chance.Below(2 * _options.HintStaggerMicros);
 
     private void BecomeCandidateIfPreElected()
     {
@@ -177,7 +177,7 @@ internal sealed partial class RaftCore
     {
         if (S.Role == Role.Leader) return true;
         if (S.LeaderSuspected || asker == S.Leader) return false;
-        return S.Judged - S.HeardLeader < _options.ElectionTimeoutMicros;
+        return S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros;
     }
 
     /// <summary>P §5.4.1, against the whole own log, durable or not, and against what was lost of it (storage.md §2.4).</summary>
@@ -203,7 +203,7 @@ internal sealed partial class RaftCore
         bool granted = m.NextTerm > S.Term && UpToDate(m.LastTerm, m.LastIndex) && !Sticky(from.Id);
 #if MUTANTS
         if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes) granted = false;
-        if (Mutants.On(Mutant.PreVoteGrantIsContact) && granted) S.HeardLeader = S.Judged;
+        if (Mutants.On(Mutant.PreVoteGrantIsContact) && granted) S.HeardLeader = S.CountedNow;
         if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted) ArmElection();
 #endif
         Rules.Reached(Rule.PreVoteGranted, granted);
@@ -306,8 +306,8 @@ internal sealed partial class RaftCore
         S.HintedTries = 0;
         S.Ballots.Clear();
         S.Reads.BeginLeadership();
-        S.QuorumDeadline = S.Judged + _options.ElectionTimeoutMicros;
-        S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros;
+        S.QuorumDeadline = S.CountedNow + _options.ElectionTimeoutMicros;
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         SyncPeers();
 #if MUTANTS
         RememberFormerPeers();
@@ -334,13 +334,13 @@ internal sealed partial class RaftCore
     private void CheckQuorum()
     {
         long heard = Majorities.Reached(S.Configuration, new ContactValues(S));
-        if (heard < S.Judged - _options.ElectionTimeoutMicros)
+        if (heard < S.CountedNow - _options.ElectionTimeoutMicros)
         {
             Rules.Reached(Rule.LeaderLostItsQuorum);
             BecomeFollower(ReplicaId.None, "no quorum is heard");
             return;
         }
-        S.QuorumDeadline = Math.Min(heard, S.Judged) + _options.ElectionTimeoutMicros + 1;
+        S.QuorumDeadline = Math.Min(heard, S.CountedNow) + _options.ElectionTimeoutMicros + 1;
     }
 
     // ---- Hints (raft.md §16.3)
@@ -354,7 +354,7 @@ internal sealed partial class RaftCore
         int rank = Succession.RankOf(S.Self, S.Configuration, peer, _options.Rotation);
         if (!S.LeaderSuspected) S.HintedTries = 0;
         S.LeaderSuspected = true;
-        if (S.Electable) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.Judged + (1 + rank) * _options.HintStaggerMicros);
+        if (S.Electable) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.CountedNow + (1 + rank) * _options.HintStaggerMicros);
         Rules.Reached(Rule.LinkResetHinted);
         _out.Log("the link to the leader was reset", peer.Value, rank);
     }
@@ -397,7 +397,7 @@ internal sealed partial class RaftCore
 
         bool Better(PeerProgress a, PeerProgress b)
         {
-            bool freshA = S.Judged - a.Contact < _options.ElectionTimeoutMicros, freshB = S.Judged - b.Contact < _options.ElectionTimeoutMicros;
+            bool freshA = S.CountedNow - a.Contact < _options.ElectionTimeoutMicros, freshB = S.CountedNow - b.Contact < _options.ElectionTimeoutMicros;
             return freshA != freshB ? freshA : a.Match > b.Match;
         }
     }
@@ -406,7 +406,7 @@ internal sealed partial class RaftCore
     {
         S.TransferTarget = target.Id;
         S.TransferSent = false;
-        S.TransferDeadline = S.Judged + _options.ElectionTimeoutMicros;
+        S.TransferDeadline = S.CountedNow + _options.ElectionTimeoutMicros;
         Rules.Reached(Rule.TransferBegan);
         _out.Log("transfer to", target.Id.Value);
         TransferIfCaughtUp(target);

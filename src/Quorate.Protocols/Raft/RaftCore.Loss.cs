@@ -156,7 +156,7 @@ internal sealed partial class RaftCore
 
     private void OnAcceptLoss(AcceptLoss m)
     {
-        string? reason = WhyNotLost(m.Indexes);
+        string? reason = ValidateAcceptedLoss(m.Indexes);
         if (reason is not null || S.AcceptedLoss != 0)
         {
             _out.Answer(m.Proposal, AnswerKind.Refused, reason: reason ?? "another loss is being accepted");
@@ -180,11 +180,11 @@ internal sealed partial class RaftCore
         S.AcceptedLoss = 0;
     }
 
-    private string? WhyNotLost(IReadOnlyList<long> indexes)
+    private string? ValidateAcceptedLoss(IReadOnlyList<long> indexes)
     {
         if (S.Mark.Count == 0) return "nothing is damaged at this member";
         if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
-        if (!S.Leader.IsNone && !S.LeaderSuspected && S.Judged - S.HeardLeader < _options.ElectionTimeoutMicros)
+        if (!S.Leader.IsNone && !S.LeaderSuspected && S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros)
             return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = long.MaxValue;
         foreach (long index in indexes)

@@ -24,7 +24,7 @@ internal sealed partial class RaftCore
         else if (S.Latest.Index > S.Commit) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (S.Transferring) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
-        else if (WhyNot(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
+        else if (ValidateConfiguration(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
         else if (NotCaughtUp(next) is { } lagging) _out.Answer(p.Id, AnswerKind.Busy, reason: $"{lagging} is not caught up yet");
         else
         {
@@ -37,7 +37,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    private string? WhyNot(ClusterConfiguration next)
+    private string? ValidateConfiguration(ClusterConfiguration next)
     {
         if (next.Outgoing.Length > 0) return "joint configurations cannot be proposed";
         if (next.VoterCount == 0) return "a configuration needs a voter";
@@ -111,8 +111,8 @@ internal sealed partial class RaftCore
         }
         peers.Sort((a, b) => a.Id.CompareTo(b.Id));
         S.Peers = [.. peers];
-        S.HeartbeatDeadline = S.Peers.Length == 0 ? Instant.Never : Math.Min(S.HeartbeatDeadline, S.Judged + _options.HeartbeatMicros);
-        S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.Judged + _options.ElectionTimeoutMicros);
+        S.HeartbeatDeadline = S.Peers.Length == 0 ? Instant.Never : Math.Min(S.HeartbeatDeadline, S.CountedNow + _options.HeartbeatMicros);
+        S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.CountedNow + _options.ElectionTimeoutMicros);
 
         void Keep(ConfiguredMember m)
         {
@@ -120,7 +120,7 @@ internal sealed partial class RaftCore
             var p = S.Peer(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
             // A new peer counts as heard once, or adding it topples the leader (raft.md §13.2).
-            p ??= new PeerProgress(m.Id, m.Directory) { Next = S.Log.Last + 1, Contact = S.Judged, AckedRound = S.Reads.Confirmed };
+            p ??= new PeerProgress(m.Id, m.Directory) { Next = S.Log.Last + 1, Contact = S.CountedNow, AckedRound = S.Reads.Confirmed };
             p.Leaving = false;
             peers.Add(p);
         }

@@ -53,7 +53,7 @@ internal sealed partial class RaftCore
         if (S.Reads.IsSaturated) return;
         StartRound();
         Broadcast();
-        S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros; // the round reached every peer, so it counts as a heartbeat
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros; // the round reached every peer, so it counts as a heartbeat
     }
 
     private void OnReadIndex(Sender from, ReadIndex m)

@@ -32,7 +32,7 @@ internal sealed partial class RaftCore
 
     private void Beat()
     {
-        S.HeartbeatDeadline = S.Judged + _options.HeartbeatMicros;
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         StartRound();
         foreach (var p in S.Peers) SendBeat(p);
     }
@@ -47,7 +47,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    private bool RecentlyHeard(PeerProgress p) => S.Judged - p.Contact < _options.ElectionTimeoutMicros;
+    private bool RecentlyHeard(PeerProgress p) => S.CountedNow - p.Contact < _options.ElectionTimeoutMicros;
 
     /// <summary>Sends the entries or the snapshot that the peer's state allows (raft.md §6).</summary>
     private void SendEntries(PeerProgress p)
@@ -212,7 +212,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.OldWordOfALeader, from.Old);
         if (from.Old) return true;
         Rules.Reached(Rule.HeardLeader);
-        S.HeardLeader = S.Judged;
+        S.HeardLeader = S.CountedNow;
         S.LeaderSuspected = false;
         S.HintedTries = 0;
         ArmElection();
@@ -394,7 +394,7 @@ internal sealed partial class RaftCore
     private PeerProgress? HeardFrom(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
-        p.RecordContact(from, S.Judged, sentMicros);
+        p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }
 

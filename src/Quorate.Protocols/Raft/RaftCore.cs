@@ -58,8 +58,8 @@ internal sealed partial class RaftCore : IProtocolCore
         S.Role = Role.Follower;
 
         // The replica may have heard from a leader just before the restart, so it waits a full timeout (raft.md §2.5).
-        S.HeardLeader = S.Judged;
-        if (S.SoleVoter) S.ElectionDeadline = S.Judged;
+        S.HeardLeader = S.CountedNow;
+        if (S.SoleVoter) S.ElectionDeadline = S.CountedNow;
         else ArmElection();
         _out.Log("recovered: term, last, commit", (long)S.Term, S.Log.Last, S.Commit);
     }
@@ -129,11 +129,11 @@ internal sealed partial class RaftCore : IProtocolCore
         Enter(now, outbox);
         if (S.Role == Role.Leader)
         {
-            if (S.Judged >= S.QuorumDeadline) CheckQuorum();
-            if (S.Judged >= S.TransferDeadline) GiveTransferUp();
-            if (S.Judged >= S.HeartbeatDeadline) Beat();
+            if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
+            if (S.CountedNow >= S.TransferDeadline) GiveTransferUp();
+            if (S.CountedNow >= S.HeartbeatDeadline) Beat();
         }
-        if (S.Judged >= S.ElectionDeadline) OnElectionTimeout();
+        if (S.CountedNow >= S.ElectionDeadline) OnElectionTimeout();
     }
 
     // ---- Properties
@@ -146,7 +146,7 @@ internal sealed partial class RaftCore : IProtocolCore
             if (earliest == Instant.Never) return Instant.Never;
 
             // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
-            return S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
+            return S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
@@ -177,7 +177,7 @@ internal sealed partial class RaftCore : IProtocolCore
     {
         _out = outbox;
         long micros = Math.Max(now.Micros, S.LastNow);
-        S.Judged += Math.Min(micros - S.LastNow, _options.MaxJudgedGapMicros);
+        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
         S.LastNow = micros;
     }
 
@@ -325,7 +325,7 @@ internal sealed partial class RaftCore : IProtocolCore
                 if (other < mine) earlier++;
             print.Add(mine == Instant.Never ? -1L : earlier);
         }
-        print.Add(S.Judged - S.HeardLeader < _options.ElectionTimeoutMicros);
+        print.Add(S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros);
     }
 
     private void AddLeader(ref Fingerprint print)

@@ -14,7 +14,7 @@ internal sealed record RaftOptions
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
 
     /// <summary>The most that a gap between two inputs adds to counted time (DESIGN §3, Time).</summary>
-    public long MaxJudgedGapMicros { get; init; } = Limits.MaxJudgedGapMicros;
+    public long MaxCountedGapMicros { get; init; } = Limits.MaxCountedGapMicros;
 
     /// <summary>
     /// After the leader's link is reset, a pre-vote starts after (1 + rank) times this delay, to avoid split votes (raft.md §16.3).

@@ -84,7 +84,7 @@ internal sealed class RaftState
     /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
     /// </summary>
     public long LastNow;
-    public long Judged;
+    public long CountedNow;
 
     /// <summary>
     /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.
@@ -266,7 +266,7 @@ internal readonly struct ContactValues(RaftState state) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (voter.Id == state.Self) return voter.Directory == state.Directory ? state.Judged : -1;
+        if (voter.Id == state.Self) return voter.Directory == state.Directory ? state.CountedNow : -1;
         return state.Peer(voter.Id) is { } p && p.Directory == voter.Directory ? p.Contact : -1;
     }
 }

@@ -11,7 +11,7 @@ internal sealed partial class TotemCore
         if (Ring.State.Peer(e.Peer) is not { } peer) return;
         bool votes = Ring.MayVote(peer);
         bool far = IsOpen && peer.Greeting is { } greeting && Lacks(greeting.Claim) > _options.FarBehindBytes;
-        bool settled = S.Epoch != 0 || Ring.State.Judged - Ring.State.InstalledAt > _options.ConsensusMicros; // before, this member may not know who votes
+        bool settled = S.Epoch != 0 || Ring.State.CountedNow - Ring.State.InstalledAt > _options.ConsensusMicros; // before, this member may not know who votes
         if (e.Better && votes && !far && settled) Ring.Admit(e.Peer);
         else if (e.Asks) Ring.Answer(e.Peer, feeds: IsOpen && (far || !votes) && IsNamed(peer.Id, peer.Directory));
     }
@@ -44,7 +44,7 @@ internal sealed partial class TotemCore
         int at = S.Fetchers.FindIndex(f => f.Id == to);
         if (at < 0) return;
         S.Fetchers[at] = S.Fetchers[at] with { Undelivered = true };
-        S.FeedDeadline = Math.Min(S.FeedDeadline, Ring.State.Judged + _options.ProbeMicros);
+        S.FeedDeadline = Math.Min(S.FeedDeadline, Ring.State.CountedNow + _options.ProbeMicros);
     }
 
     private void FeedAgain()

@@ -33,7 +33,7 @@ internal sealed partial class TotemCore
     {
         long prev = S.Staged?.Last ?? S.FetchPrev;
         (S.Staged ?? S.Log).TryTermOf(prev, out ulong prevTerm);
-        S.FetchDeadline = Ring.State.Judged + _options.FetchMicros;
+        S.FetchDeadline = Ring.State.CountedNow + _options.FetchMicros;
         _out.Send(S.Source, new Fetch
         {
             Run = S.Run,
@@ -78,7 +78,7 @@ internal sealed partial class TotemCore
         if (from.Id != S.Source || !asked || !MayTake) return;
         if (m.SnapshotComes)
         {
-            S.FetchDeadline = Ring.State.Judged + 60 * _options.FetchMicros; // a body takes its time; a broken link ends it sooner
+            S.FetchDeadline = Ring.State.CountedNow + 60 * _options.FetchMicros; // a body takes its time; a broken link ends it sooner
             return;
         }
         if (m.Matches) TakeSupply(m);

@@ -8,7 +8,7 @@ internal sealed partial class TotemCore
 {
     private void OnAcceptLoss(AcceptLoss m)
     {
-        if (WhyNotLost(m.Indexes) is { } reason)
+        if (ValidateLoss(m.Indexes) is { } reason)
         {
             _out.Answer(m.Proposal, AnswerKind.Refused, reason: reason);
             return;
@@ -35,7 +35,7 @@ internal sealed partial class TotemCore
         S.AcceptedLoss = 0;
     }
 
-    private string? WhyNotLost(IReadOnlyList<long> indexes)
+    private string? ValidateLoss(IReadOnlyList<long> indexes)
     {
         if (S.Mark.Count == 0) return "nothing is damaged at this member";
         string damaged = "damaged are " + string.Join(", ", S.Mark.Take(8).Select(d => d.Index)) + (S.Mark.Count > 8 ? ", ..." : "");

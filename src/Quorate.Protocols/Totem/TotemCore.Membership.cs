@@ -13,7 +13,7 @@ internal sealed partial class TotemCore
         if (!IsOpen || S.Retiring) _out.Answer(p.Id, AnswerKind.Busy, reason: "this member is not on a ring that can decide");
         else if (S.ChangeProposal != 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
-        else if (WhyNot(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
+        else if (ValidateConfiguration(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
         else if (NotCaughtUp(next) is { } lagging) _out.Answer(p.Id, AnswerKind.Busy, reason: $"{lagging} is not caught up yet");
         else
         {
@@ -23,12 +23,12 @@ internal sealed partial class TotemCore
         }
     }
 
-    private string? WhyNot(ClusterConfiguration next)
+    private string? ValidateConfiguration(ClusterConfiguration next)
     {
         if (next.Outgoing.Length > 0) return "joint configurations are not supported";
         if (next.VoterCount == 0) return "a configuration needs a voter";
         if (next.VoterCount > Limits.MaxVoters) return "more voters than MaxVoters";
-        if (QuorumSystem.Refusal(next) is { } impossible) return impossible;
+        if (QuorumSystem.Validate(next) is { } impossible) return impossible;
         int changed = 0;
         foreach (var m in S.Configuration.Members)
             if (m.Voter && !next.IsVoter(m.Id, m.Directory)) changed++;
@@ -46,7 +46,7 @@ internal sealed partial class TotemCore
         foreach (var m in next.Members)
         {
             if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory)) continue;
-            bool heard = Ring.State.Peer(m.Id) is { Greeting: not null } p && p.Directory == m.Directory && Ring.State.Judged - p.HeardAt < 5 * _options.ProbeMicros;
+            bool heard = Ring.State.Peer(m.Id) is { Greeting: not null } p && p.Directory == m.Directory && Ring.State.CountedNow - p.HeardAt < 5 * _options.ProbeMicros;
             if (!heard || Lacks(Ring.State.Peer(m.Id)!.Greeting!.Claim) > _options.CaughtUpBytes) return m.Id;
         }
         return null;

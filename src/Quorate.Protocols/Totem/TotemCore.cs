@@ -111,8 +111,8 @@ internal sealed partial class TotemCore : IProtocolCore
     {
         Enter(now, outbox);
         Ring.Wake();
-        if (Ring.State.Judged >= S.FetchDeadline) FetchElsewhere();
-        if (Ring.State.Judged >= S.FeedDeadline) FeedAgain();
+        if (Ring.State.CountedNow >= S.FetchDeadline) FetchElsewhere();
+        if (Ring.State.CountedNow >= S.FeedDeadline) FeedAgain();
         Follow();
     }
 
@@ -124,7 +124,7 @@ internal sealed partial class TotemCore : IProtocolCore
         {
             long earliest = Math.Min(S.FetchDeadline, S.FeedDeadline);
             if (earliest == Instant.Never) return Ring.NextWake;
-            return Math.Min(Ring.NextWake, Ring.State.LastNow + Math.Clamp(earliest - Ring.State.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4));
+            return Math.Min(Ring.NextWake, Ring.State.LastNow + Math.Clamp(earliest - Ring.State.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4));
         }
     }
 

@@ -36,7 +36,7 @@ internal sealed record TotemOptions
     public long FailToReceiveMicros { get; init; } = 1_000_000;
 
     /// <summary>How much of a gap between two inputs counts against others (DESIGN §3, Time): half of TokenMicros, so that what waits is read before a ring is given up.</summary>
-    public long MaxJudgedGapMicros { get; init; } = 75_000;
+    public long MaxCountedGapMicros { get; init; } = 75_000;
 
     /// <summary>Messages of one visit of the token (max_messages), of all members in one rotation (window_size), and kept for who lacks them.</summary>
     public int MaxMessages { get; init; } = 17;
@@ -78,7 +78,7 @@ internal sealed record TotemOptions
     public long CaughtUpBytes { get; init; } = 1024 * 1024;
 
     /// <summary>What would make rings that never hold; null when all is well.</summary>
-    public string? Refusal()
+    public string? Validate()
     {
         if (TokenMicros <= 4 * RetransmitMicros) return "TokenMicros must be more than four times RetransmitMicros";
         if (RetransmitMicros <= RestMicros) return "RetransmitMicros must be more than RestMicros";

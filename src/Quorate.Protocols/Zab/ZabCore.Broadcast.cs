@@ -63,7 +63,7 @@ internal sealed partial class ZabCore
         HandOverTo(S.Self, "the counter of its epoch is used up");
     }
 
-    private bool RecentlyHeard(LearnerProgress p) => S.Judged - p.Contact < _options.SilenceMicros;
+    private bool RecentlyHeard(LearnerProgress p) => S.CountedNow - p.Contact < _options.SilenceMicros;
 
     /// <summary>Sends what the learner's state allows. An observer receives only committed entries (INFORM).</summary>
     private void SendEntries(LearnerProgress p)

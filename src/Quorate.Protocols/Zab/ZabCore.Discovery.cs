@@ -28,12 +28,12 @@ internal sealed partial class ZabCore
         S.Leader = ReplicaId.None;
         S.LeaderEnd = default;
         _out.Log("looks for a leader: " + why, (long)S.Accepted);
-        if (S.Mark.Count > 0 && S.LossDeadline == Instant.Never) S.LossDeadline = S.Judged + _options.SilenceMicros;
+        if (S.Mark.Count > 0 && S.LossDeadline == Instant.Never) S.LossDeadline = S.CountedNow + _options.SilenceMicros;
         if (!S.SelfVotes) _election!.Found(ReplicaId.None, 0, default);
         else if (!S.SoleVoter)
         {
-            S.InitDeadline = S.Judged + _options.SilenceMicros;
-            Decided(_election!.Look(S.Judged, MayStand ? new Vote(S.Self, S.DurableEnd) : Vote.None, Electors(), _out));
+            S.InitDeadline = S.CountedNow + _options.SilenceMicros;
+            Decided(_election!.Look(S.CountedNow, MayStand ? new Vote(S.Self, S.DurableEnd) : Vote.None, Electors(), _out));
         }
         else if (MayStand) Prospect("it is alone");
     }
@@ -70,12 +70,12 @@ internal sealed partial class ZabCore
             if (S.Learner(from.Id) is { } p && p.Directory == from.Directory) SendNewEpoch(p);
         }
         else if (m.FromLooker && S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery) _out.Send(from.Id, new Call(S.End));
-        else if (m.FromLooker && S.Role == Role.Follower && S.Leader == from.Id && S.SelfVotes && !from.Old && S.SilenceDeadline - S.Judged < _options.SilenceMicros - 2 * _options.HeartbeatMicros)
+        else if (m.FromLooker && S.Role == Role.Follower && S.Leader == from.Id && S.SelfVotes && !from.Old && S.SilenceDeadline - S.CountedNow < _options.SilenceMicros - 2 * _options.HeartbeatMicros)
         {
             Rules.Reached(Rule.ZabLeaderLooks);
             Look("its leader looks for one itself");
         }
-        Decided(_election!.Receive(S.Judged, from, m, _out));
+        Decided(_election!.Receive(S.CountedNow, from, m, _out));
     }
 
     /// <summary>What only a leader has goes, and so does the stream from one; whatever was proposed and not decided is unknown, never refused.</summary>
@@ -111,7 +111,7 @@ internal sealed partial class ZabCore
         S.Role = Role.Candidate;
         S.Leader = ReplicaId.None;
         S.LeaderEnd = S.End;
-        S.InitDeadline = S.Judged + _options.InitMicros;
+        S.InitDeadline = S.CountedNow + _options.InitMicros;
         _out.Log("prospective leader: " + why, (long)S.Accepted);
         Rules.Reached(Rule.ZabProspected);
         _election!.Found(S.Self, 0, S.End);
@@ -119,7 +119,7 @@ internal sealed partial class ZabCore
         var early = S.Early;
         S.Early = [];
         foreach (var e in early)
-            if (S.Judged - e.At < _options.SilenceMicros && S.Learner(e.Id) is { } p && p.Directory == e.Directory && NoteRun(p, e.Message.Run)) TakeCEpoch(p, e.Message);
+            if (S.CountedNow - e.At < _options.SilenceMicros && S.Learner(e.Id) is { } p && p.Directory == e.Directory && NoteRun(p, e.Message.Run)) TakeCEpoch(p, e.Message);
         if (S.Phase != ZabPhase.Discovery || S.Role != Role.Candidate) return; // one of them was ahead
         foreach (var p in S.Learners)
             if (p.Votes && !p.Turned) _out.Send(p.Id, new Call(S.End));
@@ -134,7 +134,7 @@ internal sealed partial class ZabCore
         if (m.Turns && S.Phase == ZabPhase.Looking && S.SelfVotes)
         {
             S.Early.RemoveAll(e => e.Id == from.Id);
-            S.Early.Add(new EarlyCEpoch(from.Id, from.Directory, m, S.Judged));
+            S.Early.Add(new EarlyCEpoch(from.Id, from.Directory, m, S.CountedNow));
             if (MayStand && S.Reached(QuorumPhase.Election, new EarlyValues(S)) >= 1) Prospect("a quorum turned to it");
             return;
         }
@@ -253,8 +253,8 @@ internal sealed partial class ZabCore
         S.Role = Role.Follower;
         S.Leader = vote.Leader;
         S.LeaderEnd = vote.End;
-        S.SilenceDeadline = S.Judged + _options.SilenceMicros;
-        S.InitDeadline = S.Judged + _options.InitMicros;
+        S.SilenceDeadline = S.CountedNow + _options.SilenceMicros;
+        S.InitDeadline = S.CountedNow + _options.InitMicros;
         _out.Log("turns to", vote.Leader.Value);
         Rules.Reached(Rule.ZabTurned);
         if (S.Doubted == vote.Leader) S.Doubted = ReplicaId.None;
@@ -328,7 +328,7 @@ internal sealed partial class ZabCore
         if (S.Role != Role.Follower || S.Leader != from.Id)
         {
             Leave();
-            S.InitDeadline = S.Judged + _options.InitMicros;
+            S.InitDeadline = S.CountedNow + _options.InitMicros;
         }
         if (S.Leader != from.Id || epoch != S.Accepted || S.Phase < ZabPhase.Synchronisation)
         {
@@ -352,7 +352,7 @@ internal sealed partial class ZabCore
     /// <summary>A leader's word: silence begins anew. One that was handed over as old moves no timer (DESIGN §3, Time).</summary>
     private void Hear(in Sender from)
     {
-        if (!from.Old || S.SilenceDeadline == Instant.Never) S.SilenceDeadline = S.Judged + _options.SilenceMicros;
+        if (!from.Old || S.SilenceDeadline == Instant.Never) S.SilenceDeadline = S.CountedNow + _options.SilenceMicros;
     }
 
     // ---- Without an election
@@ -391,7 +391,7 @@ internal sealed partial class ZabCore
         Rewind(peer);
         if (S.Role != Role.Follower || peer != S.Leader) return;
         Rules.Reached(Rule.ZabLinkHinted);
-        if (S.SelfVotes) (S.Doubted, S.DoubtEnds) = (peer, S.Judged + _options.HeartbeatMicros);
+        if (S.SelfVotes) (S.Doubted, S.DoubtEnds) = (peer, S.CountedNow + _options.HeartbeatMicros);
         Look("the link to its leader was reset");
     }
 
@@ -416,7 +416,7 @@ internal readonly struct EarlyValues(ZabState state) : IVoterValues
     {
         if (voter.Id == state.Self) return voter.Directory == state.Directory ? 1 : 0;
         foreach (var e in state.Early)
-            if (e.Id == voter.Id && e.Directory == voter.Directory && state.Judged - e.At < Limits.ElectionTimeoutMicros) return 1;
+            if (e.Id == voter.Id && e.Directory == voter.Directory && state.CountedNow - e.At < Limits.ElectionTimeoutMicros) return 1;
         return 0;
     }
 }

@@ -99,7 +99,7 @@ internal sealed partial class ZabCore
         {
             if (!S.Opened) SendAckEpoch(); // the request for this attempt may be lost
         }
-        else if (MayJoin(from, m.Epoch) && (from.Id != S.Doubted || S.Judged >= S.DoubtEnds)) Join(from, m.Epoch, default);
+        else if (MayJoin(from, m.Epoch) && (from.Id != S.Doubted || S.CountedNow >= S.DoubtEnds)) Join(from, m.Epoch, default);
     }
 
     // ---- PROPOSE, COMMIT, PING

@@ -30,7 +30,7 @@ internal sealed partial class ZabCore
         var entries = S.Mark.FindAll(d => !IsLostBase(d));
         if (entries.Count > Limits.MaxLossEntries) entries.RemoveRange(0, entries.Count - Limits.MaxLossEntries);
         if (entries.Count == 0) return;
-        S.LossDeadline = S.Judged + _options.SilenceMicros + S.Chance.Below(_options.SilenceMicros);
+        S.LossDeadline = S.CountedNow + _options.SilenceMicros + S.Chance.Below(_options.SilenceMicros);
         Rules.Reached(Rule.ZabAskedAboutItsMark);
         _out.Log("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
         var question = new LossQuestion(S.LossEpoch, S.Run, [.. entries]);
@@ -48,7 +48,7 @@ internal sealed partial class ZabCore
     {
         if (m.Epoch > S.Accepted)
         {
-            if (S.Role == Role.Leader || (S.FollowsElected && S.Judged < S.SilenceDeadline)) return; // a leader brings it past; without accepting its epoch
+            if (S.Role == Role.Leader || (S.FollowsElected && S.CountedNow < S.SilenceDeadline)) return; // a leader brings it past; without accepting its epoch
             S.HighestAccepted = Math.Max(S.HighestAccepted, m.Epoch);
             if (S.Frozen) ChooseHigherEpoch();
             else
@@ -109,7 +109,7 @@ internal sealed partial class ZabCore
 
     private void OnAcceptLoss(AcceptLoss m)
     {
-        string? reason = S.AcceptedLoss != 0 ? "another loss is being accepted" : WhyNotLost(m.Indexes);
+        string? reason = S.AcceptedLoss != 0 ? "another loss is being accepted" : ValidateAcceptedLoss(m.Indexes);
         if (reason is not null)
         {
             _out.Answer(m.Proposal, AnswerKind.Refused, reason: reason);
@@ -132,11 +132,11 @@ internal sealed partial class ZabCore
         S.AcceptedLoss = 0;
     }
 
-    private string? WhyNotLost(IReadOnlyList<long> indexes)
+    private string? ValidateAcceptedLoss(IReadOnlyList<long> indexes)
     {
         if (S.Mark.Count == 0) return "nothing is damaged at this member";
         if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
-        if (S.FollowsElected && S.Judged < S.SilenceDeadline)
+        if (S.FollowsElected && S.CountedNow < S.SilenceDeadline)
             return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = long.MaxValue;
         foreach (long index in indexes)

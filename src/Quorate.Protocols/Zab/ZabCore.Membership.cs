@@ -16,7 +16,7 @@ internal sealed partial class ZabCore
         else if (S.Latest.Index > S.Commit || S.ChangeIndex > 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (!S.Heir.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
-        else if (WhyNot(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
+        else if (ValidateConfiguration(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
         else if (!IsCaughtUp(next)) _out.Answer(p.Id, AnswerKind.Busy, reason: "no quorum of the new configuration is caught up yet");
         else
         {
@@ -29,11 +29,11 @@ internal sealed partial class ZabCore
         }
     }
 
-    private static string? WhyNot(ClusterConfiguration next) =>
+    private static string? ValidateConfiguration(ClusterConfiguration next) =>
         next.Outgoing.Length > 0 ? "joint configurations cannot be proposed"
         : next.VoterCount == 0 ? "a configuration needs a voter"
         : next.VoterCount > Limits.MaxVoters ? "more voters than MaxVoters"
-        : QuorumSystem.Refusal(next);
+        : QuorumSystem.Validate(next);
 
     /// <summary>A quorum of the new configuration is connected and lacks next to nothing, or nothing could be decided for as long as it takes (§4.2).</summary>
     private bool IsCaughtUp(ClusterConfiguration next) => QuorumSystem.Reached(next, QuorumPhase.Write, new CaughtUpValues(S, _options)) >= 1;
@@ -79,8 +79,8 @@ internal sealed partial class ZabCore
             if (S.ChangeIndex > 0 && !learners.Exists(q => q.Id == p.Id)) Stay(p);
         learners.Sort((a, b) => a.Id.CompareTo(b.Id));
         S.Learners = [.. learners];
-        S.BeatDeadline = S.Learners.Length == 0 ? Instant.Never : Math.Min(S.BeatDeadline, S.Judged + _options.HeartbeatMicros);
-        S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.Judged + _options.SilenceMicros);
+        S.BeatDeadline = S.Learners.Length == 0 ? Instant.Never : Math.Min(S.BeatDeadline, S.CountedNow + _options.HeartbeatMicros);
+        S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.CountedNow + _options.SilenceMicros);
 
         void Keep(ConfiguredMember m, bool leaving)
         {
@@ -88,7 +88,7 @@ internal sealed partial class ZabCore
             var p = S.Learner(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
             // A new one counts as heard once, or adding it topples the leader.
-            p ??= new LearnerProgress(m.Id, m.Directory) { Contact = S.Judged, AckedRound = S.Reads.Confirmed };
+            p ??= new LearnerProgress(m.Id, m.Directory) { Contact = S.CountedNow, AckedRound = S.Reads.Confirmed };
             p.Leaving = leaving;
             p.Votes = Electors().Counts(m.Id, m.Directory);
             learners.Add(p);
@@ -192,7 +192,7 @@ internal sealed partial class ZabCore
     private void BeginHandOver(LearnerProgress heir)
     {
         S.Heir = heir.Id;
-        S.TransferDeadline = S.Judged + _options.SilenceMicros;
+        S.TransferDeadline = S.CountedNow + _options.SilenceMicros;
         Rules.Reached(Rule.ZabTransferBegan);
         _out.Log("transfer to", heir.Id.Value);
         HandOverIfCaughtUp(heir);
@@ -222,7 +222,7 @@ internal readonly struct CaughtUpValues(ZabState state, ZabOptions options) : IV
     public long ValueOf(ConfiguredMember voter)
     {
         if (voter.Id == state.Self) return voter.Directory == state.Directory ? 1 : 0;
-        return state.Learner(voter.Id) is { State: LearnerState.Streaming } p && p.Directory == voter.Directory && state.Judged - p.Contact < options.SilenceMicros
+        return state.Learner(voter.Id) is { State: LearnerState.Streaming } p && p.Directory == voter.Directory && state.CountedNow - p.Contact < options.SilenceMicros
             && p.Match >= state.Log.BeginIndex && state.Log.BytesOf(p.Match + 1, state.Log.Last) <= options.CaughtUpBytes ? 1 : 0;
     }
 }

@@ -94,7 +94,7 @@ internal sealed partial class ZabCore
     private LearnerProgress? HeardFrom(in Sender from, ulong run, long sentMicros)
     {
         if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
-        p.RecordContact(from, S.Judged, sentMicros);
+        p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }
 
@@ -117,19 +117,19 @@ internal sealed partial class ZabCore
     /// <summary>No quorum spoke for so long: it leads nobody (L10, L11). Answers count, not what was sent.</summary>
     private void CheckQuorum()
     {
-        long heard = S.Reached(QuorumPhase.Write, new LearnerValues(S, Counted.Contact, S.Judged));
-        if (heard < S.Judged - _options.SilenceMicros)
+        long heard = S.Reached(QuorumPhase.Write, new LearnerValues(S, Counted.Contact, S.CountedNow));
+        if (heard < S.CountedNow - _options.SilenceMicros)
         {
             Rules.Reached(Rule.ZabLeaderLostItsQuorum);
             Look("no quorum is heard");
             return;
         }
-        S.QuorumDeadline = Math.Min(heard, S.Judged) + _options.SilenceMicros + 1;
+        S.QuorumDeadline = Math.Min(heard, S.CountedNow) + _options.SilenceMicros + 1;
     }
 
     private void Beat()
     {
-        S.BeatDeadline = S.Judged + _options.HeartbeatMicros;
+        S.BeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         if (S.Role == Role.Leader) StartRound();
         foreach (var p in S.Learners)
         {

@@ -140,13 +140,13 @@ internal sealed partial class ZabCore : IProtocolCore
     public void Wake(Instant now, Outbox outbox)
     {
         Enter(now, outbox);
-        if (S.Judged >= S.QuorumDeadline) CheckQuorum();
-        if (S.Judged >= S.TransferDeadline) GiveTransferUp();
-        if (S.Judged >= S.BeatDeadline) Beat();
-        if (S.Judged >= S.SilenceDeadline) Look("its leader is silent");
-        if (S.Judged >= S.InitDeadline) OnInitTimeout();
-        if (S.Judged >= S.LossDeadline) AskAboutLoss();
-        if (S.Judged >= _election!.NextWake) Decided(_election.Wake(S.Judged, _out));
+        if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
+        if (S.CountedNow >= S.TransferDeadline) GiveTransferUp();
+        if (S.CountedNow >= S.BeatDeadline) Beat();
+        if (S.CountedNow >= S.SilenceDeadline) Look("its leader is silent");
+        if (S.CountedNow >= S.InitDeadline) OnInitTimeout();
+        if (S.CountedNow >= S.LossDeadline) AskAboutLoss();
+        if (S.CountedNow >= _election!.NextWake) Decided(_election.Wake(S.CountedNow, _out));
     }
 
     // ---- Properties
@@ -160,7 +160,7 @@ internal sealed partial class ZabCore : IProtocolCore
             if (earliest == Instant.Never) return Instant.Never;
 
             // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
-            return S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
+            return S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
@@ -198,7 +198,7 @@ internal sealed partial class ZabCore : IProtocolCore
     {
         _out = outbox;
         long micros = Math.Max(now.Micros, S.LastNow);
-        S.Judged += Math.Min(micros - S.LastNow, _options.MaxJudgedGapMicros);
+        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
         S.LastNow = micros;
     }
 

@@ -22,7 +22,7 @@ internal sealed record ZabOptions
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
 
     /// <summary>The most that a gap between two inputs adds to counted time (DESIGN §3, Time).</summary>
-    public long MaxJudgedGapMicros { get; init; } = Limits.MaxJudgedGapMicros;
+    public long MaxCountedGapMicros { get; init; } = Limits.MaxCountedGapMicros;
 
     public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
     public int MaxProposeBytes { get; init; } = Limits.MaxAppendBytes;

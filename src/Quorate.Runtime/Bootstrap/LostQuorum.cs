@@ -11,7 +11,7 @@ namespace Quorate.Runtime.Bootstrap;
 internal static class LostQuorum
 {
     /// <summary>Returns why the partition must not be recovered at this member, or null if it may be.</summary>
-    public static string? WhyNot(Survivor survivor, SurvivingPartition partition)
+    public static string? Validate(Survivor survivor, SurvivingPartition partition)
     {
         if (partition.Copy is not { } copy) return "this member has no copy of it";
         if (survivor.Groups!.MayLack(partition) || partition.Row.Present.Find(survivor.Self) is null)
@@ -55,7 +55,7 @@ internal static class LostQuorum
         partition.Copy!.Latest.Members.Where(m => m.Voter && m.Id != survivor.Self && !IsLost(m, survivor.Configuration)).Select(m => m.Id);
 
     /// <summary>Returns why no partition of this group is recovered in this way, or null.</summary>
-    public static string? WhyNot(GroupRow group) => group switch
+    public static string? Validate(GroupRow group) => group switch
     {
         { Protocol: GroupRow.Gossip } => "a gossip group has no partitions",
         { Protocol: GroupRow.PrimaryBackup } =>

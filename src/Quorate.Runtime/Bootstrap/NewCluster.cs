@@ -145,6 +145,6 @@ internal sealed class NewCluster : IDisposable
             m with { Directory = 0, Voter = false, Returning = m.Voter || m.Returning })
             .Append(own with { Directory = directory, Voter = true, Returning = false }).ToList();
         var next = new ClusterConfiguration(members, rule: former.Rule);
-        return QuorumSystem.Refusal(next) is null ? next : new ClusterConfiguration(members.Select(m => m with { Weight = 1, Zone = 0 }));
+        return QuorumSystem.Validate(next) is null ? next : new ClusterConfiguration(members.Select(m => m with { Weight = 1, Zone = 0 }));
     }
 }

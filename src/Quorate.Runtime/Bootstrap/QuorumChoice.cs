@@ -41,7 +41,7 @@ internal sealed class QuorumChoice
             if (reason.Length == 0) reason = "it must be majority, weights:ID=N,..., zones:ID=NAME,... or flexible:ELECT/DECIDE";
             return null;
         }
-        if (QuorumSystem.Refusal(choice.Over([.. ids.Select(id => new ConfiguredMember(new ReplicaId(id), 0, true, ""))])) is not { } refusal) return choice;
+        if (QuorumSystem.Validate(choice.Over([.. ids.Select(id => new ConfiguredMember(new ReplicaId(id), 0, true, ""))])) is not { } refusal) return choice;
         reason = refusal;
         return null;
     }

@@ -104,7 +104,7 @@ internal sealed class Survivor : IDisposable
         if (mapped is not null && identity.BootId != disk.BootId)
             throw new StorageRefusal($"{dataDirectory} uses storage level mapped, and the machine has restarted since it was written: an "
                 + "unknown amount of unsynced data is lost");
-        if (WhyNot(list.Protocol) is { } reason) throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory}: {reason}");
+        if (ValidateProtocol(list.Protocol) is { } reason) throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory}: {reason}");
         return new StorageOptions { DataDirectory = dataDirectory, Self = identity.Self, Level = identity.Level,
             EntriesAreVotes = GroupProtocol.Find(list.Protocol, new AgreementOptions())!.EntriesAreVotes };
     }
@@ -116,7 +116,7 @@ internal sealed class Survivor : IDisposable
     }
 
     /// <summary>Refuses the protocols in which a single member cannot know what was decided.</summary>
-    private static string? WhyNot(string protocol) => protocol switch
+    private static string? ValidateProtocol(string protocol) => protocol switch
     {
         "pbft" => "with the protocol pbft, the data of a single member is not trusted. Replace lost members with `quorate members "
             + "approve`. If less than a quorum remains, create new keys for all members (`quorate keys new`) and "

@@ -18,7 +18,7 @@ internal sealed partial class CertifiedHost
     {
         var latest = _state.Membership.Latest;
         var present = latest.Configuration;
-        if (RefusalOf(present, with, without) is { } wrong)
+        if (ValidateChange(present, with, without) is { } wrong)
         {
             answer(false, wrong);
             return;
@@ -57,7 +57,7 @@ internal sealed partial class CertifiedHost
         return new(_group.Formed.Protocol, _group.Formed.Members, all is [{ Number: 0 }] ? [] : all, _group.Rules);
     }
 
-    private static string? RefusalOf(ClusterConfiguration present, ConfiguredMember? with, ReplicaId without)
+    private static string? ValidateChange(ClusterConfiguration present, ConfiguredMember? with, ReplicaId without)
     {
         if (with is null) return present.Find(without) is null ? $"member {without.Value} is not in the configuration" : KeyedGroup.RefusalOf(present.Members.Length - 1);
         if (present.Find(with.Id) is { } former && (former.Directory == with.Directory || former.Key == with.Key)) return $"member {with.Id.Value} has this directory or this key already: whoever is replaced comes back with both new";

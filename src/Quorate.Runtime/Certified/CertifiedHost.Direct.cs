@@ -40,9 +40,9 @@ internal sealed partial class CertifiedHost
     private void OnAsked(AskedWork work)
     {
         work.From.Verified(work.Count);
-        if (work.Holding.Count < work.Count) work.From.HangUp(); // each invalid signature costs a verification (AA §4.1)
+        if (work.ValidRequests.Count < work.Count) work.From.HangUp(); // each invalid signature costs a verification (AA §4.1)
         var fresh = new List<Envelope>();
-        foreach (var request in work.Holding)
+        foreach (var request in work.ValidRequests)
         {
             var envelope = request.Envelope;
             if (ClientOperation.Read(envelope.Body) is not { Operation.Length: > 0 } asked) continue;

@@ -271,7 +271,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
                 case HeardWork heard:
                     _unverified[heard.From.Id.Value]--;
                     if (heard.Message is Decisions decisions) _undecided[heard.From.Id.Value] -= decisions.Entries.Length;
-                    if (heard.Holds) Receive(heard.From, heard.Message);
+                    if (heard.IsValid) Receive(heard.From, heard.Message);
                     break;
                 case SaidWork said:
                     said.IsTaken = true;

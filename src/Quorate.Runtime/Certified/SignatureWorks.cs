@@ -8,17 +8,17 @@ internal sealed class HeardWork(Sender from, ProtocolMessage message, Digest dom
 {
     public Sender From { get; } = from;
     public ProtocolMessage Message { get; } = message;
-    public bool Holds { get; private set; }
+    public bool IsValid { get; private set; }
     public override bool IsSmall => Message is Signed<Prepare> or Signed<Commit> or Signed<Checkpoint> or Status or Assignment { Batch.Envelopes.Length: <= 2 } or Request { Envelopes.Length: <= 2 };
 
     public override void Run(IKeys keys)
     {
         var claims = new List<Claim>();
         if (!Claims.Collect(Message, domain, claims)) return;
-        Holds = AllHold(claims, keys);
+        IsValid = VerifyAll(claims, keys);
     }
 
-    internal static bool AllHold(List<Claim> claims, IKeys keys) => claims.TrueForAll(c => c.Key.IsNone ? keys.Holds(c) : keys.Holds(c, c.Key));
+    internal static bool VerifyAll(List<Claim> claims, IKeys keys) => claims.TrueForAll(c => c.Key.IsNone ? keys.Verify(c) : keys.Verify(c, c.Key));
 }
 
 /// <summary>Verifies a batch of requests from direct clients, each one independently.</summary>
@@ -26,7 +26,7 @@ internal sealed class AskedWork(DirectConnection from, List<ClientRequest> reque
 {
     public DirectConnection From { get; } = from;
     public int Count => requests.Count;
-    public List<ClientRequest> Holding { get; } = [];
+    public List<ClientRequest> ValidRequests { get; } = [];
     public override bool IsSmall => requests.Count <= 2;
 
     public override void Run(IKeys keys)
@@ -35,7 +35,7 @@ internal sealed class AskedWork(DirectConnection from, List<ClientRequest> reque
         foreach (var request in requests)
         {
             claims.Clear();
-            if (Claims.Collect(request, domain, claims) && HeardWork.AllHold(claims, keys)) Holding.Add(request);
+            if (Claims.Collect(request, domain, claims) && HeardWork.VerifyAll(claims, keys)) ValidRequests.Add(request);
         }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class DeadEnds(Member member, ICatalogue catalogue, GroupLevels 
     /// Refuses a forced deletion that is not needed, because the reachable members can finish it. Returns <see langword="null"/> if force
     /// is needed.
     /// </summary>
-    public string? WhyNotForced(string name)
+    public string? ValidateForcedDelete(string name)
     {
         if (catalogue.Groups.FirstOrDefault(g => g.Name == name) is not { } group) return null;
         if (group.Partitions.Any(p => !CanEnd(group, p))) return null;

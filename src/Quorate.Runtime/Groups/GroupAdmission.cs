@@ -18,11 +18,11 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     /// The groups as the leader foresees them when it checks the command again, because simultaneous commands may not fit together.
     /// </param>
     /// <returns>The refusal, or <see langword="null"/> if the command may go to the catalog.</returns>
-    public string? WhyNot(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? foreseen = null) => operation switch
+    public string? Validate(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? foreseen = null) => operation switch
     {
         GroupOperation.Create when foreseen is not null && IsConfigured(arguments) => null,
-        GroupOperation.Create => WhyNotCreated(ref arguments, foreseen ?? catalogue.Groups),
-        GroupOperation.SetReplicas => WhyNotResized(arguments.Text(), arguments.Int32(), foreseen ?? catalogue.Groups),
+        GroupOperation.Create => ValidateCreate(ref arguments, foreseen ?? catalogue.Groups),
+        GroupOperation.SetReplicas => ValidateResize(arguments.Text(), arguments.Int32(), foreseen ?? catalogue.Groups),
         _ => null,
     };
 
@@ -30,7 +30,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     /// <param name="id">The member.</param>
     /// <param name="starting">The members whose drains are not in the catalog yet.</param>
     /// <returns>The reason why one cannot, or <see langword="null"/>.</returns>
-    public string? WhyNotDrained(ReplicaId id, IReadOnlyList<byte> starting)
+    public string? ValidateDrain(ReplicaId id, IReadOnlyList<byte> starting)
     {
         var groups = new List<GroupRow>();
         foreach (var group in catalogue.Groups)
@@ -44,7 +44,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
             }
             groups.Add(group with { Drained = [.. group.Drained.Union(starting.Append(id.Value))] });
         }
-        return new Moves(groups, Members).WhyNotEmptied(id);
+        return new Moves(groups, Members).ValidateDrain(id);
     }
 
     private bool IsStopped(GroupRow group, GroupPartition p)
@@ -62,7 +62,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     }
 
     /// <summary>Deleted groups free their capacity, so it counts as usable.</summary>
-    private string? WhyNotCreated(ref ByteReader r, IReadOnlyList<GroupRow> groups)
+    private string? ValidateCreate(ref ByteReader r, IReadOnlyList<GroupRow> groups)
     {
         if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 and <= GroupRow.MaxPartitions } wanted) return null;
         if (wanted.Replicas is < 0 or > GroupRow.MaxReplicas || wanted.Protocol == GroupRow.Gossip) return null;
@@ -70,7 +70,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
         wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
         var staying = WithPlans(groups.Where(static g => g.State != GroupState.Leaving));
         var plan = PlanOf(wanted, staying);
-        if (plan.Missing.Length == 0) return WhyNoMemory(wanted.Name, plan, staying);
+        if (plan.Missing.Length == 0) return ValidateMemory(wanted.Name, plan, staying);
         string drained = wanted.Drained.Count > 0 ? $". Member {wanted.Drained[0]} is being drained, and does not count" : "";
         return $"cannot create group \"{wanted.Name}\": {plan.Missing}{drained}";
     }
@@ -97,7 +97,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     }
 
     /// <summary>Assumes that the other members have the same budget as this one.</summary>
-    private string? WhyNoMemory(string name, Plan plan, List<GroupRow> others)
+    private string? ValidateMemory(string name, Plan plan, List<GroupRow> others)
     {
         int max = member.PartitionLimits.MaxPartitions;
         var all = others.SelectMany(static g => g.Partitions).Select(static p => p.Wanted).Concat(plan.Partitions).ToList();
@@ -107,12 +107,12 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
             + $"{MemoryLimits.Text(member.Options.Memory.Data)} allows {max}. Use fewer partitions, add members, or raise memoryBudget";
     }
 
-    private string? WhyNotResized(string name, int replicas, IReadOnlyList<GroupRow> groups)
+    private string? ValidateResize(string name, int replicas, IReadOnlyList<GroupRow> groups)
     {
-        string? why = member.Rules.WhyNot(RulesLevel.V1);
+        string? why = member.Rules.Validate(RulesLevel.V1);
         if (why is null && replicas is > 0 and <= GroupRow.MaxReplicas
             && groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
-            why = new Moves(WithPlans(groups), Members).WhyNotGrown(group with { Replicas = replicas });
+            why = new Moves(WithPlans(groups), Members).ValidateGrowth(group with { Replicas = replicas });
         return why is null ? null : $"cannot change the replicas of group \"{name}\": {why}";
     }
 }

@@ -25,7 +25,7 @@ internal sealed partial class GroupHost
     }
 
     /// <summary>Returns why a group of this name cannot be created, or <see langword="null"/>.</summary>
-    public string? WhyTaken(string group)
+    public string? ValidateName(string group)
     {
         foreach (var (at, partition, name) in AllUnlisted)
             if (name.Equals(group, StringComparison.OrdinalIgnoreCase))

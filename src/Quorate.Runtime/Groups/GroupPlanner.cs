@@ -64,7 +64,7 @@ internal sealed class GroupPlanner(
         foreach (var m in member.Sessions.Configuration.Members)
             if (IsHere(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
-        if (client.IsBusy || _configured.Pump(now, g => WhyNotYet() ?? (g.Labels.Count > 0 ? WhyNoLabels() : null))) return;
+        if (client.IsBusy || _configured.Pump(now, g => ValidateMembersReady() ?? (g.Labels.Count > 0 ? ValidateLabelSupport() : null))) return;
         foreach (var group in catalogue.Groups)
             if (Plan(now, group)) return; // plan the next change from the updated state
         PlanMoves(now);
@@ -266,7 +266,7 @@ internal sealed class GroupPlanner(
 
     private bool Offer(Instant now, GroupRow group)
     {
-        string? why = WhyNotYet() ?? member.Groups!.WhyTaken(group.Name);
+        string? why = ValidateMembersReady() ?? member.Groups!.ValidateName(group.Name);
         if (why is null && catalogue.Next == 1 && !AreAllBound()) return false;
         var members = Undrained(group);
         bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
@@ -342,7 +342,7 @@ internal sealed class GroupPlanner(
         id == member.Options.Self ? member.Options.Labels : member.Facts.Of(id)?.Labels ?? [];
 
     /// <summary>Returns an error that names a member whose release has no groups, or <see langword="null"/>.</summary>
-    public string? WhoIsOutdated()
+    public string? ValidateGroupSupport()
     {
         foreach (var m in member.Sessions.Configuration.Members)
             if (m.Id != member.Options.Self && member.Facts.Lacks(m.Id, MemberFeatures.Groups))
@@ -351,7 +351,7 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>Returns an error that names a member that may not support labels (partitions.md §8), or <see langword="null"/>.</summary>
-    public string? WhyNoLabels()
+    public string? ValidateLabelSupport()
     {
         foreach (var m in member.Sessions.Configuration.Members)
         {
@@ -366,9 +366,9 @@ internal sealed class GroupPlanner(
     /// Returns why groups cannot be created yet, or <see langword="null"/>. The first group needs all members, because each must raise its
     /// directory format (partitions.md §8). An unreachable member could return with an older release.
     /// </summary>
-    private string? WhyNotYet()
+    private string? ValidateMembersReady()
     {
-        if (WhoIsOutdated() is { } outdated) return outdated;
+        if (ValidateGroupSupport() is { } outdated) return outdated;
         if (catalogue.Next > 1) return null;
         foreach (var m in member.Sessions.Configuration.Members)
             if (m.Id != member.Options.Self && !(member.Mesh.IsUp(m.Id) && member.Facts.Has(m.Id, MemberFeatures.Groups)))

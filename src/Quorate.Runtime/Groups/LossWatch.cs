@@ -72,7 +72,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         foreach (var old in _heard.Where(h => now.Micros - h.Value >= HeardMicros).ToArray()) _heard.Remove(old.Key);
         foreach (var group in catalogue.Groups)
             if (IsWatched(group))
-                foreach (var p in group.Partitions) Judge(now, group, p);
+                foreach (var p in group.Partitions) CheckForLoss(now, group, p);
     }
 
     /// <summary>Handles a report. Returns false if it is malformed.</summary>
@@ -145,7 +145,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         return !Membership.Membership.CanGoOn(newest, new NotGone(this, group, partition.Linked, partition.Sessions));
     }
 
-    private void Judge(Instant now, GroupRow group, GroupPartition p)
+    private void CheckForLoss(Instant now, GroupRow group, GroupPartition p)
     {
         bool isBacked = group.Protocol == GroupRow.PrimaryBackup;
         bool allSay = MembersOf(p).Any(id => Says(p, id)) && MembersOf(p).All(id => Says(p, id) || IsGivenUp(group, id));

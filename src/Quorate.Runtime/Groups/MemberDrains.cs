@@ -15,12 +15,12 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
 
     /// <summary>Starts to drain a member that an operator removes, unless that cannot succeed. A refusal changes nothing.</summary>
     /// <returns>The refusal or the progress, or <see langword="null"/> if the member holds nothing that the others need.</returns>
-    public string? WhyNotEmpty(ReplicaId id)
+    public string? DrainForRemoval(ReplicaId id)
     {
         var holding = catalogue.Groups.Where(g => g.Partitions.Any(p => p.Names(id))).ToList();
-        string? unshared = holding.Count == 0 ? WhyGossipNeeds(id) : null;
+        string? unshared = holding.Count == 0 ? ValidateGossipHandover(id) : null;
         if (holding.Count == 0 && unshared is null) return null;
-        if (member.Membership.WhyNot(MembershipChange.Remove, id, "") is { } refusal) return refusal;
+        if (member.Membership.Validate(MembershipChange.Remove, id, "") is { } refusal) return refusal;
         if (unshared is not null) return $"member {id.Value} {InProgress}: {unshared}. Repeat this command until it succeeds";
         string? trouble = holding.Find(static g => g.Trouble.Length > 0)?.Trouble;
         if (!holding.TrueForAll(g => g.Drained.Contains(id.Value)))
@@ -29,7 +29,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
             if (Mutants.On(Mutant.RefusedRemovalDrains)) Drain(id, true);
 #endif
             _starting.RemoveAll(drain => !client.IsPending(drain.Command));
-            if (admission.WhyNotDrained(id, _starting.ConvertAll(static drain => drain.Id)) is { } why)
+            if (admission.ValidateDrain(id, _starting.ConvertAll(static drain => drain.Id)) is { } why)
                 return $"member {id.Value} cannot be removed, and nothing was changed: {why}";
             _starting.Add((id.Value, Drain(id, true)));
             trouble = null;
@@ -40,7 +40,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
     }
 
     /// <summary>Explains why a running member may have gossip data that no other has. It cannot hand that over once removed.</summary>
-    private string? WhyGossipNeeds(ReplicaId id)
+    private string? ValidateGossipHandover(ReplicaId id)
     {
         var survey = member.Health.Survey;
         if (!survey.IsReachable(id)) return null;
@@ -66,7 +66,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
     public void Keep(ReplicaId id, Action<string?> answer)
     {
         const string unknown = "the leader changed before the drain was cancelled: repeat this command" + ChangeOutcome.MayHappen;
-        if (member.Membership.WhyNot(MembershipChange.Keep, id, "") is { } refusal) answer(refusal);
+        if (member.Membership.Validate(MembershipChange.Keep, id, "") is { } refusal) answer(refusal);
         else if (catalogue.Groups.Count == 0) answer(null);
         else Drain(id, false, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown));
     }

@@ -92,7 +92,7 @@ internal sealed class Moves
 
     /// <summary>Plans all moves that empty a drained member. The plan uses up capacity in this instance, so call it only once.</summary>
     /// <returns>The reason why a replica cannot move, or <see langword="null"/> if all can.</returns>
-    public string? WhyNotEmptied(ReplicaId id)
+    public string? ValidateDrain(ReplicaId id)
     {
         foreach (var (group, partition) in Serving)
         {
@@ -105,7 +105,7 @@ internal sealed class Moves
 
     /// <summary>Plans all replicas that a group lacks. The plan uses up capacity in this instance, so call it only once.</summary>
     /// <returns>The reason why a replica cannot be added, or <see langword="null"/> if all can.</returns>
-    public string? WhyNotGrown(GroupRow group)
+    public string? ValidateGrowth(GroupRow group)
     {
         foreach (var partition in group.Partitions)
         {

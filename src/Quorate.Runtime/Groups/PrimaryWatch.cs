@@ -25,7 +25,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private readonly Dictionary<int, (byte[]? Row, bool Asked)> _told = [];
     private readonly Dictionary<int, (long Command, long At)> _proposed = []; // the last proposal for each partition
     private readonly Dictionary<int, (long Command, byte[] Bytes)> _asked = []; // the last question of each replica
-    private long _next, _judged = -1;
+    private long _next, _checkedVersion = -1;
     private bool _isNeeded; // by some group
 
     public long NextWake => _told.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
@@ -65,8 +65,8 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     /// <summary>Passes new views to the local replicas.</summary>
     public void Tell(Instant now, IReadOnlyList<Partition> here)
     {
-        if (catalogue.Version is var version && version != _judged)
-            (_judged, _isNeeded) = (version, catalogue.Groups.Any(static g => g.Protocol == GroupRow.PrimaryBackup));
+        if (catalogue.Version is var version && version != _checkedVersion)
+            (_checkedVersion, _isNeeded) = (version, catalogue.Groups.Any(static g => g.Protocol == GroupRow.PrimaryBackup));
         if (!_isNeeded) return;
         foreach (var partition in here)
         {

@@ -118,7 +118,7 @@ internal sealed class CopyWatch
     public void Heard(in Sender from, Instant now)
     {
         if (_facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
-        Judge(from, fact.Directory, fact.Life, now);
+        CheckPeer(from, fact.Directory, fact.Life, now);
         if (fact.OfYou.Life != _life || fact.OfYou.Run != _store.Identity.Run) return; // absent, or meant for an earlier process
         _peers[from.Id.Value].OfThis = fact.OfYou.IsOlder ? Word.Older : Word.Known;
     }
@@ -133,7 +133,7 @@ internal sealed class CopyWatch
         if (_began == Instant.Never) _began = now.Micros;
         Know(configuration);
         bool begun = MayBegin, older = _olderSince != Instant.Never;
-        if (JudgeSelf(now, configuration) && !MayBegin) MayBegin = HasAsked(now, configuration);
+        if (CheckSelf(now, configuration) && !MayBegin) MayBegin = HasAsked(now, configuration);
         _news |= begun != MayBegin || older != (_olderSince != Instant.Never);
         Tell(now, configuration);
         if (_beginsAnew) return GiveDirectoryUp();
@@ -173,7 +173,7 @@ internal sealed class CopyWatch
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
 
-    private void Judge(in Sender from, in DirectoryFact fact, ulong life, Instant now)
+    private void CheckPeer(in Sender from, in DirectoryFact fact, ulong life, Instant now)
     {
         ref var p = ref _peers[from.Id.Value];
         var known = _store.Identity.Seen.Of(from.Id);
@@ -211,7 +211,7 @@ internal sealed class CopyWatch
         : $"the data directory of member {peer.Value} is no longer an older copy");
 
     /// <summary>Returns false while this member's directory is stale.</summary>
-    private bool JudgeSelf(Instant now, ClusterConfiguration configuration)
+    private bool CheckSelf(Instant now, ClusterConfiguration configuration)
     {
         var (count, witness) = Witnesses(configuration);
         if (count < QuorumSystem.Witnesses(configuration))

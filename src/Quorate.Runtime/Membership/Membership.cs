@@ -120,7 +120,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
         var present = sessions.Configuration;
-        if (WhyNot(change, id, address) is { } wrong)
+        if (Validate(change, id, address) is { } wrong)
         {
             answer(wrong);
             return;
@@ -137,8 +137,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     }
 
     /// <summary>Explains why a change would be refused now, or returns <see langword="null"/>.</summary>
-    public string? WhyNot(MembershipChange change, ReplicaId id, string address) =>
-        WhyNotNow() ?? Why(change, id, address, sessions.Configuration);
+    public string? Validate(MembershipChange change, ReplicaId id, string address) =>
+        ValidateLeadership() ?? ValidateChange(change, id, address, sessions.Configuration);
 
     /// <summary>
     /// Makes exactly these members voters, and the other voters learners. Only protocols that allow it in one record accept this (zab.md
@@ -147,27 +147,27 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     public void SetVoters(IReadOnlyCollection<ReplicaId> voters, Action<string?> answer)
     {
         var next = sessions.Configuration;
-        string? wrong = WhyNotNow();
+        string? wrong = ValidateLeadership();
         foreach (var id in voters)
-            if (next.Find(id) is not { Voter: true }) wrong ??= Why(MembershipChange.Promote, id, "", next);
+            if (next.Find(id) is not { Voter: true }) wrong ??= ValidateChange(MembershipChange.Promote, id, "", next);
         foreach (var m in next.Members) next = next.With(m with { Voter = voters.Contains(m.Id), Returning = false });
         if (wrong is null) ProposeAsked(next, answer);
         else answer(wrong);
     }
 
-    private string? WhyNotNow() =>
+    private string? ValidateLeadership() =>
         !sessions.Leading || Host is null ? "this member does not lead" : _asked || sessions.ConfigurationIndex != Host.Standing.ConfigurationIndex ? "another change is under way" : null;
 
     private void ProposeAsked(ClusterConfiguration next, Action<string?> answer) =>
         Propose(next, (outcome, reason) => answer(ChangeOutcome.WhyNotDone(outcome, reason)));
 
-    private string? Why(MembershipChange change, ReplicaId id, string address, ClusterConfiguration present)
+    private string? ValidateChange(MembershipChange change, ReplicaId id, string address, ClusterConfiguration present)
     {
         var member = present.Find(id);
         return change switch
         {
             MembershipChange.Add when member is not null => $"member {id.Value} is in the configuration already",
-            MembershipChange.Add when room.Why(present.Members.Length + 1) is { } tooMany => tooMany,
+            MembershipChange.Add when room.Validate(present.Members.Length + 1) is { } tooMany => tooMany,
             MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
             MembershipChange.Add when ownAddress.Length == 0 => WithoutAddress(sessions.Self),
             MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other => $"{address} is the address of member {other.Id.Value}",

@@ -20,7 +20,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
     /// </summary>
     internal static readonly SwimOptions Options = new()
     {
-        ProbeMicros = 1_000_000, FailMicros = 300_000, SuspicionFactor = 1, MaxJudgedGapMicros = 800_000, LoadMicros = 3_000_000,
+        ProbeMicros = 1_000_000, FailMicros = 300_000, SuspicionFactor = 1, MaxCountedGapMicros = 800_000, LoadMicros = 3_000_000,
     };
 
     private const long PatienceMicros = 25_000;

@@ -19,7 +19,7 @@ internal sealed class RulesWatch(Member member)
 
     /// <summary>Explains why a level cannot be used yet and what to do.</summary>
     /// <returns>The message, or <see langword="null"/> if the level can be used.</returns>
-    public string? WhyNot(RulesLevel level)
+    public string? Validate(RulesLevel level)
     {
         if (Level >= level || FirstUnconfirmed(level) is not { } id) return null;
         return member.Facts.IsLinked(id)

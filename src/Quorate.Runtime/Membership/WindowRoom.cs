@@ -11,7 +11,7 @@ internal readonly record struct WindowRoom(int WindowBytes, int MaxEntryBytes, i
     public long MinSegmentBytes(int members) => 2L * WindowBytes * members;
 
     /// <summary>Returns an error message if the settings do not allow this many members, or <see langword="null"/>.</summary>
-    public string? Why(int members) =>
+    public string? Validate(int members) =>
         WindowBytes < MaxEntryBytes ? $"the window of numbered writes is {WindowBytes} bytes; it must hold at least one entry of {MaxEntryBytes}"
         : MinSegmentBytes(members) > SegmentBytes ? $"segmentBytes is {SegmentBytes}; with {members} members it must be at least {MinSegmentBytes(members)}: their windows of {WindowBytes} bytes each must fit into half a segment"
         : null;

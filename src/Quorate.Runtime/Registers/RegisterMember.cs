@@ -105,7 +105,7 @@ public sealed class RegisterMember : IMemberKind
     /// </summary>
     internal void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
-        if (WhyNot(change, id, address) is { } wrong)
+        if (Validate(change, id, address) is { } wrong)
         {
             answer(wrong);
             return;
@@ -116,7 +116,7 @@ public sealed class RegisterMember : IMemberKind
             (outcome, reason) => answer(ChangeOutcome.WhyNotDone(outcome, reason)));
     }
 
-    private string? WhyNot(MembershipChange change, ReplicaId id, string address)
+    private string? Validate(MembershipChange change, ReplicaId id, string address)
     {
         var present = Configuration;
         return Group is null ? "this member has not begun yet" : change switch

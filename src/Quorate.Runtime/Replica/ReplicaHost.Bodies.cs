@@ -52,7 +52,7 @@ internal partial class ReplicaHost
     /// <summary>
     /// Reports received snapshots that were never confirmed as undelivered, because the core would otherwise wait forever.
     /// </summary>
-    private void JudgeDelivered()
+    private void CheckDelivered()
     {
         for (int i = _delivered.Count - 1; i >= 0; i--)
         {

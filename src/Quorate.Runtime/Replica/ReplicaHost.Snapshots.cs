@@ -87,7 +87,7 @@ internal partial class ReplicaHost
 
     private protected virtual void PumpSnapshot()
     {
-        JudgeDelivered();
+        CheckDelivered();
         TellUnstored();
         if (_log.LetsTrailingGo || (_shortens && _keepFrom > _log.Map.First)) LetTrailingGo();
         _shortens = _awaitsWriter = false;

@@ -160,7 +160,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
             ref var slot = ref window[_nextOwn];
             window.EmptyIfAbandoned(ref slot);
             var position = context.Origin with { Number = _nextOwn };
-            if (!prepare.Counts(context.Self.Value, position, context.Configuration)) return false;
+            if (!prepare.IsNextInStream(context.Self.Value, position, context.Configuration)) return false;
             budget -= PrepareRequest(context.Self.Value, position, window.BytesOf(slot));
             _nextOwn++;
             if (prepare.IsEnding) return true;
@@ -174,7 +174,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         {
             if (!proposals.Fits(budget) || proposals.IsTurnFull) return true;
             var position = stream.Received with { Number = stream.Queue.FirstNumber };
-            if (!prepare.Counts(stream.Member.Value, position, context.Configuration))
+            if (!prepare.IsNextInStream(stream.Member.Value, position, context.Configuration))
             {
                 DropQueue(stream);
                 return false;

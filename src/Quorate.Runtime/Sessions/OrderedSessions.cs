@@ -113,7 +113,7 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
     /// <summary>Applies a request if it is the next of its stream. Otherwise it is skipped, and its member proposes it again.</summary>
     private void ApplyRequest(in Command command)
     {
-        if (_table.Settings.Length == 0 || !prepare.Counts(command.Member, command.Position, context.Configuration))
+        if (_table.Settings.Length == 0 || !prepare.IsNextInStream(command.Member, command.Position, context.Configuration))
         {
             OnSkipped(command);
             return;

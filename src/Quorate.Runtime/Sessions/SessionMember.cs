@@ -57,7 +57,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     private SessionHost Sessions => _partition!.Sessions;
     private MemberOptions Options => _member!.Options;
 
-    public string? Refusal(MemberOptions options) => RoomOf(options).Why(options.Members.Count);
+    public string? Validate(MemberOptions options) => RoomOf(options).Validate(options.Members.Count);
 
     private static WindowRoom RoomOf(MemberOptions options) =>
         new(options.Sessions.StreamWindowBytes, options.Sessions.MaxEntryBytes, options.Storage.SegmentBytes);
@@ -69,7 +69,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         _member = member;
         if (Options.Group is { } group)
         {
-            if (RefusalOf(group, stored) is { } foreign) throw new StorageRefusal(foreign);
+            if (ValidateDirectory(group, stored) is { } foreign) throw new StorageRefusal(foreign);
             foreach (var m in group.Formed.Members.Concat(group.Later.SelectMany(static e => e.Configuration.Members)))
                 Options.Signatures?.Know(new Signer(m.Id, m.Directory), m.Key);
         }
@@ -94,7 +94,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     }
 
     /// <summary>Returns why this data directory cannot be part of the group in the keys file, or null if it can.</summary>
-    private string? RefusalOf(Signatures.KeyedGroup group, FormedList? stored)
+    private string? ValidateDirectory(Signatures.KeyedGroup group, FormedList? stored)
     {
         if (stored is not null) return stored.ClusterId == group.Formed.ClusterId ? null
             : "this data directory belongs to another group than the one that the keys file describes";
@@ -112,7 +112,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
 
     public PeerFact Listen(ulong life)
     {
-        if (RoomOf(Options).Why(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
+        if (RoomOf(Options).Validate(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
         if (Options.ClientAddress is { } clients) ClientAddress = _member!.Network.Listen(clients, Partition.Face.Accept);
         if (Options.SecureClients is { } secure) SecureClientAddress = secure.Doors.Listen(secure.Address, AcceptSecure);
         return new PeerFact(life, ClientAddress, faces.Features) { Secure = SecureClientAddress };
@@ -151,7 +151,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         _room!.Pump(now, Host!);
         if (_farewell!.Pump(now)) _dialled = false;
         DialConfigured();
-        NoteDifference();
+        CheckMemberList();
         _groups?.Pump(now);
         Fences?.Pump(now);
         _member!.Health.Pump(now);
@@ -268,7 +268,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     /// Warns once if the member list on the command line differs from the recorded configuration (storage.md §6.4). It waits until this
     /// member has caught up and knows what is recorded.
     /// </summary>
-    private void NoteDifference()
+    private void CheckMemberList()
     {
         if (_listCompared || !Sessions.Serving) return;
         _listCompared = true;

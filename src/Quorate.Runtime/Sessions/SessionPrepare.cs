@@ -79,7 +79,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     public StreamPosition TakenOf(byte member) => _taken[member];
 
     /// <summary>Returns whether a request is the next one in its member's current stream (sessions.md §4.2).</summary>
-    public bool Counts(byte member, in StreamPosition position, ClusterConfiguration configuration)
+    public bool IsNextInStream(byte member, in StreamPosition position, ClusterConfiguration configuration)
     {
         if (!configuration.Names(new ReplicaId(member), position.Directory)) return false;
         var taken = _taken[member];
@@ -94,7 +94,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         return position.Run > taken.Run ? position.Number == 1 : isNext;
     }
 
-    /// <summary>Writes the entry for a request that <see cref="Counts"/> has accepted.</summary>
+    /// <summary>Writes the entry for a request that <see cref="IsNextInStream"/> has accepted.</summary>
     public void Prepare(byte member, in StreamPosition position, in StreamRequest request, long wallMillis, ByteWriter into)
     {
         _taken[member] = position;

@@ -10,7 +10,7 @@ internal sealed class TurnTime
 
     public void GoOnTo(Instant now)
     {
-        if (Now.Micros != 0) JudgeMicros += Math.Min(now.Micros - Now.Micros, Limits.MaxJudgedGapMicros);
+        if (Now.Micros != 0) JudgeMicros += Math.Min(now.Micros - Now.Micros, Limits.MaxCountedGapMicros);
         Now = now;
     }
 }

@@ -12,12 +12,12 @@ internal interface IKeys
     ReadOnlyMemory<byte> Sign(in Digest signed);
 
     /// <summary>Verifies a signature with the signer's registered key. Returns false for an unknown signer.</summary>
-    bool Holds(in Claim claim);
+    bool Verify(in Claim claim);
 
     /// <summary>
     /// Verifies a signature with the specified key, such as the one that a direct client presents when it opens its session.
     /// </summary>
-    bool Holds(in Claim claim, in PublicKey key);
+    bool Verify(in Claim claim, in PublicKey key);
 }
 
 /// <summary>

@@ -47,7 +47,7 @@ internal sealed class TreeNode
         (IsUp, _sleeps, SlowMicros) = (true, false, 0);
         Run++;
         BeganAt = _world.Schedule.NowMicros;
-        Judge();
+        Check();
         _clock.Restart(_prng.Below(1L << 40));
         Core = new TreeCore(_world.Plan.Options);
         ulong life = (ulong)(late ? 1 + Run : 1_000_000 + _world.Schedule.NowMicros);
@@ -61,7 +61,7 @@ internal sealed class TreeNode
     {
         if (!IsUp) return;
         IsUp = false;
-        Judge();
+        Check();
         _alarm.Clear();
         _waiting.Clear();
         if (_world.IsTold) _world.Log(this, "is killed");
@@ -71,7 +71,7 @@ internal sealed class TreeNode
     public void Sleep()
     {
         _sleeps = true;
-        Judge();
+        Check();
         if (_world.IsTold) _world.Log(this, "sleeps");
     }
 
@@ -79,7 +79,7 @@ internal sealed class TreeNode
     {
         if (!_sleeps) return;
         _sleeps = false;
-        Judge();
+        Check();
         if (_world.IsTold) _world.Log(this, "wakes");
         foreach (var what in _waiting.ToArray()) Hears(what);
         _waiting.Clear();
@@ -90,7 +90,7 @@ internal sealed class TreeNode
     {
         if (!IsUp) return;
         SlowMicros = micros;
-        Judge();
+        Check();
         if (micros == 0) _world.LinksOf(this, static link => link.Drain());
     }
 
@@ -127,7 +127,7 @@ internal sealed class TreeNode
         Settle();
     }
 
-    private void Judge() => SoundSince = !Reads || SlowMicros > 0 ? Instant.Never : Math.Min(SoundSince, _world.Schedule.NowMicros);
+    private void Check() => SoundSince = !Reads || SlowMicros > 0 ? Instant.Never : Math.Min(SoundSince, _world.Schedule.NowMicros);
 
     private long Delay() => _prng.Between(1_000, 300_000);
 

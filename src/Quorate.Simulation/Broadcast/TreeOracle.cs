@@ -24,7 +24,7 @@ internal sealed class TreeOracle(TreeWorld world)
         if (world.IsTold) world.Log(by, $"publishes {life}.{number}");
         int run = by.Run;
         long at = world.Schedule.NowMicros;
-        world.Schedule.After(TreeWorld.ArrivesWithinMicros, () => JudgeArrival(by, run, life, number, at));
+        world.Schedule.After(TreeWorld.ArrivesWithinMicros, () => CheckArrival(by, run, life, number, at));
     }
 
     public void Delivered(TreeNode to, in TreeDelivery d)
@@ -51,7 +51,7 @@ internal sealed class TreeOracle(TreeWorld world)
     }
 
     /// <summary>Whoever was linked with the source all the time, also over others, has it by now.</summary>
-    private void JudgeArrival(TreeNode source, int run, ulong life, long number, long at)
+    private void CheckArrival(TreeNode source, int run, ulong life, long number, long at)
     {
         if (source.Run != run || source.Core.Life != life) return; // what it said last may be lost with it
         long since = at - TreeWorld.SettledMicros;

@@ -97,8 +97,8 @@ internal sealed class TreeWorld
         _faults.Heal();
         _isQuiet = true;
         RunFor(ArrivesWithinMicros);
-        JudgeTraffic();
-        JudgeRest();
+        CheckTraffic();
+        CheckRest();
         if (IsTold)
             Log(Nodes[0], $"the end: {Frames} messages, {Payloads} payloads, {Grafts} grafts, {Prunes} prunes, {Refused} refused, " +
                 $"{Oracle.Missed} missed, {Nodes.Sum(static n => n.Core.Late)} late");
@@ -144,7 +144,7 @@ internal sealed class TreeWorld
     });
 
     /// <summary>Where nothing is wrong each member gets each message once. The first ones find the way.</summary>
-    private void JudgeTraffic()
+    private void CheckTraffic()
     {
         PublishAll(3);
         RunFor(Second);
@@ -157,7 +157,7 @@ internal sealed class TreeWorld
     }
 
     /// <summary>An idle member sends nothing, and has no deadline.</summary>
-    private void JudgeRest()
+    private void CheckRest()
     {
         RunFor(Math.Max(ArrivesWithinMicros, Plan.Options.KeepMicros * 3 / 2));
         long frames = Frames;

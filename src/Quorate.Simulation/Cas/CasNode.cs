@@ -330,12 +330,12 @@ internal sealed partial class CasNode : SimMachine
         while (_hostInputs.TryDequeue(out var message))
         {
             _core!.Receive(Now, Sender.Host, message, _outbox);
-            Judge();
+            Check();
             Process();
         }
     }
 
-    private void Judge()
+    private void Check()
     {
         _core!.CheckInvariants();
         if (_core.State.Epoch.Number == _entered) return;
@@ -345,7 +345,7 @@ internal sealed partial class CasNode : SimMachine
 
     private void Stepped()
     {
-        Judge();
+        Check();
         Process();
         Feed();
     }

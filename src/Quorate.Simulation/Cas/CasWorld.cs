@@ -84,7 +84,7 @@ internal sealed class CasWorld : ICasPaxosWitness
         foreach (var client in _clients) client.Finish();
         RunUntilDone();
         BecomeQuiet();
-        Judge();
+        Check();
     }
 
     public void Log(CasNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
@@ -211,7 +211,7 @@ internal sealed class CasWorld : ICasPaxosWitness
             if (_nodes[i].Busy != before[i]) throw new BreachException("IdleIsQuiet", $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {Standings()}");
     }
 
-    private void Judge()
+    private void Check()
     {
         RegisterVersionModel.LearnVersions(_history);
         switch (Linearizability.Check(new RegisterVersionModel(), _history, out var broken))

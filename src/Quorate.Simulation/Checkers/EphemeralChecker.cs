@@ -59,7 +59,7 @@ internal sealed class EphemeralChecker
     }
 
     /// <summary>At the end, when every proof is in.</summary>
-    public void Judge()
+    public void Check()
     {
         foreach (var (path, client, called, returned) in _absences)
         {

@@ -26,7 +26,7 @@ internal sealed class OnceChecker
     public void Refused(long number) => _asked.Remove(number);
 
     /// <summary>What is there, each with its place in the order of effects; whoever looked asked at <paramref name="asked"/>: what was acknowledged later may be missing.</summary>
-    public void Judge(IEnumerable<(long Number, long Place)> found, long asked)
+    public void Check(IEnumerable<(long Number, long Place)> found, long asked)
     {
         var seen = new SortedDictionary<long, int>();
         var last = new SortedDictionary<int, (long Number, long Place)>();

@@ -41,7 +41,7 @@ internal sealed class SessionChecker(int client, int nodes)
     public void Expired() => Array.Fill(_armedAt, -1);
 
     /// <summary>At the end, connected and quiet: no watch may still wait for a change that was made.</summary>
-    public void Judge(int node, int version)
+    public void Check(int node, int version)
     {
         if (_armedAt[node] >= 0 && version > _armedAt[node]) throw new BreachException("EventNotLost", $"client {client} watched node {node} at version {_armedAt[node]}, it is at {version}, and nothing was heard");
     }

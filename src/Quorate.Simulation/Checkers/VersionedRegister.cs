@@ -76,10 +76,10 @@ internal sealed class VersionedRegister(bool valued = true)
     }
 
     /// <summary>Why no order explains what was added; null when one does. To be asked once, at the end.</summary>
-    public string? Judge()
+    public string? Check()
     {
         if (Newest > _writes) Break($"version {Newest} was seen, and {_writes} writes were asked for");
-        Judge(_count);
+        Check(_count);
         return _broken;
     }
 
@@ -92,13 +92,13 @@ internal sealed class VersionedRegister(bool valued = true)
         int newest = _count - 1;
         while (newest > 0 && Math.Min(_rows[newest].FirstReturn, _rows[newest].Returned) >= called) newest--;
         if (newest == 0) return;
-        Judge(newest);
+        Check(newest);
         _rows.AsSpan(newest, _count - newest).CopyTo(_rows);
         _first += newest;
         _count -= newest;
     }
 
-    private void Judge(int count)
+    private void Check(int count)
     {
         var rows = _rows.AsSpan(0, count);
         int gap = 0;

@@ -63,6 +63,6 @@ internal static class VersionedRegisters
     private static bool IsLinearizable(List<Operation> history, VersionedRegister register)
     {
         foreach (var operation in history) register.Add(VersionedOperation.Of(operation));
-        return register.Judge() is null;
+        return register.Check() is null;
     }
 }

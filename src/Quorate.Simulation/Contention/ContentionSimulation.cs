@@ -58,7 +58,7 @@ internal sealed class ContentionSimulation
         foreach (var contender in _contenders) contender.IsStopping = true;
         _cluster.Until(() => _contenders.TrueForAll(static contender => contender.Caller.IsDone), "all clients have stopped");
         CheckExpiry(_contenders[0], _contenders[1]);
-        _ledger.Judge();
+        _ledger.Check();
     }
 
     /// <returns>The action that ends the fault.</returns>

@@ -56,7 +56,7 @@ internal sealed class Ledger(IReadOnlyList<int> partitions, int accounts)
     }
 
     /// <summary>Checks the counts after the last transfer was committed.</summary>
-    public void Judge()
+    public void Check()
     {
         if (_counts.Max + 1 > _counts.Count + _unknown)
             throw new BreachException("ExactlyOnce", $"{_counts.Max + 1} transfers happened: {_counts.Count} known and {_unknown} unknown");

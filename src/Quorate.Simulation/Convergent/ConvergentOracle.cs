@@ -57,20 +57,20 @@ internal sealed class ConvergentOracle
     }
 
     /// <summary>Checks, at any time, that a counter has not counted more than was added.</summary>
-    public void JudgeRising(ConvergentNode node, ReadOnlySpan<byte> siblings)
+    public void CheckRising(ConvergentNode node, ReadOnlySpan<byte> siblings)
     {
         if (SumOfAll(siblings) is var sum && sum > _risen)
             throw new BreachException("CountersCount", $"n{node.Number} counts {sum}, and only {_risen} was added");
     }
 
     /// <summary>Checks a member after all have converged.</summary>
-    public void Judge(ConvergentNode node)
+    public void Check(ConvergentNode node)
     {
         var held = HeldAt(node);
         foreach (var (by, dot) in _removed)
             if (by.Survived && held.Contains(dot)) throw new BreachException("NothingComesBack", $"{dot} was removed by n{by.Node.Number}");
-        JudgeHolds(node, _written.Count, "NothingIsLost");
-        JudgeRising(node, node.State.Find(Counters[Rising]));
+        CheckHolds(node, _written.Count, "NothingIsLost");
+        CheckRising(node, node.State.Find(Counters[Rising]));
         if (_counted.Exists(static c => !c.By.Survived)) return;
         for (int counter = 0; counter < Counters.Count; counter++)
         {
@@ -79,11 +79,11 @@ internal sealed class ConvergentOracle
         }
     }
 
-    /// <summary>Gets the number of writes so far, for <see cref="JudgeHolds"/>.</summary>
+    /// <summary>Gets the number of writes so far, for <see cref="CheckHolds"/>.</summary>
     public int Writes => _written.Count;
 
     /// <summary>Checks that a member holds each of the first writes, unless it was replaced or removed.</summary>
-    public void JudgeHolds(ConvergentNode node, int writes, string promise)
+    public void CheckHolds(ConvergentNode node, int writes, string promise)
     {
         var held = HeldAt(node);
         held.UnionWith(_removed.Select(static r => r.Dot));

@@ -26,7 +26,7 @@ internal sealed class ConvergentUser(ConvergentNode node, ConvergentOracle oracl
         arguments.Int64(amount);
         if (node.Execute(GossipFrame.Add, oracle.Counters[counter], arguments) is not null) oracle.Counted(node, counter, amount);
         byte[] answer = node.Execute(GossipFrame.Read, oracle.Counters[ConvergentOracle.Rising], new ByteWriter())!;
-        oracle.JudgeRising(node, new ByteReader(answer).Sized());
+        oracle.CheckRising(node, new ByteReader(answer).Sized());
     }
 
     private void Change(byte[] key)

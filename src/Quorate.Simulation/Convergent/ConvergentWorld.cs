@@ -101,7 +101,7 @@ internal sealed class ConvergentWorld
         IsLoaded = false;
         RunFor(afterMicros);
         RunUntil("Convergence", Second / 10, () => Oracle.Difference(_nodes));
-        foreach (var node in _nodes) Oracle.Judge(node);
+        foreach (var node in _nodes) Oracle.Check(node);
     }
 
     private void Restart(ConvergentNode node)
@@ -115,7 +115,7 @@ internal sealed class ConvergentWorld
         int writes = Oracle.Writes;
         node.Start();
         RunUntil("CatchUpEnds", 1_000, () => node.Groups.IsCaughtUp(ConvergentNode.Group) ? null : $"n{node.Number} has not caught up");
-        Oracle.JudgeHolds(node, writes, "CaughtUpHasAll");
+        Oracle.CheckHolds(node, writes, "CaughtUpHasAll");
     }
 
     private void Strike()

@@ -185,7 +185,7 @@ internal sealed partial class CoreNode : SimMachine
     {
         _now = Now;
         // DESIGN §3, Time: what was sent before the gap's end is handed over as old; the world knows what a ping would find out.
-        if (_now.Micros - _lastTurn > Limits.MaxJudgedGapMicros) _gapEnd = _world.Schedule.NowMicros;
+        if (_now.Micros - _lastTurn > Limits.MaxCountedGapMicros) _gapEnd = _world.Schedule.NowMicros;
         _lastTurn = _now.Micros;
         Feed();
         while (_inbox.TryDequeue(out var parcel)) Receive(parcel);

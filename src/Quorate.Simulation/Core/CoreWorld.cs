@@ -90,7 +90,7 @@ internal sealed partial class CoreWorld
         _faults.Heal();
         foreach (var client in _clients) client.Finish();
         if (RunUntilDone()) BecomeQuiet();
-        Judge();
+        Check();
     }
 
     public void Log(CoreNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
@@ -277,10 +277,10 @@ internal sealed partial class CoreWorld
             if (_nodes[i].Busy != before[i]) throw new BreachException("IdleIsQuiet", $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {Standings()}");
     }
 
-    private void Judge()
+    private void Check()
     {
         for (int key = 0; key < _registers.Length; key++)
-            if (_registers[key].Judge() is { } why) throw new BreachException("Linearizable", string.Join("\n  ", _history.FindAll(o => o.Key == key).Prepend((object)$"no order explains key {key}: {why}")));
+            if (_registers[key].Check() is { } why) throw new BreachException("Linearizable", string.Join("\n  ", _history.FindAll(o => o.Key == key).Prepend((object)$"no order explains key {key}: {why}")));
         // Short histories are searched as well, for a while: a second opinion of a checker that knows nothing of the first.
         if (_history.Count <= SearchedOperations && Linearizability.Check(new VersionedModel(refusalsShowVersion: true), _history, out var broken, SearchedSteps) == Verdict.Broken)
             throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key} (found by the search alone):")));

@@ -85,7 +85,7 @@ internal sealed partial class ExploredBackup
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));
         print.Add(s.Reads.LastToken);
         print.Add(s.Round);
-        print.Add(s.Leads ? Math.Max(0, s.BeaconDeadline - s.Judged) : 0);
+        print.Add(s.Leads ? Math.Max(0, s.BeaconDeadline - s.CountedNow) : 0);
         foreach (var r in s.Reads.Forwarded)
         {
             print.Add(r.Proposal);
@@ -93,8 +93,8 @@ internal sealed partial class ExploredBackup
         }
         foreach (var p in s.Peers)
         {
-            print.Add(Math.Min(s.Judged - p.Contact, _options.SilenceMicros));
-            print.Add(Math.Min(s.Judged - p.CaughtUpAt, _options.LagMicros));
+            print.Add(Math.Min(s.CountedNow - p.Contact, _options.SilenceMicros));
+            print.Add(Math.Min(s.CountedNow - p.CaughtUpAt, _options.LagMicros));
             print.Add(p.RoundSent);
             print.Add(p.CommitSent);
             foreach (var f in p.Flights) print.Add(f.Last);

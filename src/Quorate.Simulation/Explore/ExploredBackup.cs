@@ -12,7 +12,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     private static readonly ReplicaId s_catalogue = new(1);
     private readonly PrimaryBackupOptions _options = new()
     {
-        LeaseMicros = 0, LeaseMarginMicros = 0, MaxJudgedGapMicros = 1_000_000_000_000, TrailingBytes = 0,
+        LeaseMicros = 0, LeaseMarginMicros = 0, MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0,
     };
     private readonly int _replicas;
     private readonly View _founded;
@@ -90,7 +90,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
                 host.Wake(node);
                 break;
             case Deed.Beat:
-                node.Now = Math.Max(node.Now, s!.LastNow + Math.Max(0, s.BeaconDeadline - s.Judged));
+                node.Now = Math.Max(node.Now, s!.LastNow + Math.Max(0, s.BeaconDeadline - s.CountedNow));
                 host.Wake(node);
                 break;
             case Deed.Propose:

@@ -62,7 +62,7 @@ internal sealed class ExploredSeat(PrimaryBackupOptions options, View founded) :
     /// <summary>True when there is another row, which everybody is told then.</summary>
     public bool Judge(ViewRequest request, Outbox outbox)
     {
-        var row = ViewRules.Judge(Row, request).View;
+        var row = ViewRules.Decide(Row, request).View;
         if (ReferenceEquals(row, Row)) return false;
         Row = row;
         _written = outbox.PersistRecord(++_records, row.Encode());

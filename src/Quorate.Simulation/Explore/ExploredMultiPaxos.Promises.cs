@@ -99,7 +99,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
         print.Add(p.SnapshotIndex);
         print.Add(p.NeedsSnapshot);
         print.Add(p.RefusedSnapshot);
-        print.Add(Math.Min(s.Judged - p.Contact, _options.ElectionTimeoutMicros));
+        print.Add(Math.Min(s.CountedNow - p.Contact, _options.ElectionTimeoutMicros));
         print.Add(p.RoundSent);
         print.Add(p.CommitSent);
         print.Add(p.Run);

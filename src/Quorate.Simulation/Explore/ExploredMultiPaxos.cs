@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Explore;
 /// </summary>
 internal sealed partial class ExploredMultiPaxos(ExploreBounds bounds) : ExploredLeader(bounds)
 {
-    private readonly MultiPaxosOptions _options = new() { ElectionSpreadMicros = 0, HintStaggerMicros = 0, BackoffMinMicros = 0, MaxJudgedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
+    private readonly MultiPaxosOptions _options = new() { ElectionSpreadMicros = 0, HintStaggerMicros = 0, BackoffMinMicros = 0, MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
     private readonly MultiPaxosCodec _codec = new();
 
     public override IProtocolCodec Codec => _codec;
@@ -33,7 +33,7 @@ internal sealed partial class ExploredMultiPaxos(ExploreBounds bounds) : Explore
     {
         var s = StateOf(node);
         bool leads = s.Role == Role.Leader;
-        return new LeaderView(leads, s.Configuration, s.LastNow, s.Judged, leads ? s.HeartbeatDeadline : Instant.Never, s.QuorumDeadline, s.TransferDeadline, s.ElectionDeadline, Math.Max(s.ElectionDeadline, s.HeardLeader + _options.ElectionTimeoutMicros));
+        return new LeaderView(leads, s.Configuration, s.LastNow, s.CountedNow, leads ? s.HeartbeatDeadline : Instant.Never, s.QuorumDeadline, s.TransferDeadline, s.ElectionDeadline, Math.Max(s.ElectionDeadline, s.HeardLeader + _options.ElectionTimeoutMicros));
     }
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Promised.Round, StateOf(node).Promised.Owner.Value, (byte)node.Memory.Last];

@@ -28,7 +28,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         if (_voters.Weak > 1) _liar = _voters.Voters[^1];
         _first = new View(0, _liar is null ? 0 : (ulong)(bounds.Members - (bounds.Led ? 2 : 1)));
         (_proposals, _crashes) = (bounds.Proposals, bounds.Crashes > 0);
-        _options = new PbftOptions { Window = 1, MaxBatchBytes = 1, JudgesPace = false, MaxJudgedGapMicros = long.MaxValue / 2, MaxTimeoutMicros = Long };
+        _options = new PbftOptions { Window = 1, MaxBatchBytes = 1, MonitorsPrimary = false, MaxCountedGapMicros = long.MaxValue / 2, MaxTimeoutMicros = Long };
     }
 
     public override IProtocolCodec Codec => _codec;

@@ -86,7 +86,7 @@ internal sealed partial class ExploredRaft
             foreach (var f in p.Flights) one.Add(f.Last);
             one.Add(p.State == ProgressState.Snapshot ? p.SnapshotIndex : 0);
             one.Add(p.RefusedSnapshot);
-            one.Add(Math.Min(s.Judged - p.Contact, _options.ElectionTimeoutMicros));
+            one.Add(Math.Min(s.CountedNow - p.Contact, _options.ElectionTimeoutMicros));
             one.Add(p.AckedRound);
             one.Add(p.RoundSent);
             one.Add(p.CommitSent);

@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Explore;
 /// </summary>
 internal sealed partial class ExploredRaft(ExploreBounds bounds) : ExploredLeader(bounds), IRaftWitness
 {
-    private readonly RaftOptions _options = new() { ElectionSpreadMicros = 0, MaxJudgedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
+    private readonly RaftOptions _options = new() { ElectionSpreadMicros = 0, MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
     private readonly RaftCodec _codec = new();
 
     public override IProtocolCodec Codec => _codec;
@@ -38,7 +38,7 @@ internal sealed partial class ExploredRaft(ExploreBounds bounds) : ExploredLeade
     {
         var s = StateOf(node);
         bool leads = s.Role == Role.Leader;
-        return new LeaderView(leads, s.Configuration, s.LastNow, s.Judged, leads ? s.HeartbeatDeadline : Instant.Never, s.QuorumDeadline, s.TransferDeadline, s.ElectionDeadline, Math.Max(s.ElectionDeadline, s.HeardLeader + _options.ElectionTimeoutMicros));
+        return new LeaderView(leads, s.Configuration, s.LastNow, s.CountedNow, leads ? s.HeartbeatDeadline : Instant.Never, s.QuorumDeadline, s.TransferDeadline, s.ElectionDeadline, Math.Max(s.ElectionDeadline, s.HeardLeader + _options.ElectionTimeoutMicros));
     }
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Term, (byte)node.Memory.Last];

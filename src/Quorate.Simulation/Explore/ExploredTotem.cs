@@ -13,7 +13,7 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
 
     private readonly TotemOptions _options = new()
     {
-        MaxJudgedGapMicros = 1_000_000_000_000, HeardMicros = 6 * Long, ProbeMicros = 2 * Long, FailToReceiveMicros = Long, LongestRestMicros = new TotemOptions().RestMicros, AcceleratedMessages = 0, TrailingBytes = 0,
+        MaxCountedGapMicros = 1_000_000_000_000, HeardMicros = 6 * Long, ProbeMicros = 2 * Long, FailToReceiveMicros = Long, LongestRestMicros = new TotemOptions().RestMicros, AcceleratedMessages = 0, TrailingBytes = 0,
     };
     private readonly TotemCodec _codec = new();
 
@@ -66,7 +66,7 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
         var (s, ring) = (StateOf(node), RingOf(node));
         long lost = Math.Min(ring.LossDeadline, ring.ConsensusDeadline);
         long beat = Math.Min(Math.Min(ring.RetransmitDeadline, ring.RestDeadline), Math.Min(ring.JoinDeadline, s.FeedDeadline));
-        return new LeaderView(((TotemCore)node.Core).IsOpen, s.Configuration, ring.LastNow, ring.Judged, Beat: beat < lost ? beat : Instant.Never, Quorum: lost, Transfer: s.FetchDeadline, Election: Instant.Never, Silence: Instant.Never);
+        return new LeaderView(((TotemCore)node.Core).IsOpen, s.Configuration, ring.LastNow, ring.CountedNow, Beat: beat < lost ? beat : Instant.Never, Quorum: lost, Transfer: s.FetchDeadline, Election: Instant.Never, Silence: Instant.Never);
     }
 
     protected override void AddTimeouts(ExploredNode node, in LeaderView v, List<Act> acts)

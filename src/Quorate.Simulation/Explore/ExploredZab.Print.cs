@@ -26,7 +26,7 @@ internal sealed partial class ExploredZab
         AddTimes(ref print, node, s);
         foreach (var e in s.Early)
         {
-            print.Add((ulong)e.Id.Value | (e.Message.Stands ? 256UL : 0) | (s.Judged - e.At < _options.SilenceMicros ? 512UL : 0));
+            print.Add((ulong)e.Id.Value | (e.Message.Stands ? 256UL : 0) | (s.CountedNow - e.At < _options.SilenceMicros ? 512UL : 0));
             print.Add(e.Message.Run);
             print.Add(e.Message.Accepted);
             Add(ref print, e.Message.End);
@@ -99,7 +99,7 @@ internal sealed partial class ExploredZab
             foreach (var f in p.Flights) print.Add(f.Last);
             print.Add(p.State == LearnerState.Snapshot ? p.SnapshotIndex : 0);
             print.Add(p.Activated);
-            print.Add(Math.Min(s.Judged - p.Contact, _options.SilenceMicros));
+            print.Add(Math.Min(s.CountedNow - p.Contact, _options.SilenceMicros));
             print.Add(p.AckedRound);
             print.Add(p.RoundSent);
             print.Add(p.CommitSent);

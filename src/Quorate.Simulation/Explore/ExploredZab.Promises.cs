@@ -43,7 +43,7 @@ internal sealed partial class ExploredZab
         foreach (ref readonly var e in step.Events.AsSpan())
         {
             var all = ((ZabHistory)after).All;
-            if (e.Kind == EventKind.Committed) JudgeCommit(all, StateOf(node));
+            if (e.Kind == EventKind.Committed) CheckCommit(all, StateOf(node));
             else if (e.Kind == EventKind.Left)
             {
                 var f = step.Left[left++];
@@ -60,7 +60,7 @@ internal sealed partial class ExploredZab
     }
 
     /// <summary>Who decided something may lead no more behind the same step: it handed over.</summary>
-    private static void JudgeCommit(ZabGlobalInvariants all, ZabState s)
+    private static void CheckCommit(ZabGlobalInvariants all, ZabState s)
     {
         if (s.Role != Role.Leader) return;
         all.Committed(s);

@@ -11,7 +11,7 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
 {
     private const short PatienceWithATransfer = 255;
 
-    private readonly ZabOptions _options = new() { MaxJudgedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
+    private readonly ZabOptions _options = new() { MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
     private readonly ZabCodec _codec = new();
 
     public override IProtocolCodec Codec => _codec;
@@ -39,7 +39,7 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
     protected override LeaderView ViewOf(ExploredNode node)
     {
         var s = StateOf(node);
-        return new LeaderView(s.Role == Role.Leader, s.Configuration, s.LastNow, s.Judged, s.BeatDeadline, s.QuorumDeadline, s.TransferDeadline, Election: Instant.Never, s.SilenceDeadline);
+        return new LeaderView(s.Role == Role.Leader, s.Configuration, s.LastNow, s.CountedNow, s.BeatDeadline, s.QuorumDeadline, s.TransferDeadline, Election: Instant.Never, s.SilenceDeadline);
     }
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Accepted, (byte)node.Memory.Last];

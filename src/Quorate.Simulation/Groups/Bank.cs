@@ -61,7 +61,7 @@ internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
     }
 
     /// <param name="rows">Of each account, as the members have it at the end.</param>
-    public void Judge(IReadOnlyList<(long Value, long Count)> rows)
+    public void Check(IReadOnlyList<(long Value, long Count)> rows)
     {
         string all = string.Join(", ", rows);
         if (rows.Sum(static r => r.Value) != Each * rows.Count || rows.Any(r => r.Count != rows[0].Count))
@@ -123,7 +123,7 @@ internal sealed class BankUsers
 
     public void End(IReadOnlyList<SimMember> members)
     {
-        _bank.Judge([.. _bank.Partitions.Select(p => RowOf((TreeAndSpace)Leader(members, p)!.Machine))]);
+        _bank.Check([.. _bank.Partitions.Select(p => RowOf((TreeAndSpace)Leader(members, p)!.Machine))]);
         foreach (var user in _users) user.Leave();
     }
 

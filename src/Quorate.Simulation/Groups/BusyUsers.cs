@@ -53,11 +53,11 @@ internal sealed class BusyUsers
     }
 
     /// <summary>One order explains all that was answered.</summary>
-    public void Judge()
+    public void Check()
     {
         foreach (var (partition, counters) in _counters)
             for (int i = 0; i < Counters; i++)
-                if (counters[i].Judge() is { } why)
+                if (counters[i].Check() is { } why)
                     throw new BreachException("Linearizable", $"no order explains counter {i} of partition {partition}: {why}");
     }
 

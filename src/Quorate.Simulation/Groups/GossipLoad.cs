@@ -79,7 +79,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     }
 
     /// <summary>Stops writing, and runs until every member has every entry.</summary>
-    public void Judge()
+    public void Check()
     {
         _isStopped = true;
         if (_acknowledged.Find(write => !_cluster.Members.Any(m => Has(m, write.Key))) is { Key: > 0 } lost)

@@ -162,7 +162,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
             _bank.End(members);
         }
         foreach (var user in _users) user.Leave();
-        _busy?.Judge();
+        _busy?.Check();
         _busy?.Leave();
         if (_moves.AreMany)
         {

@@ -92,7 +92,7 @@ internal sealed class MaintenanceWorld
         Cluster.Until(() => Cluster.Members.All(IsHealthy) || FindLoss() is not null, "the cluster is healthy again");
         if (FindLoss() is { } loss) throw new BreachException(NothingLost, loss);
         for (int i = 0; i < _firstUniqueKey.Length; i++) CheckWrites(Cluster.Clients[i], _firstUniqueKey[i]);
-        _gossip?.Judge();
+        _gossip?.Check();
     }
 
     private void Await(MaintenanceGate gate, SimMember last, SimMember next)

@@ -138,7 +138,7 @@ internal sealed class NeighbourWorld : IMemberWorld
         Until(() =>
         {
             if (_members.Find(static m => m.Alive && m.Member.Sessions.Leading) is not { } leader) return false;
-            if (leader.Member.Groups!.Drains.WhyNotEmpty(id) is null)
+            if (leader.Member.Groups!.Drains.DrainForRemoval(id) is null)
                 leader.Member.Membership.Change(MembershipChange.Remove, id, "", why => isDone |= why is null);
             leader.WakeAfter(1);
             return isDone;

@@ -205,7 +205,7 @@ internal sealed partial class PbftNode : SimMachine
 
     private void Work()
     {
-        if (Now.Micros - _lastTurn > Limits.MaxJudgedGapMicros) _gapEnd = _world.Schedule.NowMicros;
+        if (Now.Micros - _lastTurn > Limits.MaxCountedGapMicros) _gapEnd = _world.Schedule.NowMicros;
         _lastTurn = Now.Micros;
         while (_inputs.TryDequeue(out var input)) input();
         if (_core!.NextWake <= Now.Micros)

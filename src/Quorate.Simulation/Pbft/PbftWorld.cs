@@ -192,12 +192,12 @@ internal sealed partial class PbftWorld : IPbftWitness
     {
         if (IsLiar(node)) return;
         var s = node.Core.State;
-        if (s.MayServeUntil > node.Permission) JudgePermission(node, node.Ruler ?? s.Ruler);
+        if (s.MayServeUntil > node.Permission) CheckPermission(node, node.Ruler ?? s.Ruler);
         node.Ruler = s.Ruler; // a step may prove something and then go over to the next electorate
     }
 
     /// <summary>H3: whoever would call its clients silent is a quorum, and one of any quorum that does not lie has heard from it since it sent what the proof echoes. Two clocks round: a few microseconds say nothing.</summary>
-    private void JudgePermission(PbftNode node, Electorate ruler)
+    private void CheckPermission(PbftNode node, Electorate ruler)
     {
         node.Permission = node.Core.State.MayServeUntil;
         if (node.Permission == Instant.Never) return;

@@ -31,7 +31,7 @@ internal sealed class Puppet(Lie lies, ulong seed, PbftOptions options, Oracle o
             Assignment m => BendOrder(self, to, m),
             Signed<Prepare> m when Does(Lie.Equivocates) && Second(m.Statement, to) is { } other => [(self.Sign(new Signed<Prepare>(new Prepare(m.Statement.View, m.Statement.Slot, other.Digest), Own(self))), 0)],
             Signed<Commit> m when Does(Lie.Equivocates) && Second(m.Statement, to) is { } other => [(self.Sign(new Signed<Commit>(new Commit(m.Statement.View, m.Statement.Slot, other.Digest), Own(self))), 0)],
-            Signed<Checkpoint> m when Does(Lie.LiesAboutState) && _chance.Chance(0.5) => [(BendCheckpoint(self, m.Statement.State), 0)],
+            Signed<Checkpoint> m when Does(Lie.LiesAboutState) && _chance.Chance(0.5) => [(TamperWithCheckpoint(self, m.Statement.State), 0)],
             Signed<ViewChange> m when Does(Lie.ForgesViewChanges) && _chance.Chance(0.7) => [(BendViewChange(self, m.Statement), 0)],
             Signed<NewView> m when Does(Lie.ForgesNewViews) && m.By == self.Self && _chance.Chance(0.7) => [(BendNewView(self, m.Statement), 0)],
             Status m when Does(Lie.Storms) => [(Storm(m), 0)],
@@ -70,7 +70,7 @@ internal sealed class Puppet(Lie lies, ulong seed, PbftOptions options, Oracle o
     private static ProtocolMessage Order(PbftNode self, View view, long slot, Batch batch) =>
         self.Sign(new Assignment(new Signed<PrePrepare>(new PrePrepare(view, slot, batch.Digest), Own(self)), batch));
 
-    private ProtocolMessage BendCheckpoint(PbftNode self, StateAt state)
+    private ProtocolMessage TamperWithCheckpoint(PbftNode self, StateAt state)
     {
         var said = _chance.Chance(0.3) ? state with { Slot = state.Slot + options.CheckpointEvery * _chance.Between(1, 1_000_000) } : state with { State = Digest.Of([(byte)_chance.Below(3)]) };
         return self.Sign(new Signed<Checkpoint>(new Checkpoint(said), Own(self)));

@@ -30,7 +30,7 @@ internal sealed class OfflineRecovery : IDisposable
         _partition = _survivor.Groups!.All.Single(p => p.Row.Number == partition);
     }
 
-    public bool IsAllowed => LostQuorum.WhyNot(_survivor, _partition) is null;
+    public bool IsAllowed => LostQuorum.Validate(_survivor, _partition) is null;
 
     /// <summary>Gets a value indicating whether the copy's newest configuration has fewer voters than the catalog's.</summary>
     public bool HasFewerVoters => _partition.Copy!.Latest.VoterCount < _partition.Row.Present.VoterCount;

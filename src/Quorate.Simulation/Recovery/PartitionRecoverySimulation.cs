@@ -55,7 +55,7 @@ internal sealed class PartitionRecoverySimulation
         if (!_survivors.Exists(Recover)) ExpectRegainedQuorum();
         _cluster.Until(() => root.IsDone && _witness.HasResumed, "the partition serves again");
         _cluster.Until(HaveAllCaughtUp, "all replicas have caught up");
-        _witness.Judge();
+        _witness.Check();
     }
 
     private void LoseQuorum()

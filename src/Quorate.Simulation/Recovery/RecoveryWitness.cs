@@ -56,7 +56,7 @@ internal sealed class RecoveryWitness
     /// <summary>Starts counting for <see cref="HasResumed"/>.</summary>
     public void ExpectProgress() => (_resumedAtGrants, _resumedAtWrites) = (_grants + 3, _acknowledged.Count + 3);
 
-    public void Judge()
+    public void Check()
     {
         long[] expected = [.. _acknowledged];
         _cluster.Run(500_000);

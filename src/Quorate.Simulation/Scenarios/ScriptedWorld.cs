@@ -36,7 +36,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     public Schedule Schedule { get; } = new();
     public SimFabric Fabric { get; }
     public DigestChecker Digests { get; } = new();
-    public LockBelief Locks { get; } = new();
+    public ScriptedLockChecker Locks { get; } = new();
     public HolderChecker Holders { get; } = new();
     public long SnapshotBytes { get; private set; } = 10_000_000;
     public long TrailingBytes { get; private set; }

@@ -43,9 +43,9 @@ internal sealed class Crowd
         foreach (var client in _clients) client.Look();
     }
 
-    public void Judge()
+    public void Check()
     {
-        foreach (var client in _clients) client.Judge();
+        foreach (var client in _clients) client.Check();
     }
 
     public void SayGoodbye()
@@ -154,10 +154,10 @@ internal sealed class Crowd
             _crowd.WakeAt(_crowd._world.Schedule.NowMicros + 10);
         }
 
-        public void Judge()
+        public void Check()
         {
             if (Client.ProtocolErrors > 0) throw new BreachException("RepliesFit", $"a client of the crowd: {Client.ProtocolErrors} replies fit no request");
-            _checker.Judge(_register, _crowd._world.FinalVersion(_register));
+            _checker.Check(_register, _crowd._world.FinalVersion(_register));
         }
 
         private void Log(string what) => _crowd._world.Trace.Line(_crowd._world.Schedule.NowMicros, $"w{_number}", what);

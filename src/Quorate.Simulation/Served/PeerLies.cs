@@ -30,7 +30,7 @@ internal sealed class PeerLies(IReadOnlyList<SimMember> members, ulong seed)
         if (peers.Version != before) _believed++;
     }
 
-    public void Judge()
+    public void Check()
     {
         if (_believed == 0 && members.Count > 1)
             throw new BreachException("LiesAreBelieved", "no member took any nonsense for true: this world shows nothing");

@@ -160,14 +160,14 @@ internal sealed class ServedWorld : IMemberWorld
         }
         RunUntil(Schedule.NowMicros + 200_000);
         foreach (var client in _clients) client.Judge();
-        _crowd?.Judge();
+        _crowd?.Check();
         foreach (var client in _clients) client.SayGoodbye();
         _crowd?.SayGoodbye();
         _limitUser?.Close();
         _groups?.Leave(Step, _faults.RestartAll);
         BecomeQuiet();
-        JudgeHistory();
-        if (IsTyped) JudgeLocks();
+        CheckHistory();
+        if (IsTyped) CheckLocks();
     }
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => Listed;
@@ -338,26 +338,26 @@ internal sealed class ServedWorld : IMemberWorld
 
     private static (long, long) Ends(SimMember member) => member.Alive ? (member.Member.Sessions.AppliedIndex, member.Core is null ? 0 : member.Store!.Journal.Partition(0).Map.Last) : default;
 
-    private void JudgeHistory()
+    private void CheckHistory()
     {
-        Ephemerals.Judge();
+        Ephemerals.Check();
         if (VersionedRegisters.Check(_history, out var broken, refusalsShowVersion: false) == Verdict.Broken)
             throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains register {broken[0].Key}:")));
     }
 
     // Each caller had each lock once after healing: whoever saw less did not run.
-    private void JudgeLocks()
+    private void CheckLocks()
     {
-        _lies?.Judge();
-        if (WatchesPeers) Messages.Judge();
-        Lines.JudgeEmpty();
-        Shared.JudgeEmpty();
-        Data.Judge();
-        Data.JudgeOver();
-        if (_options.World == WorldKind.Queues) Work.Judge(_members.First(static m => m is { Alive: true, Member.Host: not null }));
+        _lies?.Check();
+        if (WatchesPeers) Messages.Check();
+        Lines.CheckEmpty();
+        Shared.CheckEmpty();
+        Data.Check();
+        Data.CheckOver();
+        if (_options.World == WorldKind.Queues) Work.Check(_members.First(static m => m is { Alive: true, Member.Host: not null }));
         long min = 0;
         foreach (var client in _clients)
-            if (client is TypedClient typed) min += typed.JudgeOver();
+            if (client is TypedClient typed) min += typed.CheckOver();
         (Sights.Grants, Sights.HandOvers) = (Holders.Grants, Holders.HandOvers);
         if (Sights.Grants < min) throw new BreachException("SeesEnough", $"{Sights.Grants} grants, where {min} are the least");
     }

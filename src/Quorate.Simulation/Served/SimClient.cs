@@ -105,7 +105,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     {
         if (_gone) return;
         if (_client.ProtocolErrors > 0) throw new BreachException("RepliesFit", $"client {Number}: {_client.ProtocolErrors} replies fit no request");
-        for (int i = 0; i < ServedPlan.Registers; i++) _checker.Judge(i, _world.FinalVersion(i));
+        for (int i = 0; i < ServedPlan.Registers; i++) _checker.Check(i, _world.FinalVersion(i));
     }
 
     public void SayGoodbye()
@@ -216,7 +216,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
                     int dot = name.IndexOf('.', StringComparison.Ordinal);
                     found.Add((long.Parse(name.AsSpan(2, dot - 2), CultureInfo.InvariantCulture), long.Parse(name.AsSpan(dot + 1), CultureInfo.InvariantCulture)));
                 }
-                _world.Once.Judge(found, operation!.Called);
+                _world.Once.Check(found, operation!.Called);
                 Done = true;
                 break;
             default:

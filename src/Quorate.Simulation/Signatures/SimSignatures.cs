@@ -68,7 +68,7 @@ internal sealed class SimSignatures : ISignatures, IKeys
 
     ReadOnlyMemory<byte> IKeys.Sign(in Digest signed) => _mint.Sign(_own, signed);
 
-    bool IKeys.Holds(in Claim claim) => _known.TryGetValue(claim.By.Directory, out var known) && (claim.By.Id.IsNone || claim.By.Id == known.Id) && _mint.Holds(known.Key, claim);
+    bool IKeys.Verify(in Claim claim) => _known.TryGetValue(claim.By.Directory, out var known) && (claim.By.Id.IsNone || claim.By.Id == known.Id) && _mint.Holds(known.Key, claim);
 
-    bool IKeys.Holds(in Claim claim, in PublicKey key) => _mint.Holds(key, claim);
+    bool IKeys.Verify(in Claim claim, in PublicKey key) => _mint.Holds(key, claim);
 }

@@ -117,7 +117,7 @@ internal sealed class SwimNode
         }
         var message = SwimCodec.Decode(bytes) ?? throw new BreachException("CodecIsWhole", "a message could not be read");
         Core.Receive(Now, message, _out);
-        _world.Oracle.CheckHearsay(this, message, _out);
+        _world.Oracle.CheckIndirectReport(this, message, _out);
         Settle();
     }
 
@@ -134,7 +134,7 @@ internal sealed class SwimNode
     {
         Core.CheckInvariants();
         _starts = Math.Max(_starts, Core.Incarnation.Start);
-        _world.Oracle.Judge(this, _out);
+        _world.Oracle.Check(this, _out);
         for (int i = 0; i < _out.Messages.Count; i++)
         {
             var message = _out.Messages[i];

@@ -16,7 +16,7 @@ internal sealed class SwimOracle(SwimWorld world)
     public long FalseDeaths { get; private set; }
 
     /// <summary>After each step of a peer.</summary>
-    public void Judge(SwimNode node, SwimOutbox step)
+    public void Check(SwimNode node, SwimOutbox step)
     {
         Hear(node);
         foreach (var e in step.Events)
@@ -31,14 +31,14 @@ internal sealed class SwimOracle(SwimWorld world)
                 throw new BreachException("OneWordOnce", $"{node.Id} holds what {e.Id} did not say at {e.Incarnation}");
             if (e.State == PeerState.Alive && !about.IsUp && IsForgotten(about))
                 throw new BreachException("EndsAreRemembered", $"{node.Id} believes that {e.Id} came back, which is gone");
-            if (e.State == PeerState.Dead && about.IsUp && !about.IsAsleep) JudgeDeath(node, about, e);
+            if (e.State == PeerState.Dead && about.IsUp && !about.IsAsleep) CheckDeath(node, about, e);
         }
         if (!world.IsTold) return;
         foreach (var note in step.Diagnostics) world.Log(node, $"{note.Kind}: {note.About} {note.Incarnation}");
     }
 
     /// <summary>Nobody dies because another table says so (rule 11): only of a rumour, which began with a suspicion that ran out.</summary>
-    public void CheckHearsay(SwimNode node, SwimMessage message, SwimOutbox step)
+    public void CheckIndirectReport(SwimNode node, SwimMessage message, SwimOutbox step)
     {
         if (message is not (SyncDigest or SyncRows)) return;
         foreach (var e in step.Events)
@@ -54,7 +54,7 @@ internal sealed class SwimOracle(SwimWorld world)
     private bool IsForgotten(SwimNode gone) =>
         world.Plan.Weather == SwimWeather.Calm && world.Schedule.NowMicros - gone.EndedAt > 10_000_000;
 
-    private void JudgeDeath(SwimNode node, SwimNode about, in PeerEvent e)
+    private void CheckDeath(SwimNode node, SwimNode about, in PeerEvent e)
     {
         if (e.Incarnation.Start < about.Core.Incarnation.Start) return; // an earlier life of it
         if (about.LateMicros == 0) FalseDeaths++;

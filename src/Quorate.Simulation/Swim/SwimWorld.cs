@@ -78,7 +78,7 @@ internal sealed class SwimWorld
         Form();
         _faults.Arrange();
         RunFor(_options.FaultMicros * Slower);
-        if (Plan.Weather == SwimWeather.Starved) JudgeStarved();
+        if (Plan.Weather == SwimWeather.Starved) CheckStarved();
         _faults.Heal();
         Agree("AllKnowWhoIsThere", 45 * Second);
     }
@@ -130,7 +130,7 @@ internal sealed class SwimWorld
     }
 
     /// <summary>Whoever starves may be taken for dead; it must not take the others with it.</summary>
-    private void JudgeStarved()
+    private void CheckStarved()
     {
         if (Oracle.FalseDeaths > Plan.Peers)
             throw new BreachException("HealthyStayAlive", $"{Oracle.FalseDeaths} deaths of healthy ones believed by {Plan.Peers} peers");

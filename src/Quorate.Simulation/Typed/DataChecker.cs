@@ -81,18 +81,18 @@ internal sealed class DataChecker
     }
 
     /// <summary>At the end, when nobody asks any more.</summary>
-    public void Judge()
+    public void Check()
     {
         for (int row = 0; row < DataRows.All; row++)
         {
             var history = _asked.FindAll(a => a.Row == row && a.Fate != DataFate.Never);
-            if (DataRows.IsCounter(row)) JudgeCounter(row, history);
-            else if (!DataRows.IsMortal(row)) JudgeEntry(row, history);
+            if (DataRows.IsCounter(row)) CheckCounter(row, history);
+            else if (!DataRows.IsMortal(row)) CheckEntry(row, history);
         }
     }
 
     /// <summary>When no session lives any more, and every time to live is over.</summary>
-    public void JudgeOver()
+    public void CheckOver()
     {
         for (int row = 0; row < DataRows.Entries; row++)
             if (Rows.Last(row).Value is not 0 and var value && _writes[value] is { IsOwned: true } or { LifeMillis: > 0 })
@@ -128,7 +128,7 @@ internal sealed class DataChecker
                 $"its time to live is {write.LifeMillis} ms, and its session is {(write.IsOwned ? "alive" : "not its owner")}");
     }
 
-    private void JudgeCounter(int row, List<AskedData> history)
+    private void CheckCounter(int row, List<AskedData> history)
     {
         long done = history.Count(static a => a is { IsRead: false, Fate: DataFate.Done }), end = Rows.Last(row).Value;
         long open = history.Count(static a => a is { IsRead: false, Fate: DataFate.Open });
@@ -142,7 +142,7 @@ internal sealed class DataChecker
         if (!VersionedRegisters.IsLinearizableCounter(operations)) Break(row, operations);
     }
 
-    private void JudgeEntry(int row, List<AskedData> history)
+    private void CheckEntry(int row, List<AskedData> history)
     {
         var operations = history.ConvertAll(static a => a.ToOperation());
         var verdict = Linearizability.Check(new EntryModel(), operations, out _);

@@ -92,7 +92,7 @@ internal sealed class LineChecker(HolderChecker holders)
     }
 
     /// <summary>At the end: a client that has left every line has no entry in any.</summary>
-    public void JudgeLeft(int client, long session)
+    public void CheckLeft(int client, long session)
     {
         foreach (var (number, line) in _lines)
             foreach (var entry in line.Present.Keys)
@@ -101,7 +101,7 @@ internal sealed class LineChecker(HolderChecker holders)
     }
 
     /// <summary>When no session lives any more.</summary>
-    public void JudgeEmpty()
+    public void CheckEmpty()
     {
         foreach (var (number, line) in _lines)
             foreach (var entry in line.Present.Keys)

@@ -91,7 +91,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     public void Judge()
     {
         if (_gone) return;
-        _world.Lines.JudgeLeft(Number, Core.Session);
+        _world.Lines.CheckLeft(Number, Core.Session);
         foreach (var user in _users) user.Judge();
     }
 
@@ -104,7 +104,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     }
 
     /// <summary>After a time in which everybody could say good-bye. Returns how many grants it saw at least.</summary>
-    public int JudgeOver()
+    public int CheckOver()
     {
         if (_closed && !Core.IsOver) throw new BreachException("Progress", $"client {Number} was closed, and is not over");
         return _gone ? 0 : _users.Count(static u => u is LockUser) * ServedPlan.Locks;

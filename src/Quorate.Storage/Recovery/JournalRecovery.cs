@@ -80,7 +80,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             if (begun) _unknown.Add(new StorageDamage(folder, 0, -1, 0, 0, _segments.Count == 0 ? "the journal's segments are gone" : "no batch of the journal can be read"));
             return;
         }
-        JudgeTop();
+        CheckLastBatch();
         WalkDown();
 #if MUTANTS
         if (Mutants.On(Mutant.OldBatchesRead)) AddOld();
@@ -90,7 +90,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     }
 
     /// <summary>Only the highest-numbered batch of which a valid header is found can be torn; then it is cut (§2.1).</summary>
-    private void JudgeTop()
+    private void CheckLastBatch()
     {
         JournalScan.Verify(_top!);
         var h = _top!.Header;

@@ -51,7 +51,7 @@ internal sealed partial class SnapshotStore
             foreach (var c in _candidates)
             {
                 if (c.Partition != partition) continue;
-                chosen ??= Judge(c, log, ref bad);
+                chosen ??= Validate(c, log, ref bad);
                 if (chosen?.Path != c.Path) rest.Add(c);
             }
             // A snapshot below the start of the log is useless, because the entries in between are gone.
@@ -70,7 +70,7 @@ internal sealed partial class SnapshotStore
         }
     }
 
-    private static SnapshotFile? Judge(Candidate c, PartitionLog log, ref StorageDamage? bad)
+    private static SnapshotFile? Validate(Candidate c, PartitionLog log, ref StorageDamage? bad)
     {
         Rules.Reached(Rule.UnswitchedSnapshotRemoved, c.Installed && (log.Facts.Installed.Index != c.Index || log.Facts.Installed.Term != c.Term));
         var head = new byte[Limits.BlockBytes];

@@ -53,17 +53,17 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public bool HasLock(ReadOnlySpan<byte> fenceName) => FenceName.GroupOf(fenceName).IsEmpty;
 
-    public string? WhyNoGroups => member.Groups?.Planner.WhoIsOutdated();
+    public string? WhyNoGroups => member.Groups?.Planner.ValidateGroupSupport();
 
-    public string? WhyNotForced(string group) => member.Groups?.DeadEnds.WhyNotForced(group);
+    public string? ValidateForcedDelete(string group) => member.Groups?.DeadEnds.ValidateForcedDelete(group);
 
-    public string? WhyNotPossible(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) =>
-        member.Groups?.Admission.WhyNot(operation, arguments, groups);
+    public string? ValidateGroupCommand(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) =>
+        member.Groups?.Admission.Validate(operation, arguments, groups);
 
     public IReadOnlyList<GroupRow> ListWithHealth() =>
         [.. ClusterHealth.Of(member).Groups.Select(static g => g.Row with { Trouble = g.Trouble })];
 
-    public string? WhyNoLabels => member.Groups?.Planner.WhyNoLabels();
+    public string? WhyNoLabels => member.Groups?.Planner.ValidateLabelSupport();
 
     public PeerWatch? Peers => member.Peers;
 

@@ -36,13 +36,13 @@ internal interface ICluster
     string? WhyNoGroups => null;
 
     /// <summary>Explains why a group need not be deleted by force and what to do instead, or returns <see langword="null"/>.</summary>
-    string? WhyNotForced(string group) => null;
+    string? ValidateForcedDelete(string group) => null;
 
     /// <summary>Explains why the present members cannot carry out a command on groups, or returns <see langword="null"/>.</summary>
     /// <param name="operation">The command.</param>
     /// <param name="arguments">Its arguments.</param>
     /// <param name="groups">The groups as the leader foresees them, or <see langword="null"/> for those that this member knows.</param>
-    string? WhyNotPossible(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) => null;
+    string? ValidateGroupCommand(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) => null;
 
     /// <summary>Lists the groups, each with everything that this member knows to be wrong with it.</summary>
     IReadOnlyList<GroupRow> ListWithHealth() => [];

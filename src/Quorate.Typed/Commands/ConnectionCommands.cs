@@ -103,13 +103,13 @@ internal sealed class ConnectionCommands(TypedConnection client)
         var cluster = client.Face.Cluster;
         string? outdated = command.Operation != (byte)GroupOperation.Create ? null
             : cluster.WhyNoGroups ?? (GroupRow.NamesLabels(command.Arguments) ? cluster.WhyNoLabels : null);
-        return outdated ?? cluster.WhyNotPossible((GroupOperation)command.Operation, new ByteReader(command.Arguments));
+        return outdated ?? cluster.ValidateGroupCommand((GroupOperation)command.Operation, new ByteReader(command.Arguments));
     }
 
     private string? CheckForcedDelete(ByteReader arguments)
     {
         string group = arguments.Text();
-        return !arguments.AtEnd && arguments.Bool() ? client.Face.Cluster.WhyNotForced(group) : null;
+        return !arguments.AtEnd && arguments.Bool() ? client.Face.Cluster.ValidateForcedDelete(group) : null;
     }
 
     /// <summary>Answers an applied command, or makes it wait for a lock or a fence.</summary>

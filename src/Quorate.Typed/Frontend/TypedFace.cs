@@ -32,7 +32,7 @@ internal sealed class TypedFace : IFace, IRowWatcher
         space.Fences.IsLocal = cluster.HasLock;
         space.Fences.BareNames.OwnGroup = () => cluster.Fences?.GroupOf(sessions);
         space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
-        space.GroupChecks.WhyNot = cluster.WhyNotPossible;
+        space.GroupChecks.Validate = cluster.ValidateGroupCommand;
         space.GroupChecks.WithHealth = cluster.ListWithHealth;
     }
 

@@ -65,7 +65,7 @@ internal static class GossipRequests
         var over = ReadReplaced(ref r);
         if (r.Failed) return null;
         if (ConvergentState.IsCounter(request.Key)) return Invalid("a gossip counter cannot be written: add to it instead");
-        if (WhyNotReplace(core.State, over) is { } refusal) return refusal;
+        if (ValidateReplaced(core.State, over) is { } refusal) return refusal;
         if (!core.State.HasRoom(request.Key, over))
             return Invalid($"the entry has {ConvergentState.MaxSiblings} values that this writer has not seen: read it, and merge them");
         int bytes = core.State.BytesAfterWrite(request.Key, value.Length, over);
@@ -80,7 +80,7 @@ internal static class GossipRequests
     {
         var over = ReadReplaced(ref r);
         if (r.Failed) return null;
-        if (WhyNotReplace(core.State, over) is { } refusal) return refusal;
+        if (ValidateReplaced(core.State, over) is { } refusal) return refusal;
         core.Tell(core.State.Remove(request.Key, over));
         return null;
     }
@@ -127,7 +127,7 @@ internal static class GossipRequests
     }
 
     /// <summary>A replica remembers every replaced dot, so dots that a client makes up must not grow its context without bound.</summary>
-    private static (AnswerCode, string)? WhyNotReplace(ConvergentState state, List<Dot>? over)
+    private static (AnswerCode, string)? ValidateReplaced(ConvergentState state, List<Dot>? over)
     {
         if (over is null) return null;
         if (over.Count > MaxReplaced) return Invalid($"a change replaces at most {MaxReplaced} values, and this one names {over.Count}");

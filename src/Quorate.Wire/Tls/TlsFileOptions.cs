@@ -13,7 +13,7 @@ internal sealed class TlsFileOptions : SslClientAuthenticationOptions
         var first = certificates.Present;
         (Certificates, ClientCertificateContext, CertificateChainPolicy) = (certificates, first.Context, first.Policy());
         RemoteCertificateValidationCallback = (stream, shown, chain, errors) =>
-            (LastRefusal = TlsTrust.WhyNot(errors, shown, chain, ((SslStream)stream).TargetHostName, first.Authorities)) is null;
+            (LastRefusal = TlsTrust.Validate(errors, shown, chain, ((SslStream)stream).TargetHostName, first.Authorities)) is null;
     }
 
     public Certificates Certificates { get; }

@@ -59,7 +59,7 @@ internal static class TlsHandshake
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
                     if (shown is null && asked != AskedCertificate.Need) return true;
-                    return (refused = TlsTrust.WhyNot(errors, shown, chain, "", identity.Authorities)) is null;
+                    return (refused = TlsTrust.Validate(errors, shown, chain, "", identity.Authorities)) is null;
                 },
             }, patience).ConfigureAwait(false);
             return stream;
@@ -115,7 +115,7 @@ internal static class TlsHandshake
                 RemoteCertificateValidationCallback = (sender, shown, chain, errors) =>
                 {
                     if (judge is not null && judge(sender, shown, chain, errors)) return true;
-                    refused = TlsTrust.WhyNot(errors, shown, chain, named, authorities)
+                    refused = TlsTrust.Validate(errors, shown, chain, named, authorities)
                         ?? (judge is null ? null : "its certificate is refused by the validation callback");
                     return refused is null;
                 },

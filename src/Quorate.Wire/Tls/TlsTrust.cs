@@ -18,7 +18,7 @@ internal static class TlsTrust
     /// <param name="chain">The chain that the framework built.</param>
     /// <param name="host">The name or address that was dialed; empty at the accepting end.</param>
     /// <param name="authorities">The configured authorities; null if the framework's trust applies.</param>
-    public static string? WhyNot(
+    public static string? Validate(
         SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host, X509Certificate2Collection? authorities)
     {
         // The framework trusts only self-signed authorities. Above a listed intermediate the root may be missing, or not listed.
@@ -33,7 +33,7 @@ internal static class TlsTrust
         }
         if (shown is X509Certificate2 certificate && OmitsAddress(certificate, host))
             errors |= SslPolicyErrors.RemoteCertificateNameMismatch;
-        return TlsWords.WhyNot(errors, shown, faults, host);
+        return TlsWords.DescribeRejection(errors, shown, faults, host);
     }
 
     /// <summary>Returns whether the chain passes through a listed authority, and is not broken below it.</summary>

@@ -37,7 +37,7 @@ internal static class TlsWords
     /// <param name="shown">The certificate.</param>
     /// <param name="found">The errors of its chain.</param>
     /// <param name="host">The name that it must contain, or empty if any name is accepted.</param>
-    public static string? WhyNot(SslPolicyErrors errors, X509Certificate? shown, X509ChainStatusFlags found, string host)
+    public static string? DescribeRejection(SslPolicyErrors errors, X509Certificate? shown, X509ChainStatusFlags found, string host)
     {
         if (errors == SslPolicyErrors.None) return null;
         if (shown is not X509Certificate2 certificate || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))

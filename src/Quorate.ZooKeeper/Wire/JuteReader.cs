@@ -54,7 +54,7 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
     public ReadOnlySpan<byte> String(ByteWriter scratch, out bool isNull)
     {
         var raw = Buffer(out isNull);
-        return Utf8Repair.IsWhole(raw) ? raw : Utf8Repair.Repaired(raw, scratch);
+        return Utf8Repair.IsValid(raw) ? raw : Utf8Repair.Repaired(raw, scratch);
     }
 
     /// <summary>
@@ -77,7 +77,7 @@ internal static class Utf8Repair
 {
     private static ReadOnlySpan<byte> Replacement => "\uFFFD"u8;
 
-    public static bool IsWhole(ReadOnlySpan<byte> bytes) => System.Text.Unicode.Utf8.IsValid(bytes);
+    public static bool IsValid(ReadOnlySpan<byte> bytes) => System.Text.Unicode.Utf8.IsValid(bytes);
 
     /// <summary>
     /// Appends a copy with U+FFFD for each malformed sequence to <paramref name="into"/>. The span is valid until the writer grows, so

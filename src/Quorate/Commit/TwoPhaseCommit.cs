@@ -94,7 +94,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     public static TwoPhaseCommit Start(TwoPhaseCommitOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        if (options.Refusal() is { } wrong) throw new QuorateConfigurationException(wrong);
+        if (options.Validate() is { } wrong) throw new QuorateConfigurationException(wrong);
         var commit = new TwoPhaseCommit(options);
         commit._turn.Start(BootClock.Now());
         commit._strand.Start();

@@ -47,7 +47,7 @@ public sealed class TwoPhaseCommitOptions
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
     /// <summary>Returns a one-line error, or null if the options are valid.</summary>
-    internal string? Refusal()
+    internal string? Validate()
     {
         if (Here.Count == 0) return "Here: specify at least one resource";
         foreach (int number in Here.Keys.Concat(Elsewhere.Keys))

@@ -21,41 +21,41 @@ public sealed partial class QuorateOptions
     /// options are valid.
     /// </returns>
     public string? Check() =>
-        CheckPlaces() ?? CheckTls() ?? CheckAgreement() ?? CheckLabels() ?? CheckGroups() ?? CheckClients() ?? CheckSizes() ?? CheckLog();
+        CheckAddresses() ?? CheckTls() ?? CheckProtocol() ?? CheckLabels() ?? CheckGroups() ?? CheckClients() ?? CheckSizes() ?? CheckLog();
 
-    private string? CheckPlaces()
+    private string? CheckAddresses()
     {
-        if (Id is < 1 or > 254) return Wrong("id", Id, "a number from 1 to 254");
+        if (Id is < 1 or > 254) return InvalidValue("id", Id, "a number from 1 to 254");
         if (TryParseMembers(Members, out var members) is { } reason) return $"members: {reason}";
         if (members[0].Address.Length > 0 && !members.Any(m => m.Id == Id))
             return string.Create(CultureInfo.InvariantCulture,
                 $"members: id {Id} is not in the list {Members}; set id to this member's entry");
-        if (Peer.Length > 0 && Address.Parse(Peer, out reason) is null) return NoAddress("peer", Peer, "HOST:PORT", reason);
-        if (Address.Parse(ZooKeeper, out reason) is null) return NoAddress("zookeeper", ZooKeeper, "HOST:PORT", reason);
+        if (Peer.Length > 0 && Address.Parse(Peer, out reason) is null) return InvalidAddress("peer", Peer, "HOST:PORT", reason);
+        if (Address.Parse(ZooKeeper, out reason) is null) return InvalidAddress("zookeeper", ZooKeeper, "HOST:PORT", reason);
         bool isSecure = Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
         if (Http is not ("" or "none") && (isSecure ? HttpPlace.Parse(Http, out reason)?.Address : Address.Parse(Http, out reason)) is null)
-            return NoAddress("http", Http, "HOST:PORT, https://HOST:PORT or none", reason);
-        if (!s_httpChanges.Contains(HttpChanges)) return Wrong("httpChanges", HttpChanges, Or(s_httpChanges));
+            return InvalidAddress("http", Http, "HOST:PORT, https://HOST:PORT or none", reason);
+        if (!s_httpChanges.Contains(HttpChanges)) return InvalidValue("httpChanges", HttpChanges, Or(s_httpChanges));
         return Data.Length == 0 ? "data: no data directory is specified" : null;
     }
 
-    private string? CheckAgreement()
+    private string? CheckProtocol()
     {
-        if (!Protocols.Contains(Protocol)) return Wrong("protocol", Protocol, Or(Protocols));
+        if (!Protocols.Contains(Protocol)) return InvalidValue("protocol", Protocol, Or(Protocols));
         if (CheckKeys() is { } unkeyed) return unkeyed;
         if (Quorums != "majority" && GroupProtocol.Find(Protocol, Agreement()) is not { CountsByRule: true })
-            return Wrong("quorums", Quorums, $"majority with the protocol {Protocol}; multi-paxos and zab support other quorum rules");
+            return InvalidValue("quorums", Quorums, $"majority with the protocol {Protocol}; multi-paxos and zab support other quorum rules");
         if (QuorumChoice.Parse(Quorums, [.. ParseMembers().Select(m => m.Id)], out string no) is null) return $"quorums: {Quorums}: {no}";
-        if (!s_elections.Contains(Election)) return Wrong("election", Election, Or(s_elections));
+        if (!s_elections.Contains(Election)) return InvalidValue("election", Election, Or(s_elections));
         if (Election != "fast" && Protocol != "zab")
-            return Wrong("election", Election, $"fast with the protocol {Protocol}: only zab supports other elections");
+            return InvalidValue("election", Election, $"fast with the protocol {Protocol}: only zab supports other elections");
         if (CheckTimeout() is { } late) return late;
-        if (ElectionWaitMs is < 0 or > 10_000) return Wrong("electionWaitMs", ElectionWaitMs, "milliseconds from 0 to 10000");
-        if (!s_totems.Contains(Totem)) return Wrong("totem", Totem, Or(s_totems));
-        if (IsRingAlone && Protocol != "totem") return Wrong("totem", Totem, $"log with the protocol {Protocol}: only totem has a ring");
-        if (!s_storages.Contains(Storage)) return Wrong("storage", Storage, Or(s_storages));
+        if (ElectionWaitMs is < 0 or > 10_000) return InvalidValue("electionWaitMs", ElectionWaitMs, "milliseconds from 0 to 10000");
+        if (!s_totems.Contains(Totem)) return InvalidValue("totem", Totem, Or(s_totems));
+        if (IsRingAlone && Protocol != "totem") return InvalidValue("totem", Totem, $"log with the protocol {Protocol}: only totem has a ring");
+        if (!s_storages.Contains(Storage)) return InvalidValue("storage", Storage, Or(s_storages));
         return IsRingAlone && Storage != "memory"
-            ? Wrong("storage", Storage, $"memory with totem={Totem}: a ring without a log stores nothing")
+            ? InvalidValue("storage", Storage, $"memory with totem={Totem}: a ring without a log stores nothing")
             : null;
     }
 
@@ -63,19 +63,19 @@ public sealed partial class QuorateOptions
     internal string? CheckKeys()
     {
         if (GroupProtocol.Find(Protocol, Agreement()) is not { Keyed: true })
-            return Keys.Length == 0 ? null : Wrong("keys", Keys, $"empty with the protocol {Protocol}: its members trust each other");
+            return Keys.Length == 0 ? null : InvalidValue("keys", Keys, $"empty with the protocol {Protocol}: its members trust each other");
         if (Keys.Length == 0)
             return string.Create(CultureInfo.InvariantCulture,
                 $"keys: {Protocol} needs the shared keys file, with {KeyedGroup.LeastMembers} or more lines from `quorate keys new`");
-        if (Members.Length > 0) return Wrong("members", Members, "empty when keys is set, because the keys file lists the members");
+        if (Members.Length > 0) return InvalidValue("members", Members, "empty when keys is set, because the keys file lists the members");
         if (FormWithQuorum) return $"formWithQuorum: a group with the protocol {Protocol} is formed from its keys file alone";
         if (Record.Length > 0)
-            return Wrong("record", Record, $"empty with the protocol {Protocol}: the flight recorder does not support keys");
+            return InvalidValue("record", Record, $"empty with the protocol {Protocol}: the flight recorder does not support keys");
         if (SuperDigest.Length > 0)
             return "DigestAuthenticationProvider.superDigest: "
                 + $"not supported with the protocol {Protocol}, because a Byzantine member could claim the superuser's identity";
         return Storage == "memory"
-            ? Wrong("storage", Storage,
+            ? InvalidValue("storage", Storage,
             $"disk or mapped with the protocol {Protocol}: a member that loses its state counts as faulty") : null;
     }
 
@@ -89,15 +89,15 @@ public sealed partial class QuorateOptions
         int max = (MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout) / 8, usual = new QuorateOptions().ElectionTimeoutMs;
         if (ElectionTimeoutMs == usual) return null;
         if (Protocol is not ("raft" or "multi-paxos" or "zab"))
-            return Wrong("electionTimeoutMs", ElectionTimeoutMs, $"{usual} with the protocol {Protocol}, which has no such timeout");
+            return InvalidValue("electionTimeoutMs", ElectionTimeoutMs, $"{usual} with the protocol {Protocol}, which has no such timeout");
         return ElectionTimeoutMs >= min && ElectionTimeoutMs <= max ? null
-            : Wrong("electionTimeoutMs", ElectionTimeoutMs,
+            : InvalidValue("electionTimeoutMs", ElectionTimeoutMs,
                 $"milliseconds from {min} to {max}, an eighth of the shortest session timeout");
     }
 
     private string? CheckClients()
     {
-        if (TickTime is < 1 or > 3_600_000) return Wrong("tickTime", TickTime, "milliseconds from 1 to 3600000");
+        if (TickTime is < 1 or > 3_600_000) return InvalidValue("tickTime", TickTime, "milliseconds from 1 to 3600000");
         int min = MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout, max = MaxSessionTimeout < 0 ? 20 * TickTime : MaxSessionTimeout;
         if (min > max)
             return string.Create(CultureInfo.InvariantCulture,
@@ -105,43 +105,43 @@ public sealed partial class QuorateOptions
         if (JuteMaxBuffer is < 1024 or > Limits.LargestRequestBytes)
         {
             string why = $"a request becomes one log entry, which is limited to {Limits.MaxEntryBytes} bytes";
-            return Wrong("jute.maxbuffer", JuteMaxBuffer, $"bytes from 1024 to {Limits.LargestRequestBytes}: {why}");
+            return InvalidValue("jute.maxbuffer", JuteMaxBuffer, $"bytes from 1024 to {Limits.LargestRequestBytes}: {why}");
         }
         if (SuperDigest.Length > 0 && !SuperDigest.Contains(':', StringComparison.Ordinal))
             return "DigestAuthenticationProvider.superDigest: the value is not allowed; it must be user:BASE64";
         if (ContainerCheckIntervalMs is < 1 or > 3_600_000)
-            return Wrong("znode.container.checkIntervalMs", ContainerCheckIntervalMs, "milliseconds from 1 to 3600000");
+            return InvalidValue("znode.container.checkIntervalMs", ContainerCheckIntervalMs, "milliseconds from 1 to 3600000");
         if (ContainerMaxNeverUsedIntervalMs < 0)
-            return Wrong("znode.container.maxNeverUsedIntervalMs", ContainerMaxNeverUsedIntervalMs, "0 or more");
-        return ContainerMaxPerMinute < 1 ? Wrong("znode.container.maxPerMinute", ContainerMaxPerMinute, "1 or more") : null;
+            return InvalidValue("znode.container.maxNeverUsedIntervalMs", ContainerMaxNeverUsedIntervalMs, "0 or more");
+        return ContainerMaxPerMinute < 1 ? InvalidValue("znode.container.maxPerMinute", ContainerMaxPerMinute, "1 or more") : null;
     }
 
     private string? CheckSizes()
     {
         long min = StorageOptions.MinSegmentBytes(Limits.MaxEntryBytes);
         if (SegmentBytes < min || SegmentBytes % Limits.BlockBytes != 0)
-            return Wrong("segmentBytes", SegmentBytes,
+            return InvalidValue("segmentBytes", SegmentBytes,
                 string.Create(CultureInfo.InvariantCulture,
                 $"a multiple of {Limits.BlockBytes} from {min} (four of the largest entries)"));
         if (Record.Length > 0 && Protocol == RegisterMember.Protocol)
-            return Wrong("record", Record,
+            return InvalidValue("record", Record,
                 $"empty with the protocol {Protocol}: the flight recorder supports only members with a client port");
         if (Record.Length > 0 && IsRingAlone)
-            return Wrong("record", Record, $"empty with totem={Totem}: the flight recorder supports only members with a client port");
-        if (RecordSize < 64 * 1024 * 1024) return Wrong("recordSize", RecordSize, "bytes from 67108864");
+            return InvalidValue("record", Record, $"empty with totem={Totem}: the flight recorder supports only members with a client port");
+        if (RecordSize < 64 * 1024 * 1024) return InvalidValue("recordSize", RecordSize, "bytes from 67108864");
         if (CheckMemory() is { } budget) return budget;
-        return SnapshotDueBytes < 64 * 1024 ? Wrong("snapshotDueBytes", SnapshotDueBytes, "bytes from 65536") : null;
+        return SnapshotDueBytes < 64 * 1024 ? InvalidValue("snapshotDueBytes", SnapshotDueBytes, "bytes from 65536") : null;
     }
 
     private string? CheckLog() =>
-        !s_logLevels.Contains(LogLevel) ? Wrong("logLevel", LogLevel, Or(s_logLevels)) : !s_logFormats.Contains(LogFormat)
-            ? Wrong("logFormat", LogFormat, Or(s_logFormats)) : null;
+        !s_logLevels.Contains(LogLevel) ? InvalidValue("logLevel", LogLevel, Or(s_logLevels)) : !s_logFormats.Contains(LogFormat)
+            ? InvalidValue("logFormat", LogFormat, Or(s_logFormats)) : null;
 
     private static string Or(IReadOnlyList<string> words) => string.Join(", ", words.SkipLast(1)) + " or " + words[^1];
 
-    private static string NoAddress(string key, string value, string allowed, string reason) =>
+    private static string InvalidAddress(string key, string value, string allowed, string reason) =>
         $"{key}: '{value}' is not {allowed}: {reason}";
 
-    private static string Wrong(string key, object value, string allowed) =>
+    private static string InvalidValue(string key, object value, string allowed) =>
         string.Create(CultureInfo.InvariantCulture, $"{key}: '{value}' is not allowed; it must be {allowed}");
 }

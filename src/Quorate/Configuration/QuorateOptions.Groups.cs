@@ -30,7 +30,7 @@ public sealed partial class QuorateOptions
     private string? CheckLabels() =>
         Wire.Labels.Parse(Labels, isChoice: false, out string why) is null ? "labels: " + why
             : Labels.Length > 0 && (IsRingAlone || Protocol == "caspaxos")
-                ? Wrong("labels", Labels,
+                ? InvalidValue("labels", Labels,
                     $"empty with {(IsRingAlone ? "totem=" + Totem : "the protocol " + Protocol)}: it does not use labels")
             : null;
 
@@ -63,13 +63,13 @@ public sealed partial class QuorateOptions
                     + $"{part}: for a group";
             before = part;
             if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
-            if (GroupCatalogue.Refusal(group.Name, group.Protocol ?? GroupRow.UsualProtocol, group.Partitions ?? GroupRow.UsualPartitions,
+            if (GroupCatalogue.ValidateGroup(group.Name, group.Protocol ?? GroupRow.UsualProtocol, group.Partitions ?? GroupRow.UsualPartitions,
                 group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {refusal}";
-            if (GroupCatalogue.RefusalOf(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
+            if (GroupCatalogue.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
             if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";
         }
         return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab" ? null
-            : Wrong("groups", Groups, $"empty with the protocol {Protocol}: groups need raft, multi-paxos or zab");
+            : InvalidValue("groups", Groups, $"empty with the protocol {Protocol}: groups need raft, multi-paxos or zab");
     }
 
     /// <summary>Parses NAME or NAME=PARTITIONS, followed by colon-separated options.</summary>

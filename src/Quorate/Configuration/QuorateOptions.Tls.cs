@@ -92,12 +92,12 @@ public sealed partial class QuorateOptions
 
     private string? CheckTls()
     {
-        if (TlsClients.Length > 0 && !s_tlsClients.Contains(TlsClients)) return Wrong("tlsClients", TlsClients, Or(s_tlsClients));
+        if (TlsClients.Length > 0 && !s_tlsClients.Contains(TlsClients)) return InvalidValue("tlsClients", TlsClients, Or(s_tlsClients));
         bool isPort = ushort.TryParse(SecureClientPort, NumberStyles.None, CultureInfo.InvariantCulture, out _);
         if (SecureClientPort.Length > 0 && !isPort && Address.Parse(SecureClientPort, out string reason) is null)
-            return NoAddress("secureClientPort", SecureClientPort, "a port or HOST:PORT", reason);
+            return InvalidAddress("secureClientPort", SecureClientPort, "a port or HOST:PORT", reason);
         if (Users.Length > 0 && Record.Length > 0)
-            return Wrong("record", Record, "empty when users is set: the flight recorder does not support users");
+            return InvalidValue("record", Record, "empty when users is set: the flight recorder does not support users");
         if (!HasClientPort && Users.Length + AuditLog.Length > 0)
         {
             string kind = IsRingAlone ? $"totem={Totem}" : $"the protocol {Protocol}";

@@ -44,7 +44,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             else if (IsLeftEmpty(setting, given)) AddNotice(2, $"{given.Shown} is empty ({given.Source}): it stays {setting.Show(options)}");
             else
             {
-                Refuse(setting, _taken.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
+                ThrowIfConflicting(setting, _taken.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
                 if (SettingValues.Plain(given.Value).Length == 0) WarnOfEmpty(setting, given);
                 if (setting.Put(options, given.Value) is { } wrong)
                     throw new QuorateConfigurationException($"{given.Shown}: '{given.Value}' ({given.Source}) {wrong}");
@@ -153,7 +153,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         else if (setting.Get(options).Length > 0) AddNotice(2, $"{given.Shown} is empty ({given.Source}): it clears {setting.Show(options)}");
     }
 
-    private static void Refuse(Setting setting, in GivenSetting before, in GivenSetting given)
+    private static void ThrowIfConflicting(Setting setting, in GivenSetting before, in GivenSetting given)
     {
         if (before.Name is null || SettingValues.Plain(before.Value) == SettingValues.Plain(given.Value)) return;
         var (first, second) = setting.IsSecret ? ("one value", "another") : ($"'{before.Value}'", $"'{given.Value}'");

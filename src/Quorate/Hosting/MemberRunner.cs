@@ -119,12 +119,12 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         string place = Options.Peer.Length > 0 ? Options.Peer : members.First(m => m.Id == Options.Id).Address;
         if (place.Length == 0) return null;
-        Refuse("peer", place);
+        EnsureCanListen("peer", place);
         return place;
     }
 
     /// <summary>Throws <see cref="QuorateConfigurationException"/> if the address is not available for listening.</summary>
-    public static void Refuse(string setting, string address)
+    public static void EnsureCanListen(string setting, string address)
     {
         if (Listening.Validate(setting, Address.Parse(address, out _)!.Value) is { } reason)
             throw new QuorateConfigurationException(reason);
@@ -140,7 +140,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         Tls = MemberTls.Open(Options, EventLog);
         var directory = new NewDirectory(Options.Data, Options.Storage);
-        if (directory.Refusal(Options.SegmentBytes) is { } small) throw new QuorateConfigurationException(small);
+        if (directory.Validate(Options.SegmentBytes) is { } small) throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
         _logTask = Task.Run(() => _log.DrainAsync(EventLog)); // started early, so that a long recovery logs its progress
         Life.Begin(members);

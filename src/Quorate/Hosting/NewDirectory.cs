@@ -32,7 +32,7 @@ internal sealed class NewDirectory
     public static long StartBytes(int segmentBytes) => (3L * segmentBytes) + (Math.Min(64L * 1024 * 1024, segmentBytes) / 4 * 5);
 
     /// <summary>Returns an error if a file is in the way of a new directory or disk space is insufficient; otherwise null.</summary>
-    public string? Refusal(int segmentBytes)
+    public string? Validate(int segmentBytes)
     {
         if (!_isNew) return null;
         for (string? at = _root; at is not null; at = Path.GetDirectoryName(at))

@@ -113,9 +113,9 @@ public sealed partial class QuorateMember : IServed
             $"totem: '{Options.Totem}' has no znode tree: use {nameof(RingGroup)} or `quorate serve`");
         _place = OpenPlace();
         var members = Members;
-        MemberRunner.Refuse("zookeeper", Options.ZooKeeper);
+        MemberRunner.EnsureCanListen("zookeeper", Options.ZooKeeper);
         string? peer = _runner.PeerOf(members);
-        if (Options.SecureAddress() is { } secure) MemberRunner.Refuse("secureClientPort", secure.ToString());
+        if (Options.SecureAddress() is { } secure) MemberRunner.EnsureCanListen("secureClientPort", secure.ToString());
         try
         {
             _runner.Start(members.Count, peer, hasClientPort: true);

@@ -45,8 +45,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         if (route.Operations.FirstOrDefault(known => HttpMethods.Equals(known.Method, context.Request.Method)) is not { } row)
             return Reply.RefuseAsync(context, 405, $"the route {route.Shown} does not take the method {context.Request.Method}");
         var request = new ClientRequest(row);
-        var refusal = WhyForeignPage(row, context)
-            ?? (AccessGate.Authorize(UserOf(context), request) is null ? WhyForeignHost(row, context) : WhyNoOperator(context));
+        var refusal = CheckOrigin(row, context)
+            ?? (AccessGate.Authorize(UserOf(context), request) is null ? CheckHost(row, context) : OperatorRequiredError(context));
         var log = AccessGate.IsAudited(request, isRefused: refusal is not null) ? audit() : null;
         if (refusal is null)
             return log is null ? route.Answer(context) : new HttpAudit(log, context, row.Name, Who(context)).RunAsync(route.Answer);
@@ -59,7 +59,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     private string Who(HttpContext context) => IsAuthorized(context) && context.User.Identity?.Name is { Length: > 0 } name ? name
         : ShowsKey(context) ? IAudit.Operator : "";
 
-    private static ApiError? WhyForeignPage(Operation row, HttpContext context)
+    private static ApiError? CheckOrigin(Operation row, HttpContext context)
     {
         bool servesData = row.Has(OperationTraits.ServesData);
         return (servesData || row.Writes) && IsFromAnotherSite(context)
@@ -67,7 +67,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     }
 
     /// <summary>Explains how to become an operator, and creates the key that the error names.</summary>
-    private ApiError WhyNoOperator(HttpContext context)
+    private ApiError OperatorRequiredError(HttpContext context)
     {
         string shown = context.Request.Headers[OperatorKey.Header].ToString();
         try
@@ -101,7 +101,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     /// A browser does not mark the reads of a page whose own name was made to resolve to this port. If no key is required, stored data are
     /// therefore served only under a host name that an outsider cannot own.
     /// </summary>
-    private ApiError? WhyForeignHost(Operation row, HttpContext context)
+    private ApiError? CheckHost(Operation row, HttpContext context)
     {
         if (!anyone || !row.Has(OperationTraits.ServesData)) return null;
         string host = context.Request.Host.Host;

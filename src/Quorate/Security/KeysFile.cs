@@ -80,7 +80,7 @@ public static class KeysFile
 
     private static string ReadMember(string line, List<ConfiguredMember> members)
     {
-        if ((ReadLine(line, out var member) ?? Clash(members, member!)) is { } wrong) return wrong;
+        if ((ReadLine(line, out var member) ?? FindDuplicate(members, member!)) is { } wrong) return wrong;
         members.Add(member!);
         return "";
     }
@@ -108,7 +108,7 @@ public static class KeysFile
     }
 
     /// <summary>Rejects duplicates, which would give one member two votes.</summary>
-    private static string? Clash(List<ConfiguredMember> members, ConfiguredMember member)
+    private static string? FindDuplicate(List<ConfiguredMember> members, ConfiguredMember member)
     {
         foreach (var other in members)
         {

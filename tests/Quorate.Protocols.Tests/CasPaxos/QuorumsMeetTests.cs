@@ -5,7 +5,7 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Tests.CasPaxos;
 
 /// <summary>
-/// QuorumsMeet over every interleaving (paxos.md §8.6): one register, five members, every sequence of three changes of the group that <see cref="Epoch.Refusal"/> allows, and within each every order in which members enter epochs, proposers of any epoch decide something with any quorum that they may use, and the next epoch is decided.
+/// QuorumsMeet over every interleaving (paxos.md §8.6): one register, five members, every sequence of three changes of the group that <see cref="Epoch.ValidateSuccessor"/> allows, and within each every order in which members enter epochs, proposers of any epoch decide something with any quorum that they may use, and the next epoch is decided.
 /// Nothing of messages and ballots is in it: what is asked is whether some majority that could still promise has nobody who knows what was chosen last. Without any one of the rules there is one.
 /// </summary>
 public class QuorumsMeetTests
@@ -61,7 +61,7 @@ public class QuorumsMeetTests
     }
 
     private static bool IsAllowed(int present, int next, Rules rules) =>
-        rules.OneVoter ? new Epoch(0, Of(present)).Refusal(Of(next)) is null : BitOperations.PopCount((uint)(present ^ next)) <= 2;
+        rules.OneVoter ? new Epoch(0, Of(present)).ValidateSuccessor(Of(next)) is null : BitOperations.PopCount((uint)(present ^ next)) <= 2;
 
     private static bool NewcomersInOrder(int[] sequence)
     {

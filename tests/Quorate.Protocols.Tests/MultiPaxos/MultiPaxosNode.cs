@@ -71,7 +71,7 @@ internal sealed class MultiPaxosNode(ReplicaId id, ulong directory, MultiPaxosOp
     public override string ToString()
     {
         var s = Core.State;
-        return $"{Id}{(Up ? "" : " down")} {s.Role} promised {s.Promised} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}] chosen {s.Chosen} accepted {s.AcceptedUpTo} configuration {s.Ruling}:[{s.Configuration}] votes {s.SelfVotes} mark {s.Mark.Count} deadline {(s.ElectionDeadline == Instant.Never ? -1 : s.ElectionDeadline - s.Judged)} pending {Pending}"
+        return $"{Id}{(Up ? "" : " down")} {s.Role} promised {s.Promised} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}] chosen {s.Chosen} accepted {s.AcceptedUpTo} configuration {s.Ruling}:[{s.Configuration}] votes {s.SelfVotes} mark {s.Mark.Count} deadline {(s.ElectionDeadline == Instant.Never ? -1 : s.ElectionDeadline - s.CountedNow)} pending {Pending}"
             + (s.Role == Role.Leader ? $" tip {s.Tip} stop {s.StopAt} "
                 + string.Join(" ", s.Peers.Select(p => $"{p.Id}:{p.State} {p.Match}/{p.Next} ruling {p.Ruling}")) : "")
             + (s.Role is Role.Candidate or Role.PreCandidate ? $" answers {string.Join(",", s.Answers)} reports {string.Join(",", s.Reports.Select(r => r.From))} fetching {s.Fetching}" : "");

@@ -105,7 +105,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
 
     public ViewVerdict Judge(ViewRequest request)
     {
-        var verdict = ViewRules.Judge(Row, request);
+        var verdict = ViewRules.Decide(Row, request);
         if (ReferenceEquals(verdict.View, Row)) return verdict;
         Row = verdict.View;
         All.Ruled(Row);

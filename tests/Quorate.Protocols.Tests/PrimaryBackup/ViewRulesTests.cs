@@ -30,16 +30,16 @@ public class ViewRulesTests
         var watch = new ViewWatch(0, 100);
         watch.Hear(1_000, new ViewRequest(ViewRequestKind.Report, two) { LastTerm = 2, Last = 7 });
         Assert.Null(watch.Next(790, row));
-        var vacant = ViewRules.Judge(row, watch.Next(1_010, row)!).View; // 1 was silent for long, and nobody hears it
+        var vacant = ViewRules.Decide(row, watch.Next(1_010, row)!).View; // 1 was silent for long, and nobody hears it
         Assert.Equal("term 3 version 10: nobody, in sync n1@1, learners n2@1", vacant.ToString());
         Assert.Null(watch.Next(1_020, vacant));
         Assert.Equal(two, watch.MinBehind(1_020, vacant));
 
         ViewRequest Word(View named, ViewRequestKind kind) =>
             new(kind, Of: two) { Term = named.Term, Version = named.Version, Silent = [one] };
-        Assert.NotNull(ViewRules.Judge(row, Word(row, ViewRequestKind.Elect)).Refusal);
-        Assert.NotNull(ViewRules.Judge(row, Word(row, ViewRequestKind.AcceptLoss)).Refusal);
-        var accepted = ViewRules.Judge(vacant, Word(vacant, ViewRequestKind.AcceptLoss));
+        Assert.NotNull(ViewRules.Decide(row, Word(row, ViewRequestKind.Elect)).Refusal);
+        Assert.NotNull(ViewRules.Decide(row, Word(row, ViewRequestKind.AcceptLoss)).Refusal);
+        var accepted = ViewRules.Decide(vacant, Word(vacant, ViewRequestKind.AcceptLoss));
         Assert.Null(accepted.Refusal);
         Assert.Equal("term 4 version 11: n2@1, in sync n2@1, learners n1@1", accepted.View.ToString());
         Assert.Equal(4ul, accepted.View.LossTerm);

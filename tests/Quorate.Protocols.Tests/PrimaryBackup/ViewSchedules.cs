@@ -15,7 +15,7 @@ public static class ViewSchedules
 
     private static View After(View row, params ViewRequest[] requests)
     {
-        foreach (var request in requests) row = ViewRules.Judge(row, request).View;
+        foreach (var request in requests) row = ViewRules.Decide(row, request).View;
         return row;
     }
 

@@ -23,7 +23,7 @@ public class QuorumSystemTests
         for (ulong seed = 1; seed <= 1_500; seed++)
         {
             var configuration = Draw(seed);
-            if (configuration.VoterCount == 0 || QuorumSystem.Refusal(configuration) is not null) continue;
+            if (configuration.VoterCount == 0 || QuorumSystem.Validate(configuration) is not null) continue;
             systems++;
             int n = configuration.Members.Length, all = (1 << n) - 1;
             for (int elect = 0; elect <= all; elect++)
@@ -66,7 +66,7 @@ public class QuorumSystemTests
     [InlineData(6, 0, 6, "not possible")]
     public void Sizes_that_may_miss_each_other_are_refused(byte elect, byte write, int voters, string? why)
     {
-        var refusal = QuorumSystem.Refusal(new ClusterConfiguration(Enumerable.Range(1, voters).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, "")), rule: new QuorumRule(QuorumKind.Flexible, elect, write)));
+        var refusal = QuorumSystem.Validate(new ClusterConfiguration(Enumerable.Range(1, voters).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, "")), rule: new QuorumRule(QuorumKind.Flexible, elect, write)));
         if (why is null) Assert.Null(refusal);
         else Assert.Contains(why, refusal, StringComparison.Ordinal);
     }
@@ -76,7 +76,7 @@ public class QuorumSystemTests
     {
         var members = Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "h:" + i, Weight: 0, Zone: (byte)i));
         var none = new ClusterConfiguration(members, rule: new QuorumRule(QuorumKind.Weighted));
-        Assert.Equal("no voter has any weight", QuorumSystem.Refusal(none));
+        Assert.Equal("no voter has any weight", QuorumSystem.Validate(none));
         var back = ClusterConfiguration.Decode(none.Encode())!;
         Assert.Equal(none.Rule, back.Rule);
         Assert.Equal(none.Members, back.Members);

@@ -57,6 +57,6 @@ internal sealed class RaftNode(ReplicaId id, ulong directory, RaftOptions option
     public override string ToString()
     {
         var s = Core.State;
-        return $"{Id}{(Up ? "" : " down")} {s.Role} term {s.Term} vote {s.VotedFor} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}:{s.Log.LastTerm}] commit {s.Commit} configuration {s.Latest.Index}:[{s.Configuration}] votes {s.SelfVotes} mark {s.Mark.Count} deadline {(s.ElectionDeadline == Instant.Never ? -1 : s.ElectionDeadline - s.Judged)} pending {Pending}";
+        return $"{Id}{(Up ? "" : " down")} {s.Role} term {s.Term} vote {s.VotedFor} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}:{s.Log.LastTerm}] commit {s.Commit} configuration {s.Latest.Index}:[{s.Configuration}] votes {s.SelfVotes} mark {s.Mark.Count} deadline {(s.ElectionDeadline == Instant.Never ? -1 : s.ElectionDeadline - s.CountedNow)} pending {Pending}";
     }
 }

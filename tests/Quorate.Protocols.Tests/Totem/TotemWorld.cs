@@ -268,7 +268,7 @@ internal abstract class TotemWorld<TNode> : ILogTheatre where TNode : LogNode
         }
         if (_stalledUntil[target] > Now)
         {
-            bool old = _stalledUntil[target] - _stalledSince[target] > Limits.MaxJudgedGapMicros;
+            bool old = _stalledUntil[target] - _stalledSince[target] > Limits.MaxCountedGapMicros;
             ulong run = node.Run;
             At(_stalledUntil[target], () => { if (node.Run == run) Arrive(target, bytes, body, sender with { Old = old }); });
             return;

@@ -120,8 +120,8 @@ internal sealed class KeyedMember : IResident, IEventLog, IFaceFactory, ISignatu
     }
 
     public ReadOnlyMemory<byte> Sign(in Quorate.Protocols.Pbft.Digest signed) => _stage.Mint.Sign(_named.Key, signed);
-    public bool Holds(in Claim claim) => _known.TryGetValue(claim.By.Directory, out var key) && _stage.Mint.Holds(key, claim);
-    public bool Holds(in Claim claim, in PublicKey key) => _stage.Mint.Holds(key, claim);
+    public bool Verify(in Claim claim) => _known.TryGetValue(claim.By.Directory, out var key) && _stage.Mint.Holds(key, claim);
+    public bool Verify(in Claim claim, in PublicKey key) => _stage.Mint.Holds(key, claim);
 
     // ---- Links: whoever shows a number is believed
 

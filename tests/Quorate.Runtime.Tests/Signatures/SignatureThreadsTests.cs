@@ -56,15 +56,15 @@ public sealed class SignatureThreadsTests : IDisposable
     {
         var signature = Ask(keys => keys.Sign(Said("a")));
         Assert.Equal(64, signature.Length);
-        Assert.True(Ask(keys => keys.Holds(new Claim(s_one, Said("a"), signature))));
-        Assert.True(Ask(keys => keys.Holds(new Claim(new Signer(default, 11), Said("a"), signature)))); // an envelope names the directory alone
-        foreach (var by in new[] { s_two, new Signer(s_two.Id, 11), new Signer(s_one.Id, 12) }) Assert.False(Ask(keys => keys.Holds(new Claim(by, Said("a"), signature))));
-        Assert.False(Ask(keys => keys.Holds(new Claim(s_one, Said("b"), signature))));
+        Assert.True(Ask(keys => keys.Verify(new Claim(s_one, Said("a"), signature))));
+        Assert.True(Ask(keys => keys.Verify(new Claim(new Signer(default, 11), Said("a"), signature)))); // an envelope names the directory alone
+        foreach (var by in new[] { s_two, new Signer(s_two.Id, 11), new Signer(s_one.Id, 12) }) Assert.False(Ask(keys => keys.Verify(new Claim(by, Said("a"), signature))));
+        Assert.False(Ask(keys => keys.Verify(new Claim(s_one, Said("b"), signature))));
         byte[] bent = signature.ToArray();
         bent[40] ^= 1;
-        Assert.False(Ask(keys => keys.Holds(new Claim(s_one, Said("a"), bent))));
-        foreach (int length in new[] { 0, 1, 63 }) Assert.False(Ask(keys => keys.Holds(new Claim(s_one, Said("a"), signature[..length]))));
-        Assert.False(Ask(keys => keys.Holds(new Claim(s_one, Said("a"), new byte[72]))));
+        Assert.False(Ask(keys => keys.Verify(new Claim(s_one, Said("a"), bent))));
+        foreach (int length in new[] { 0, 1, 63 }) Assert.False(Ask(keys => keys.Verify(new Claim(s_one, Said("a"), signature[..length]))));
+        Assert.False(Ask(keys => keys.Verify(new Claim(s_one, Said("a"), new byte[72]))));
     }
 
     [Fact]
@@ -72,18 +72,18 @@ public sealed class SignatureThreadsTests : IDisposable
     {
         using var second = new SignatureThreads(_other, s_two, () => _rung.Release(), threads: 1);
         var claim = new Claim(s_two, Said("a"), Ask(keys => keys.Sign(Said("a")), second));
-        Assert.False(Ask(keys => keys.Holds(claim)));
-        Assert.True(Ask(keys => keys.Holds(claim, _other.Public))); // a client that brings its key
+        Assert.False(Ask(keys => keys.Verify(claim)));
+        Assert.True(Ask(keys => keys.Verify(claim, _other.Public))); // a client that brings its key
         _door.Know(s_two, _other.Public);
-        Assert.True(Ask(keys => keys.Holds(claim)));
+        Assert.True(Ask(keys => keys.Verify(claim)));
 
         // Somebody claims a member's number as the number of its own key.
         _door.Know(new Signer(default, s_two.Directory), _key.Public);
-        Assert.False(Ask(keys => keys.Holds(new Claim(new Signer(default, s_two.Directory), Said("b"), keys.Sign(Said("b"))))));
+        Assert.False(Ask(keys => keys.Verify(new Claim(new Signer(default, s_two.Directory), Said("b"), keys.Sign(Said("b"))))));
         _door.Forget(new Signer(default, s_two.Directory)); // nor does it make others forget the member
-        Assert.True(Ask(keys => keys.Holds(claim)));
+        Assert.True(Ask(keys => keys.Verify(claim)));
         _door.Forget(s_two);
-        Assert.False(Ask(keys => keys.Holds(claim)));
+        Assert.False(Ask(keys => keys.Verify(claim)));
     }
 
     [Fact]

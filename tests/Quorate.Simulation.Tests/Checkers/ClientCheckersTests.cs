@@ -42,9 +42,9 @@ public class ClientCheckersTests
         nodes.Proved(7, called: 30);
         nodes.SawNone("/l", client: 2, called: 5, returned: 12);   // it may have looked before it was made
         nodes.SawNone("/l", client: 2, called: 28, returned: 31);  // or after its session's end
-        nodes.Judge();
+        nodes.Check();
         nodes.SawNone("/l", client: 2, called: 11, returned: 29);
-        Breaks("EphemeralLives", nodes.Judge);
+        Breaks("EphemeralLives", nodes.Check);
     }
 
     [Fact]
@@ -55,10 +55,10 @@ public class ClientCheckersTests
         nodes.Leaving("/l", session: 7, order: 15);
         nodes.Proved(7, called: 30);
         nodes.SawNone("/l", client: 2, called: 14, returned: 16);
-        nodes.Judge();
+        nodes.Check();
         nodes.Made("/l", session: 7, order: 20);
         nodes.SawNone("/l", client: 2, called: 21, returned: 22);
-        Breaks("EphemeralLives", nodes.Judge);
+        Breaks("EphemeralLives", nodes.Check);
     }
 
     [Fact]
@@ -128,8 +128,8 @@ public class ClientCheckersTests
         foreach (long number in (long[])[1, 2]) once.Asked(number, client: 1);
         once.AskedAgain(1);
         once.Acknowledged(1, order: 3);
-        once.Judge([(1, 11), (2, 10)], asked: 9);
-        Breaks("ExactlyOnce", () => once.Judge([(1, 9), (1, 11), (2, 10)], asked: 9));
+        once.Check([(1, 11), (2, 10)], asked: 9);
+        Breaks("ExactlyOnce", () => once.Check([(1, 9), (1, 11), (2, 10)], asked: 9));
     }
 
     [Fact]
@@ -151,13 +151,13 @@ public class ClientCheckersTests
         foreach (long number in (long[])[1, 2, 3]) once.Asked(number, client: 1);
         once.Acknowledged(1, order: 5);
         once.Refused(3);
-        once.Judge([(1, 10), (2, 11)], asked: 9);
-        once.Judge([(1, 10)], asked: 9);
-        Breaks("ExactlyOnce", () => once.Judge([(1, 10), (1, 11)], asked: 9));
-        Breaks("ExactlyOnce", () => once.Judge([(1, 10), (3, 11)], asked: 9));
-        once.Judge([(2, 10)], asked: 4);
-        Breaks("NothingAcknowledgedLost", () => once.Judge([(2, 10)], asked: 9));
-        Breaks("ClientOrder", () => once.Judge([(1, 11), (2, 10)], asked: 9));
+        once.Check([(1, 10), (2, 11)], asked: 9);
+        once.Check([(1, 10)], asked: 9);
+        Breaks("ExactlyOnce", () => once.Check([(1, 10), (1, 11)], asked: 9));
+        Breaks("ExactlyOnce", () => once.Check([(1, 10), (3, 11)], asked: 9));
+        once.Check([(2, 10)], asked: 4);
+        Breaks("NothingAcknowledgedLost", () => once.Check([(2, 10)], asked: 9));
+        Breaks("ClientOrder", () => once.Check([(1, 11), (2, 10)], asked: 9));
     }
 
     [Fact]
@@ -180,14 +180,14 @@ public class ClientCheckersTests
         client.Saw(0, 1, own: false);
         client.Armed(0, 1);
         Breaks("EventBeforeReply", () => client.Saw(0, 2, own: false));
-        Breaks("EventNotLost", () => client.Judge(0, 2));
-        client.Judge(0, 1);
+        Breaks("EventNotLost", () => client.Check(0, 2));
+        client.Check(0, 1);
         client.Fired(0);
         client.Saw(0, 2, own: false);
         Breaks("EventOnce", () => client.Fired(0));
         client.Armed(0, 2);
         client.Expired();
-        client.Judge(0, 9);
+        client.Check(0, 9);
     }
 
     [Fact]

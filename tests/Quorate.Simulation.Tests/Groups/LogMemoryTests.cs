@@ -75,7 +75,7 @@ public class LogMemoryTests
             w.Text("raft");
             w.Int32(partitions);
             w.Int32(3);
-            return admission.WhyNot(GroupOperation.Create, new ByteReader(w.Written));
+            return admission.Validate(GroupOperation.Create, new ByteReader(w.Written));
         }
     }
 }

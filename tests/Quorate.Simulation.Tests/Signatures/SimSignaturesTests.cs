@@ -23,7 +23,7 @@ public class SimSignaturesTests
     private sealed class Ask(Claim claim) : SignatureWork
     {
         public bool Holds { get; private set; }
-        public override void Run(IKeys keys) => Holds = keys.Holds(claim);
+        public override void Run(IKeys keys) => Holds = keys.Verify(claim);
     }
 
     [Fact]

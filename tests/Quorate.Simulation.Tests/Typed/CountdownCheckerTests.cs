@@ -25,26 +25,26 @@ public class CountdownCheckerTests
     public void A_change_is_one_requests()
     {
         Apply(10, 2);
-        Breaks("ExactlyOnce", _countdown.Judge); // nobody asked
+        Breaks("ExactlyOnce", _countdown.Check); // nobody asked
         var signal = Ask();
-        _countdown.Judge(); // whether it counted nobody was told
+        _countdown.Check(); // whether it counted nobody was told
         signal.IsNever = true;
-        Breaks("ExactlyOnce", _countdown.Judge);
+        Breaks("ExactlyOnce", _countdown.Check);
         Ask();
         Ask();
         Apply(11, 5);
-        Breaks("ExactlyOnce", _countdown.Judge); // no signal does that
+        Breaks("ExactlyOnce", _countdown.Check); // no signal does that
         Ask(reset: 5);
-        _countdown.Judge();
+        _countdown.Check();
     }
 
     [Fact]
     public void What_was_answered_is_not_lost()
     {
         _countdown.Told(Ask(), 2, -20);
-        Breaks("ExactlyOnce", _countdown.Judge);
+        Breaks("ExactlyOnce", _countdown.Check);
         Apply(10, 2);
-        _countdown.Judge();
+        _countdown.Check();
     }
 
     [Fact]

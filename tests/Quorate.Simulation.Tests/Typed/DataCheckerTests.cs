@@ -57,7 +57,7 @@ public class DataCheckerTests
         bool lives = true;
         Ask(Mortal, 8, isOwned: true).IsSessionAlive = () => lives;
         Apply(Mortal, 20, 8);
-        Breaks("SessionsEnd", _data.JudgeOver);
+        Breaks("SessionsEnd", _data.CheckOver);
         Breaks("NothingAcknowledgedLost", () => Apply(Mortal, 21, 0));
         lives = false;
         Ask(Mortal + 1, 9, isOwned: true).IsSessionAlive = () => lives;
@@ -93,13 +93,13 @@ public class DataCheckerTests
     {
         Count(Ask(Counter, 1), 1);
         Ask(Counter, 1); // nobody knows
-        Breaks("ExactlyOnce", _data.Judge);
+        Breaks("ExactlyOnce", _data.Check);
         Apply(Counter, 10, 1);
-        _data.Judge();
+        _data.Check();
         Apply(Counter, 11, 2);
-        _data.Judge();
+        _data.Check();
         Apply(Counter, 12, 3);
-        Breaks("ExactlyOnce", _data.Judge);
+        Breaks("ExactlyOnce", _data.Check);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public class DataCheckerTests
         Count(Ask(Counter, 1), 2);
         Count(Ask(Counter, 1), 1); // asked after the other one was answered
         Apply(Counter, 10, 2);
-        Breaks("Linearizable", _data.Judge);
+        Breaks("Linearizable", _data.Check);
     }
 
     [Fact]
@@ -118,9 +118,9 @@ public class DataCheckerTests
         Ask(0, 8); // nobody knows
         End(Ask(0, 9, expected: 0), DataFate.No, seen: 8);
         End(Ask(0, 0, isRead: true), DataFate.Done, seen: 8);
-        _data.Judge();
+        _data.Check();
         End(Ask(0, 0, isRead: true), DataFate.Done, seen: 7);
-        Breaks("Linearizable", _data.Judge);
+        Breaks("Linearizable", _data.Check);
     }
 
     [Theory]

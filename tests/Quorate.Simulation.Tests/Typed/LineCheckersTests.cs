@@ -72,13 +72,13 @@ public class LineCheckersTests
     public void Who_has_left_has_no_entry()
     {
         State(10, (s_x, 5), (s_y, 0));
-        _lines.JudgeLeft(3, session: 0x33);
-        Breaks("ExactlyOnce", () => _lines.JudgeLeft(1, session: 0x11));
+        _lines.CheckLeft(3, session: 0x33);
+        Breaks("ExactlyOnce", () => _lines.CheckLeft(1, session: 0x11));
         Breaks("AnswersFit", () => _lines.ToldLeft(0, s_y));
-        Breaks("SessionsEnd", _lines.JudgeEmpty);
+        Breaks("SessionsEnd", _lines.CheckEmpty);
         State(20);
         _lines.ToldLeft(0, s_y);
-        _lines.JudgeEmpty();
+        _lines.CheckEmpty();
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public class SharedLockCheckerTests
         Join(5, s_x, token: 5, isShared: true);
         Join(6, s_y, token: 6, isShared: true);
         Join(7, s_z, token: 7);
-        Breaks("OneHolder", _lock.JudgeEmpty);
+        Breaks("OneHolder", _lock.CheckEmpty);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public class SharedLockCheckerTests
         Join(5, s_x, token: 5);
         Join(6, s_y, token: 0, isShared: true);
         Put(7, s_x, token: 5, isShared: true); // and nobody else is let in
-        Breaks("InTurn", _lock.JudgeEmpty);
+        Breaks("InTurn", _lock.CheckEmpty);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public class SharedLockCheckerTests
         Join(5, s_x, token: 5, isShared: true);
         Join(6, s_y, token: 0);
         Join(7, s_z, token: 7, isShared: true);
-        Breaks("InTurn", _lock.JudgeEmpty);
+        Breaks("InTurn", _lock.CheckEmpty);
     }
 
     [Fact]

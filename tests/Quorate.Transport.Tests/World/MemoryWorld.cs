@@ -189,7 +189,7 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
     {
         if (!Alive || Paused || Due > _world.Now) return false;
         Pumps++;
-        if (_lastTurn != 0 && _world.Now - Math.Max(_lastTurn, Math.Min(Mesh.NextWake, _world.Now)) > Limits.MaxJudgedGapMicros) Mesh.AfterGap();
+        if (_lastTurn != 0 && _world.Now - Math.Max(_lastTurn, Math.Min(Mesh.NextWake, _world.Now)) > Limits.MaxCountedGapMicros) Mesh.AfterGap();
         _lastTurn = _world.Now;
         var arrived = _arrived.ToArray();
         _arrived.Clear();

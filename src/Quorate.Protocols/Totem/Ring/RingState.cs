@@ -59,7 +59,7 @@ internal sealed class RingState
 
     /// <summary>Real monotone time of the last input, and the time that counts against others (DESIGN §3).</summary>
     public long LastNow;
-    public long Judged;
+    public long CountedNow;
 
     public RingPhase Phase;
 

@@ -24,9 +24,9 @@ internal sealed partial class TotemRing
         S.Committed = null;
         S.Mark = 0; // it speaks of the ring that is left
         S.LossDeadline = S.RetransmitDeadline = S.RestDeadline = S.ProbeDeadline = Instant.Never;
-        S.GatherSince = S.Judged;
+        S.GatherSince = S.CountedNow;
         S.FruitlessRounds = 0;
-        S.ConsensusDeadline = S.Judged + _options.ConsensusMicros;
+        S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
         foreach (var p in S.Peers) p.JoinedIn = false;
         SayJoin();
         Agree();
@@ -73,7 +73,7 @@ internal sealed partial class TotemRing
         };
         S.HeardSaid = heard;
         foreach (var p in S.Peers) _out.Send(p.Id, join);
-        S.JoinDeadline = S.Judged + (MayForm(S.Proposed - S.Failed) ? _options.JoinMicros : TakesPart ? _options.WanderMicros : _options.ProbeMicros);
+        S.JoinDeadline = S.CountedNow + (MayForm(S.Proposed - S.Failed) ? _options.JoinMicros : TakesPart ? _options.WanderMicros : _options.ProbeMicros);
     }
 
     private MemberSet Down()
@@ -87,7 +87,7 @@ internal sealed partial class TotemRing
     /// <summary>G4: resends the Join and excludes members whose links are down at every candidate (totem.md §17 H6).</summary>
     private void Seek()
     {
-        if (S.Judged - S.GatherSince >= 2 * _options.JoinMicros)
+        if (S.CountedNow - S.GatherSince >= 2 * _options.JoinMicros)
         {
             foreach (var id in S.Proposed - S.Failed)
                 if (id != S.Self && IsDownForAll(id))
@@ -96,7 +96,7 @@ internal sealed partial class TotemRing
                     S.Failed |= id;
                 }
         }
-        if (S.Judged - S.GatherSince >= _options.SilenceMicros) LeaveTheSilentOut();
+        if (S.CountedNow - S.GatherSince >= _options.SilenceMicros) LeaveTheSilentOut();
         SayJoin();
         Agree();
     }
@@ -172,7 +172,7 @@ internal sealed partial class TotemRing
             S.Proposed = Voting(S.Proposed | join.Proposed | peer.Id);
             S.Failed |= (join.Failed - Heard()) & S.Proposed;
         }
-        if (proposed != S.Proposed || failed != S.Failed) S.ConsensusDeadline = S.Judged + _options.ConsensusMicros;
+        if (proposed != S.Proposed || failed != S.Failed) S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
         if (proposed != S.Proposed || failed != S.Failed || !Heard().IsWithin(S.HeardSaid)) SayJoin();
         Agree();
     }
@@ -231,7 +231,7 @@ internal sealed partial class TotemRing
         S.Failed = S.Proposed - best;
         if (!MayForm(best)) BeginAnew();
         foreach (var p in S.Peers) p.JoinedIn &= Hears(p);
-        S.ConsensusDeadline = S.Judged + _options.ConsensusMicros;
+        S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
         SayJoin();
         Agree();
     }
@@ -251,7 +251,7 @@ internal sealed partial class TotemRing
     /// <summary>A ring alone waits a little for company. Where there are voters, a quorum of them: by this member's configuration or, when that is old, by that of somebody who agrees.</summary>
     private bool MayForm(in MemberSet ring)
     {
-        if (S.Voters is null) return ring.Count > 1 || S.Peers.Count == 0 || S.Judged - S.GatherSince >= 3 * _options.JoinMicros;
+        if (S.Voters is null) return ring.Count > 1 || S.Peers.Count == 0 || S.CountedNow - S.GatherSince >= 3 * _options.JoinMicros;
         if (IsQuorate(ring)) return true;
         foreach (var id in ring)
             if (S.Peer(id) is { JoinedIn: true, Greeting: Join { Quorate: true } join } && join.Members == ring) return true;
@@ -325,7 +325,7 @@ internal sealed partial class TotemRing
         bool better = (mine.IsWithin(hears) && (looking || Clique.IsBetter(mine | peer.Id, theirs, IsQuorate)))
             || (theirs.IsWithin(Mutual()) && Clique.IsBetter(theirs | S.Self, mine, IsQuorate));
         Mutants.Swap(Mutant.OneWayLinksIgnored, ref better, true);
-        bool waits = peer.Falls > 1 && S.Judged - peer.FellAt < _options.TokenMicros << Math.Min(peer.Falls, 4);
+        bool waits = peer.Falls > 1 && S.CountedNow - peer.FellAt < _options.TokenMicros << Math.Min(peer.Falls, 4);
         Rules.Reached(Rule.NotHeardByAll, !better);
         Rules.Reached(Rule.FlappingMemberWaits, better && waits);
         _events.Add(new RingEvent(RingEventKind.Knock, Peer: peer.Id, Better: better && !waits && greeting is not Join { Aside: true }, Asks: looking || !greeting.Heard.Has(S.Self)));
@@ -348,7 +348,7 @@ internal sealed partial class TotemRing
 
     private void ProbeOthers()
     {
-        S.ProbeDeadline = S.Judged + _options.ProbeMicros;
+        S.ProbeDeadline = S.CountedNow + _options.ProbeMicros;
         Probe? probe = null;
         foreach (var p in S.Peers)
             if (!S.Settled.Members.Has(p.Id)) _out.Send(p.Id, probe ??= MakeProbe(feeds: false));

@@ -168,7 +168,7 @@ internal sealed partial class TotemRing
     {
         if (ring.Ordered == 0) ring.Token.RestMicros = Math.Min(ring.Token.RestMicros * 2, _options.LongestRestMicros);
         Rules.Reached(Rule.TokenRested);
-        S.RestDeadline = S.Judged + ring.Token.RestMicros;
+        S.RestDeadline = S.CountedNow + ring.Token.RestMicros;
     }
 
     private void Pass(RingOrder ring)
@@ -192,8 +192,8 @@ internal sealed partial class TotemRing
         ring.Holding = false;
         _out.Send(ring.Behind(S.Self), ring.Passed);
         int rests = ring.Token.RestsAt == S.Self ? 0 : ring.Token.RestMicros;
-        S.LossDeadline = S.Judged + _options.TokenMicros + rests;
-        S.RetransmitDeadline = S.Judged + _options.RetransmitMicros + rests;
+        S.LossDeadline = S.CountedNow + _options.TokenMicros + rests;
+        S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros + rests;
     }
 
     /// <summary>T6: who lacks something lowers aru; only who lowered it may raise it again.</summary>
@@ -221,8 +221,8 @@ internal sealed partial class TotemRing
     {
         bool moves = ring.Token.AruHolder.IsNone || ring.Token.Aru > ring.AruSent;
         if (moves) ring.StuckSince = Instant.Never;
-        else if (ring.StuckSince == Instant.Never) ring.StuckSince = S.Judged;
-        if (moves || ring.Token.AruHolder == S.Self || S.Judged - ring.StuckSince < _options.FailToReceiveMicros) return false;
+        else if (ring.StuckSince == Instant.Never) ring.StuckSince = S.CountedNow;
+        if (moves || ring.Token.AruHolder == S.Self || S.CountedNow - ring.StuckSince < _options.FailToReceiveMicros) return false;
         Rules.Reached(Rule.FailedToReceive);
         S.Failed |= ring.Token.AruHolder;
         EnterGather("a member fails to receive");
@@ -237,7 +237,7 @@ internal sealed partial class TotemRing
         else if (S.Committed is { } commit && S.Phase != RingPhase.Gather && (S.Forming ?? S.Settled) is { TokenNumber: 0 } ring) _out.Send(ring.Behind(S.Self), commit);
         else return;
         Rules.Reached(Rule.TokenSentAgain);
-        S.RetransmitDeadline = S.Judged + _options.RetransmitMicros;
+        S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros;
     }
 
     // ---- What others say beside the token
@@ -309,7 +309,7 @@ internal sealed partial class TotemRing
             Order(ring);
             SendOrdered(ring, 0);
             DeliverAgreed(ring);
-            S.RestDeadline = Math.Min(S.RestDeadline, S.Judged + _options.RestMicros);
+            S.RestDeadline = Math.Min(S.RestDeadline, S.CountedNow + _options.RestMicros);
             if (S.Waiting > 0 || ring.HighSafe > ring.Stable) Pass(ring);
         }
         else if (ring.Asked.IsNone && ring.WaitingLast == 0) AskForToken(ring);
@@ -320,7 +320,7 @@ internal sealed partial class TotemRing
     {
         ring.Asked = ring.High > ring.SeqSeen && ring[ring.High] is { } newest ? newest.Origin : ring.Token.RestsAt;
         if (ring.Asked != S.Self && !ring.Asked.IsNone) _out.Send(ring.Asked, new Wanted(ring.Id));
-        S.LossDeadline = Math.Min(S.LossDeadline, S.Judged + _options.TokenMicros);
+        S.LossDeadline = Math.Min(S.LossDeadline, S.CountedNow + _options.TokenMicros);
     }
 
     /// <summary>Lets the token go once round without a rest.</summary>

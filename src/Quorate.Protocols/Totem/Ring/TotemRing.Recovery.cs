@@ -70,8 +70,8 @@ internal sealed partial class TotemRing
     {
         S.Committed = new CommitToken(token.Ring, token.Hop + 1, token.Seats);
         _out.Send((S.Forming ?? S.Settled).Behind(S.Self), S.Committed);
-        S.LossDeadline = S.Judged + _options.TokenMicros;
-        S.RetransmitDeadline = S.Judged + _options.RetransmitMicros;
+        S.LossDeadline = S.CountedNow + _options.TokenMicros;
+        S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros;
     }
 
     // ---- Old rings' messages
@@ -176,11 +176,11 @@ internal sealed partial class TotemRing
         S.Proposed = ring.Members;
         S.Failed = default;
         S.Mark = 0;
-        S.InstalledAt = S.Judged;
+        S.InstalledAt = S.CountedNow;
         ring.InstalledAt = ring.Visits;
         ring.Delivered = Math.Max(0, ring.Token.InstallSeq);
-        S.ProbeDeadline = S.Judged + _options.ProbeMicros;
-        if (!ring.Holding) S.LossDeadline = S.Judged + _options.TokenMicros;
+        S.ProbeDeadline = S.CountedNow + _options.ProbeMicros;
+        if (!ring.Holding) S.LossDeadline = S.CountedNow + _options.TokenMicros;
     }
 
     /// <summary>
@@ -218,8 +218,8 @@ internal sealed partial class TotemRing
     /// <summary>Who falls off again and again waits longer for the next seat, so that links that come and go do not stop everybody (totem.md §8).</summary>
     private void NoteFall(RingPeer peer)
     {
-        peer.Falls = S.Judged - peer.FellAt < 32 * _options.TokenMicros ? peer.Falls + 1 : 1;
-        peer.FellAt = S.Judged;
+        peer.Falls = S.CountedNow - peer.FellAt < 32 * _options.TokenMicros ? peer.Falls + 1 : 1;
+        peer.FellAt = S.CountedNow;
     }
 
     /// <summary>C4: the commit token came back for the second time, so everybody has seen every seat. The first token of the ring begins at its maker, once.</summary>

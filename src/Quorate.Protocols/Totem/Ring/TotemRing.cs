@@ -45,7 +45,7 @@ internal sealed partial class TotemRing
 
     public TotemRing(TotemOptions options)
     {
-        if (options.Refusal() is { } wrong) throw new ArgumentException(wrong, nameof(options));
+        if (options.Validate() is { } wrong) throw new ArgumentException(wrong, nameof(options));
         _options = options;
     }
 
@@ -86,7 +86,7 @@ internal sealed partial class TotemRing
     {
         _out = outbox;
         long micros = Math.Max(now.Micros, S.LastNow);
-        S.Judged += Math.Min(micros - S.LastNow, _options.MaxJudgedGapMicros);
+        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
         S.LastNow = micros;
     }
 
@@ -138,12 +138,12 @@ internal sealed partial class TotemRing
 
     public void Wake()
     {
-        if (S.Judged >= S.LossDeadline) EnterGather("the token is lost");
-        if (S.Judged >= S.RetransmitDeadline) Retransmit();
-        if (S.Judged >= S.RestDeadline) Pass(S.Settled);
-        if (S.Judged >= S.ConsensusDeadline) EndRound();
-        if (S.Judged >= S.JoinDeadline) Seek();
-        if (S.Judged >= S.ProbeDeadline) ProbeOthers();
+        if (S.CountedNow >= S.LossDeadline) EnterGather("the token is lost");
+        if (S.CountedNow >= S.RetransmitDeadline) Retransmit();
+        if (S.CountedNow >= S.RestDeadline) Pass(S.Settled);
+        if (S.CountedNow >= S.ConsensusDeadline) EndRound();
+        if (S.CountedNow >= S.JoinDeadline) Seek();
+        if (S.CountedNow >= S.ProbeDeadline) ProbeOthers();
     }
 
     /// <summary>A silent gap counts only so much, so a farther deadline needs a look in between.</summary>
@@ -152,7 +152,7 @@ internal sealed partial class TotemRing
         get
         {
             long earliest = Math.Min(Math.Min(Math.Min(S.LossDeadline, S.RetransmitDeadline), Math.Min(S.RestDeadline, S.JoinDeadline)), Math.Min(S.ConsensusDeadline, S.ProbeDeadline));
-            return earliest == Instant.Never ? Instant.Never : S.LastNow + Math.Clamp(earliest - S.Judged, 0, _options.MaxJudgedGapMicros * 3 / 4);
+            return earliest == Instant.Never ? Instant.Never : S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
@@ -170,7 +170,7 @@ internal sealed partial class TotemRing
     private void Hear(Sender from)
     {
         var peer = Know(from.Id);
-        if (!from.Old && peer.Directory == from.Directory) peer.HeardAt = S.Judged;
+        if (!from.Old && peer.Directory == from.Directory) peer.HeardAt = S.CountedNow;
     }
 
     /// <summary>A word of this very run of a peer; null when it is of an older one. Runs of one directory count up; another directory is believed when the link says so, or when the one before is silent.</summary>
@@ -178,11 +178,11 @@ internal sealed partial class TotemRing
     {
         var peer = Know(from.Id);
         bool same = peer.Directory == from.Directory;
-        if (same ? run < peer.Run : !linked && peer.Run != 0 && S.Judged - peer.HeardAt <= Acquaintance) return null;
+        if (same ? run < peer.Run : !linked && peer.Run != 0 && S.CountedNow - peer.HeardAt <= Acquaintance) return null;
         if (peer.Run != run || !same) BeginAnew(peer, from.Directory, run);
         if (from.Old) return peer;
-        peer.HeardAt = S.Judged;
-        if (S.Judged - peer.DownAt > _options.HintMicros) peer.Down = false; // what the reset link had still brought proves nothing
+        peer.HeardAt = S.CountedNow;
+        if (S.CountedNow - peer.DownAt > _options.HintMicros) peer.Down = false; // what the reset link had still brought proves nothing
         return peer;
     }
 
@@ -214,14 +214,14 @@ internal sealed partial class TotemRing
     {
         var peer = Know(id);
         peer.Down = true;
-        peer.DownAt = S.Judged;
+        peer.DownAt = S.CountedNow;
         if (S.Phase == RingPhase.Gather)
         {
             SayJoin();
             return;
         }
         if (S.Turning is not { } ring || !ring.Members.Has(id)) return;
-        S.LossDeadline = Math.Min(S.LossDeadline, S.Judged + _options.HintMicros);
+        S.LossDeadline = Math.Min(S.LossDeadline, S.CountedNow + _options.HintMicros);
         Rules.Reached(Rule.RingHinted);
         HurryToken();
     }
@@ -230,8 +230,8 @@ internal sealed partial class TotemRing
     public void OnUndelivered(ReplicaId to)
     {
         if (S.Turning is not { } ring || !ring.Members.Has(to)) return;
-        if (ring.Holding) S.RestDeadline = S.Judged;
-        else if (S.RetransmitDeadline != Instant.Never && ring.Behind(S.Self) == to) S.RetransmitDeadline = Math.Min(S.RetransmitDeadline, S.Judged + _options.HintMicros);
+        if (ring.Holding) S.RestDeadline = S.CountedNow;
+        else if (S.RetransmitDeadline != Instant.Never && ring.Behind(S.Self) == to) S.RetransmitDeadline = Math.Min(S.RetransmitDeadline, S.CountedNow + _options.HintMicros);
     }
 
     /// <summary>Between rings greetings are seldom, so who is outside counts as heard for longer.</summary>
@@ -243,7 +243,7 @@ internal sealed partial class TotemRing
     {
         var heard = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
-            if (S.Judged - p.HeardAt <= within) heard |= p.Id;
+            if (S.CountedNow - p.HeardAt <= within) heard |= p.Id;
         return heard;
     }
 
@@ -251,11 +251,11 @@ internal sealed partial class TotemRing
     {
         var mutual = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
-            if (S.Judged - p.HeardAt <= Acquaintance && p.Greeting is { } g && g.Heard.Has(S.Self)) mutual |= p.Id;
+            if (S.CountedNow - p.HeardAt <= Acquaintance && p.Greeting is { } g && g.Heard.Has(S.Self)) mutual |= p.Id;
         return mutual;
     }
 
-    private bool Hears(RingPeer peer) => S.Judged - peer.HeardAt <= _options.HeardMicros;
+    private bool Hears(RingPeer peer) => S.CountedNow - peer.HeardAt <= _options.HeardMicros;
 
     private void Multicast(RingOrder ring, TotemMessage message)
     {

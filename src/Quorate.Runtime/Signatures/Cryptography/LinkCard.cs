@@ -34,7 +34,7 @@ internal sealed class LinkCard : IDisposable
         if (card.Length <= PublicKey.Bytes) return null;
         var (point, owner) = (card[..PublicKey.Bytes], new Signer(question.Id, question.Directory));
         var claim = new Claim(owner, Signed(_domain, owner, point.Span), card[PublicKey.Bytes..]);
-        if (!(question.Key.IsNone ? _keys.Holds(claim) : _keys.Holds(claim, question.Key))) return null;
+        if (!(question.Key.IsNone ? _keys.Verify(claim) : _keys.Verify(claim, question.Key))) return null;
         try
         {
             using var theirs = ECDiffieHellman.Create(MemberKey.ParametersOf(point.Span));

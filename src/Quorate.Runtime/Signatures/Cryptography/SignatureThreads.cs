@@ -63,9 +63,9 @@ internal sealed class ThreadKeys(MemberKey own, Signer self, KnownKeys known, Ve
         return signature;
     }
 
-    public bool Holds(in Claim claim) => known.Of(claim.By) is { IsNone: false } key && Holds(claim, key);
+    public bool Verify(in Claim claim) => known.Of(claim.By) is { IsNone: false } key && Verify(claim, key);
 
-    public bool Holds(in Claim claim, in PublicKey key)
+    public bool Verify(in Claim claim, in PublicKey key)
     {
         if (claim.Signature.Length != SignatureBytes) return false;
         if (verified.Contains(key, claim)) return true;

@@ -70,7 +70,7 @@ internal sealed class SimCatalogue
 
     private void Decide(ViewRequest request)
     {
-        var (row, refusal) = ViewRules.Judge(Row, request);
+        var (row, refusal) = ViewRules.Decide(Row, request);
         if (_world.Trace.Verbose && request.Kind != ViewRequestKind.Report)
             _world.Trace.Line(_world.Schedule.NowMicros, "m", $"{request}: {refusal ?? "granted"}; {row}");
         if (ReferenceEquals(row, Row)) return;

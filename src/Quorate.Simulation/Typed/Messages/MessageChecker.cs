@@ -47,7 +47,7 @@ internal sealed class MessageChecker
 
     public void Failed() => Failures++;
 
-    public void Judge()
+    public void Check()
     {
         if (Heard < 10 || Replies == 0)
             throw new BreachException("SeesEnough", $"{Heard} messages were heard, and {Replies} questions answered: that shows nothing");

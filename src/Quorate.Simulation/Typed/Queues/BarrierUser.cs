@@ -89,7 +89,7 @@ internal sealed class BarrierChecker(WorkSights sights)
     /// <summary>Somebody gave up or lost its session. It may have been counted.</summary>
     public void InVain() => sights.Alone++;
 
-    public void Judge()
+    public void Check()
     {
         long missing = _phases.Values.Sum(static those => BarrierUser.Participants - those.Count);
         if (missing > sights.Alone)

@@ -77,7 +77,7 @@ internal sealed class CountdownChecker
     }
 
     /// <summary>What nobody could say of each request must explain the changes that are left.</summary>
-    public void Judge()
+    public void Check()
     {
         var open = _asked.FindAll(static a => !a.IsFound && !a.IsNever);
         int must = open.Count(static a => a.Left is not null && (a.Reset is not null || a.Left > 0));

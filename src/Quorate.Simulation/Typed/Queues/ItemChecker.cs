@@ -61,7 +61,7 @@ internal sealed class ItemChecker(WorkSights sights)
             throw new BreachException("AnswersFit", $"{holding} holds item {value}, and may not complete it");
     }
 
-    public void Judge()
+    public void Check()
     {
         foreach (var (value, item) in _items)
             if (item is { IsAdded: true, IsDone: false, MayBeDone: false })

@@ -61,7 +61,7 @@ internal sealed class RecordChecker(string what)
             throw new BreachException("NothingAcknowledgedLost", $"the {what} ends at {positions.Count}, and {told} was appended before");
     }
 
-    public void Judge()
+    public void Check()
     {
         long latest = 0;
         foreach (var (position, asked) in _byPosition)

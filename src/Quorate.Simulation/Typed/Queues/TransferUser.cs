@@ -97,7 +97,7 @@ internal sealed class TransferChecker(WorkSights sights)
         state[row] = DataRows.Number(change.Value);
     }
 
-    public void Judge()
+    public void Check()
     {
         long moves = 0;
         foreach (var (version, state) in _states)

@@ -46,14 +46,14 @@ internal sealed class WorkChecker
     }
 
     /// <summary>At the end, when no session lives any more.</summary>
-    public void Judge(SimMember member)
+    public void Check(SimMember member)
     {
-        Items.Judge();
-        Log.Judge();
-        Topic.Judge();
-        Barrier.Judge();
-        Countdown.Judge();
-        Transfers.Judge();
+        Items.Check();
+        Log.Check();
+        Topic.Check();
+        Barrier.Check();
+        Countdown.Check();
+        Transfers.Check();
         if (member.Machine.Space.RowsOf(PrimitiveKind.Barrier, BarrierUser.Gate).TryGetFrom([], out var row))
             throw new BreachException("SessionsEnd", $"the barrier has a row, and no session lives: {Convert.ToHexString(row.Key)}");
     }

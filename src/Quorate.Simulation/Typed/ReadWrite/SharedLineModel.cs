@@ -27,7 +27,7 @@ internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
     public void Applied(in RowChange change)
     {
         if (change.Version < _version) return;
-        if (change.Version > _version) Judge();
+        if (change.Version > _version) Check();
         _version = change.Version;
         if (change.Key.Length == LineKeys.PlaceBytes)
         {
@@ -42,9 +42,9 @@ internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
     }
 
     /// <summary>When no session lives any more.</summary>
-    public void JudgeEmpty()
+    public void CheckEmpty()
     {
-        Judge();
+        Check();
         foreach (var name in _places.Values)
             throw new BreachException("SessionsEnd", $"{name} stands in the read-write lock's line, and no session lives");
     }
@@ -66,7 +66,7 @@ internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
     }
 
     /// <summary>The transaction is whole.</summary>
-    private void Judge()
+    private void Check()
     {
         EntryName? writer = null, reader = null, next = null;
         foreach (var name in _places.Values)

@@ -54,7 +54,7 @@ internal sealed class SharedLockChecker
     public void Over(Holding holding) => _holdings.Remove(holding);
 
     /// <summary>When no session lives any more.</summary>
-    public void JudgeEmpty() => _line.JudgeEmpty();
+    public void CheckEmpty() => _line.CheckEmpty();
 
     private void ThrowIfOtherwise(Holding told)
     {

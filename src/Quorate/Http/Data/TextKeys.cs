@@ -74,7 +74,7 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
             KeyPart.Date when DateOnly.TryParseExact(text.Trim(), "O", plain, default, out var date) => date,
             KeyPart.Time when text.Trim() is [_, _, _, _, '-', ..]
                 && DateTimeOffset.TryParse(text, plain, DateTimeStyles.AssumeUniversal, out var time) => time,
-            _ => throw Wrong(text),
+            _ => throw InvalidKey(text),
         };
     }
 
@@ -84,16 +84,16 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
         {
             using var read = JsonDocument.Parse(key);
             string[] elements = [.. read.RootElement.EnumerateArray()
-                .Select(element => element.ValueKind is JsonValueKind.String or JsonValueKind.Number ? $"{element}" : throw Wrong(key))];
-            return elements.Length == _parts.Length ? elements : throw Wrong(key);
+                .Select(element => element.ValueKind is JsonValueKind.String or JsonValueKind.Number ? $"{element}" : throw InvalidKey(key))];
+            return elements.Length == _parts.Length ? elements : throw InvalidKey(key);
         }
         catch (Exception wrong) when (wrong is JsonException or InvalidOperationException)
         {
-            throw Wrong(key);
+            throw InvalidKey(key);
         }
     }
 
-    private FormatException Wrong(string text)
+    private FormatException InvalidKey(string text)
     {
         string[] examples = [.. _parts.Select(static part => part switch
         {

@@ -3,7 +3,7 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>
 /// Checks LockExclusion for every ephemeral node that a script creates: two clients never consider themselves its owner at the same time.
 /// </summary>
-internal sealed class LockBelief
+internal sealed class ScriptedLockChecker
 {
     private readonly SortedDictionary<string, string> _holders = new(StringComparer.Ordinal);
 
