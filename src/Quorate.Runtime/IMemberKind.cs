@@ -79,10 +79,10 @@ internal interface IMemberKind
     }
 
     /// <summary>Polls the replica and everything that depends on it.</summary>
-    void Pump(Instant now);
+    void Poll(Instant now);
 
     /// <summary>Handles client timeouts, even before bootstrap.</summary>
-    void PumpClients(Instant now)
+    void PollClients(Instant now)
     {
         // Most kinds have no client connections.
     }

@@ -50,17 +50,17 @@ internal sealed partial class Member : IMeshHandler
     {
         if (_copies?.IsOlder(from.Id) == true) return;
         var partition = _receiving[from.Id.Value] = _kind.PartitionOf(PeerFrames.PartitionOf(ref header));
-        partition?.Within(new BodyPart(from, header) { Now = _now, Length = length }, static (p, body) => p.OnBulkBegin(body), true);
+        partition?.Guarded(new BodyPart(from, header) { Now = _now, Length = length }, static (p, body) => p.OnBulkBegin(body), true);
     }
 
     public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) =>
-        _receiving[from.Id.Value]?.Within(new BodyPart(from, bytes), static (p, body) => p.OnBulkBytes(body), true);
+        _receiving[from.Id.Value]?.Guarded(new BodyPart(from, bytes), static (p, body) => p.OnBulkBytes(body), true);
 
     public void OnBulkEnd(Sender from, bool whole) =>
-        _receiving[from.Id.Value]?.Within((from, whole), static (p, end) => p.Host?.OnBulkEnd(end.from, end.whole));
+        _receiving[from.Id.Value]?.Guarded((from, whole), static (p, end) => p.Host?.OnBulkEnd(end.from, end.whole));
 
     public long BulkBacklog(ReplicaId from) =>
-        _receiving[from.Value]?.Within(from, static (p, id) => p.Host?.BulkBacklog(id) ?? 0, 0L) ?? 0;
+        _receiving[from.Value]?.Guarded(from, static (p, id) => p.Host?.BulkBacklog(id) ?? 0, 0L) ?? 0;
 
     public string? AttendanceWith(ReplicaId peer) => Attendance.With(peer, _kind.Configuration, _options.Self, _mesh!);
 

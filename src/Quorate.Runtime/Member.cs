@@ -148,28 +148,28 @@ internal sealed partial class Member : IFormationStore, IDisposable
     }
 
     /// <summary>Runs one turn after the input has been read. Returns the next deadline in monotonic microseconds.</summary>
-    public long Pump(Instant now)
+    public long Poll(Instant now)
     {
         _now = now;
         if (_closing)
         {
-            _store!.Pump(now);
+            _store!.Poll(now);
             return _store.NextWake;
         }
-        if (_unsaved is null) _formation?.Pump(now);
+        if (_unsaved is null) _formation?.Poll(now);
         if (_unsaved is not null) return Instant.Never; // the caller checks Failed
         BeginWhenFormed();
-        if (Host is not { } host) _store!.Pump(now);
+        if (Host is not { } host) _store!.Poll(now);
         else
         {
             _kind.BeginTurn(now);
-            _unsaved = _copies?.Pump(now, host, _kind.Newest);
+            _unsaved = _copies?.Poll(now, host, _kind.Newest);
             if (_unsaved is not null) return Instant.Never; // an older copy
-            _kind.Pump(now);
-            _memory?.Pump(now);
+            _kind.Poll(now);
+            _memory?.Poll(now);
         }
-        _kind.PumpClients(now);
-        _mesh!.Pump(now); // last, so that snapshot chunks follow the turn's urgent frames
+        _kind.PollClients(now);
+        _mesh!.Poll(now); // last, so that snapshot chunks follow the turn's urgent frames
         return _wakeAsked = NextWake;
     }
 

@@ -38,7 +38,7 @@ internal sealed partial class Partition
     public string? Broken => Bulkhead?.Broken;
 
     /// <summary>Runs a function inside the bulkhead. Returns <paramref name="otherwise"/> if the partition has failed.</summary>
-    public TResult Within<T, TResult>(T with, Func<Partition, T, TResult> act, TResult otherwise) where T : allows ref struct
+    public TResult Guarded<T, TResult>(T with, Func<Partition, T, TResult> act, TResult otherwise) where T : allows ref struct
     {
         if (Broken is not null) return otherwise;
         try
@@ -52,7 +52,7 @@ internal sealed partial class Partition
     }
 
     /// <summary>Runs an action inside the bulkhead, unless the partition has failed.</summary>
-    public void Within<T>(T with, Action<Partition, T> act) => Within((With: with, Act: act), static (partition, call) =>
+    public void Guarded<T>(T with, Action<Partition, T> act) => Guarded((With: with, Act: act), static (partition, call) =>
     {
         call.Act(partition, call.With);
         return true;

@@ -18,13 +18,13 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     public long GridMicros { get; init; }
 
     /// <summary>Gets a value indicating whether the leader may skip every second heartbeat while there are no sessions.</summary>
-    public bool MayRest { get; init; }
+    public bool MayIdle { get; init; }
 
     /// <summary>How long a new leader keeps the full heartbeat rate.</summary>
     private const long SettleMicros = 1_000_000;
 
-    private long _due, _wake, _pumpedAt;
-    private bool _linksTold, _isCalled;
+    private long _due, _wake, _polledAt;
+    private bool _linksTold, _needsPoll;
 
     public int Number => number;
     public SessionHost Sessions => sessions;
@@ -67,19 +67,19 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     }
 
     /// <summary>Starts the core, because the data directory is known not to be stale.</summary>
-    public void LetGo(Instant now)
+    public void Release(Instant now)
     {
         if (Host is not { Held: true }) return;
         Host.Held = false;
         Host.BeginNow(now);
-        _isCalled = true;
+        _needsPoll = true;
     }
 
     /// <summary>
     /// Gets a value indicating whether a link event, frame, client request, host message or disk completion has occurred since the last
     /// turn. This is the only place that decides it, for the root and for all other partitions.
     /// </summary>
-    private bool IsCalled => _isCalled || sessions.IsCalled || Host!.IsCalled;
+    private bool NeedsPoll => _needsPoll || sessions.IsCalled || Host!.NeedsPoll;
 
     /// <summary>
     /// Determines whether the partition has work or a deadline. Idle partitions therefore add nothing to the cost of a turn.
@@ -88,41 +88,41 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     /// <param name="pauseMicros">The minimum time between two turns. With many busy partitions, it makes batches larger and so cheaper per
     /// entry.</param>
     public bool IsDue(Instant now, long pauseMicros) =>
-        now.Micros - _pumpedAt >= pauseMicros && (IsCalled || now.Micros >= _due);
+        now.Micros - _polledAt >= pauseMicros && (NeedsPoll || now.Micros >= _due);
 
-    public long NextWake(long pauseMicros) => IsCalled ? _pumpedAt + pauseMicros : Math.Min(_wake, face.NextWake);
+    public long NextWake(long pauseMicros) => NeedsPoll ? _polledAt + pauseMicros : Math.Min(_wake, face.NextWake);
 
     /// <summary>Determines whether the frontend must be polled, because the partition had a turn or a frontend deadline is due.</summary>
-    public bool FaceIsDue(Instant now) => _pumpedAt == now.Micros || face.NextWake <= now.Micros;
+    public bool FaceIsDue(Instant now) => _polledAt == now.Micros || face.NextWake <= now.Micros;
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
-        _isCalled = sessions.IsCalled = false;
-        _pumpedAt = now.Micros;
+        _needsPoll = sessions.IsCalled = false;
+        _polledAt = now.Micros;
         _linksTold = _linksTold || linked.TellWhenBegun(now, Host!);
-        Host!.Pump(now);
-        Host.IsCalled = false;
+        Host!.Poll(now);
+        Host.NeedsPoll = false;
         if (number != 0) FollowIncarnations(now);
-        membership.Pump(now);
+        membership.Poll(now);
         long wanted = Math.Min(Host.NextWake, membership.NextWake);
         bool leads = Standing.Role == Role.Leader;
-        if (number == 0) _due = _wake = leads ? NearLine(wanted, GridMicros) : wanted;
-        else (_due, _wake) = OnGrid(now.Micros, wanted, GridMicros, leads, Rests(now));
-        if (Host.Waits) _due = 0;
+        if (number == 0) _due = _wake = leads ? AlignRootToGrid(wanted, GridMicros) : wanted;
+        else (_due, _wake) = AlignToGrid(now.Micros, wanted, GridMicros, leads, IsIdle(now));
+        if (Host.HasPendingWork) _due = 0;
     }
 
     /// <summary>
     /// Determines whether a later proof would disconnect no client (partitions.md §2). Three heartbeats still fit into an election timeout.
     /// </summary>
-    private bool Rests(Instant now)
+    private bool IsIdle(Instant now)
     {
         bool isUnused = sessions.Table.Sessions.Count == 0;
         Mutants.Swap(Mutant.RestsWithClients, ref isUnused, true);
-        return MayRest && isUnused && IsSettled && now.Micros - sessions.LeadsSince > SettleMicros;
+        return MayIdle && isUnused && IsSettled && now.Micros - sessions.LeadsSince > SettleMicros;
     }
 
     /// <summary>Rounds a deadline of the root up to the next grid line, if that is at most half an interval away.</summary>
-    internal static long NearLine(long wanted, long grid)
+    internal static long AlignRootToGrid(long wanted, long grid)
     {
         if (grid == 0 || wanted == Instant.Never) return wanted;
         long line = (wanted + grid - 1) / grid * grid;
@@ -133,7 +133,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     /// Aligns a deadline of a group's partition to the grid. The member wakes half an interval later at the latest, because it usually
     /// wakes earlier for other work.
     /// </summary>
-    internal static (long Due, long Wake) OnGrid(long now, long wanted, long grid, bool leads, bool rests = false)
+    internal static (long Due, long Wake) AlignToGrid(long now, long wanted, long grid, bool leads, bool rests = false)
     {
         // A follower's near deadline is its election timeout. Aligning it would make all followers campaign at once and split the vote.
         if (wanted <= now || wanted == Instant.Never || (!leads && wanted - now < grid / 2)) return (wanted, wanted);
@@ -162,7 +162,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
 
     private void Link(Instant now, ReplicaId peer, ulong directory, ulong run)
     {
-        _isCalled = true;
+        _needsPoll = true;
         membership.OnLinkUp(peer, directory);
         Host?.OnLinkUp(now, peer, directory, run);
         LinkChanged(now, peer);
@@ -170,7 +170,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
 
     public void OnLinkDown(Instant now, ReplicaId peer)
     {
-        _isCalled = true;
+        _needsPoll = true;
         membership.OnLinkDown(peer);
         Host?.OnLinkDown(now, peer);
         LinkChanged(now, peer);
@@ -192,14 +192,14 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
             isRead = sessions.OnFrame(from, body);
             Host.TellAnswered(now);
         }
-        _isCalled = _isCalled || !IsSettled;
+        _needsPoll = _needsPoll || !IsSettled;
         return isRead;
     }
 
     /// <summary>
     /// Gets a value indicating whether this is an idle leader. Most frames then only acknowledge a heartbeat and need no turn.
     /// </summary>
-    private bool IsSettled => sessions.IsSettled && Host is { Standing.Role: Role.Leader, Waits: false };
+    private bool IsSettled => sessions.IsSettled && Host is { Standing.Role: Role.Leader, HasPendingWork: false };
 
     /// <summary>
     /// Tells the core that reports to the leader may have been lost with the link, before another frame in this turn causes an

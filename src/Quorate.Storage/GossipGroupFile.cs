@@ -47,7 +47,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
         if (_saving is null) Submit();
     }
 
-    internal void Pump(Instant now)
+    internal void Poll(Instant now)
     {
         if (_isUnsaved && _saving is null && now.Micros >= _retryAt) Submit();
     }

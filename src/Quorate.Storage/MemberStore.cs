@@ -147,17 +147,17 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     /// <summary>Completes finished disk work, submits the next batch, creates spare segments and advances snapshots.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         _now = now;
         TakeCompletions();
         SaveSeen();
         SaveSeats();
-        _gossipGroups?.Pump(now);
-        Journal.Pump(now);
-        Mapped?.Pump(now);
+        _gossipGroups?.Poll(now);
+        Journal.Poll(now);
+        Mapped?.Poll(now);
         TakeCompletions(); // a door that syncs on the strand has finished already
-        Snapshots.Pump(now);
+        Snapshots.Poll(now);
     }
 
     /// <summary>Starts a clean shutdown (§1.6). The caller keeps polling until <see cref="IsClosed"/>.</summary>

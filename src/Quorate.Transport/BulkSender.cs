@@ -28,7 +28,7 @@ internal sealed class BulkSender
     public void Add(IBulkSource source) => _waiting.Add(source);
 
     /// <summary>Adds at most one chunk. Returns the microseconds until the next poll, or Never.</summary>
-    public long Pump(OutgoingLink link)
+    public long Poll(OutgoingLink link)
     {
         var connection = link.Connection!;
         while (_current == null)

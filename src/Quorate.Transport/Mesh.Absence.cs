@@ -36,7 +36,7 @@ internal sealed partial class Mesh
     /// Logs an outage that lasts longer than a reconnect, and logs it again when its reason changes. Before the cluster exists, bootstrap
     /// reports the missing members instead.
     /// </summary>
-    private void PumpAbsence(Peer peer)
+    private void PollAbsence(Peer peer)
     {
         if (peer.Standing || peer.Listed.Length == 0 || _identity.ClusterId == 0) return;
         if (peer.DownAt == Instant.Never) peer.DownAt = _now;

@@ -56,7 +56,7 @@ internal sealed partial class Mesh
         }
     }
 
-    private void PumpIncoming(Peer peer, long late)
+    private void PollIncoming(Peer peer, long late)
     {
         if (peer.In is not { } link) return;
         link.HeardAt = link.Heard ? _now : link.HeardAt + late;
@@ -69,7 +69,7 @@ internal sealed partial class Mesh
         else WakeAt(link.HeardAt + LinkLimits.SilentMicros);
     }
 
-    private void PumpOutgoing(Peer peer, long late)
+    private void PollOutgoing(Peer peer, long late)
     {
         if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Greeting } dial && _now >= dial.Deadline)
         {
@@ -80,7 +80,7 @@ internal sealed partial class Mesh
         if (peer.Out == null && _now >= peer.RedialAt) Dial(peer);
         if (peer.Out is { Stage: not LinkStage.Standing } pending) WakeAt(pending.Deadline);
         if (peer.Out == null) WakeAt(peer.RedialAt);
-        PumpAbsence(peer);
+        PollAbsence(peer);
         if (!peer.Standing) return;
         if (peer.PongOwed != 0)
         {
@@ -101,7 +101,7 @@ internal sealed partial class Mesh
         else WakeAt(peer.TellAgainAt);
     }
 
-    private void PumpBodies(Peer peer)
+    private void PollBodies(Peer peer)
     {
         if (peer.Receiving.ConfirmDue)
         {
@@ -117,7 +117,7 @@ internal sealed partial class Mesh
             peer.Sending.Fail(null);
             return;
         }
-        long again = peer.Sending.Pump(peer.Out!);
+        long again = peer.Sending.Poll(peer.Out!);
         if (again != Instant.Never) WakeAt(_now + again);
         if (peer.Out is { Stage: LinkStage.Standing, Pace.WantsMark: true }) Ping(peer);
     }

@@ -39,7 +39,7 @@ internal sealed partial class Mesh
 
     public MeshIdentity Identity => _identity;
 
-    /// <summary>When <see cref="Pump"/> must be called at the latest. Read it after whatever else was called in this turn.</summary>
+    /// <summary>When <see cref="Poll"/> must be called at the latest. Read it after whatever else was called in this turn.</summary>
     public long NextWake => _nextWake;
 
     /// <summary>Gets the number of valid frames received since startup.</summary>
@@ -181,7 +181,7 @@ internal sealed partial class Mesh
     /// <summary>
     /// Dials, pings, checks timeouts and advances bulk transfers. Call it last in the turn, so that chunks follow the urgent frames.
     /// </summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         // At most 200 ms of a local pause counts toward the peers' deadlines (DESIGN §3, Time). A pause is the time beyond the requested
         // wake.
@@ -193,9 +193,9 @@ internal sealed partial class Mesh
         for (int i = 0; i < _peers.Count; i++)
         {
             var peer = _peers[i];
-            PumpIncoming(peer, Math.Max(0, late));
-            PumpOutgoing(peer, Math.Max(0, late));
-            PumpBodies(peer);
+            PollIncoming(peer, Math.Max(0, late));
+            PollOutgoing(peer, Math.Max(0, late));
+            PollBodies(peer);
         }
     }
 

@@ -115,7 +115,7 @@ public class SurvivorTests : IEventLog
         for (long now = 1; !store.IsClosed; now += 1_000)
         {
             disk.RunDue(now);
-            store.Pump(new Instant(now, 0));
+            store.Poll(new Instant(now, 0));
         }
     }
 }

@@ -30,8 +30,8 @@ public class AllocationTests
             foreach (ref readonly var v in box.Verbs) g.Log.Gather(v, box.EntriesOf(v));
             box.Clear();
             g.Now += 50;
-            g.Store.Pump(new Instant(g.Now, 0));
-            while (box.LastTicket.Value - g.Log.Durable.Value > 100) g.Store.Pump(new Instant(g.Now, 0)); // as a window would hold it back
+            g.Store.Poll(new Instant(g.Now, 0));
+            while (box.LastTicket.Value - g.Log.Durable.Value > 100) g.Store.Poll(new Instant(g.Now, 0)); // as a window would hold it back
         }
         for (int i = 0; i < 3_000; i++) Turn();
         long before = GC.GetAllocatedBytesForCurrentThread(), from = index, batches = g.Store.Journal.BatchesWritten;

@@ -91,7 +91,7 @@ internal sealed class Ground : IDisposable
     {
         Now += micros;
         Sim?.RunDue(Now);
-        Store.Pump(new Instant(Now, 0));
+        Store.Poll(new Instant(Now, 0));
     }
 
     /// <summary>Pumps until nothing is under way.</summary>

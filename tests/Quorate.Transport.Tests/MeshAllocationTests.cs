@@ -14,7 +14,7 @@ public sealed class MeshAllocationTests
         var mesh = new Mesh(sink, notes, new MeshIdentity(new ReplicaId(3), 103, 1, 7, 1, "m3:1"), quiet);
         mesh.Listen("m3:1");
         mesh.SetPeers([(new ReplicaId(1), "m1:1")]);
-        mesh.Pump(new Instant(1000, 1));
+        mesh.Poll(new Instant(1000, 1));
 
         // The other end's part, by hand: a welcome on what we dialled, a hello and frames on what it dialled.
         var bytes = new ByteWriter();
@@ -44,7 +44,7 @@ public sealed class MeshAllocationTests
                 mesh.Begin(new ReplicaId(1), FrameKind.Session)!.Int64(i);
                 mesh.End(new ReplicaId(1));
             }
-            mesh.Pump(new Instant(2000 + round, 2));
+            mesh.Poll(new Instant(2000 + round, 2));
             sink.Dialled.Output.Clear();
         }
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - allocated);

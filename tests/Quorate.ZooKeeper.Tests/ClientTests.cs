@@ -50,7 +50,7 @@ public sealed class ClientTests : IClientListener
         for (int i = 0; i < turns; i++)
         {
             _world.Pass(millis);
-            client.Pump(_world.Sessions.Now);
+            client.Poll(_world.Sessions.Now);
             _network.Turn();
         }
     }
@@ -157,11 +157,11 @@ public sealed class ClientTests : IClientListener
         for (int i = 0; i < 39; i++)
         {
             _world.Pass(100);
-            client.Pump(_world.Sessions.Now);
+            client.Poll(_world.Sessions.Now);
         }
         Assert.Equal(ClientState.Connected, client.State);
         _world.Pass(200);
-        client.Pump(_world.Sessions.Now);
+        client.Poll(_world.Sessions.Now);
         Assert.Equal((ClientState.Disconnected, 1L), (client.State, client.Losses));
         Run(client, 3);
         Assert.Equal(("b:1", ClientState.Connected), (client.Server, client.State));
@@ -194,7 +194,7 @@ public sealed class ClientTests : IClientListener
             for (int i = 0; i < 2000; i++)
             {
                 now = new Instant(now.Micros + 1000, 0);
-                client.Pump(now);
+                client.Poll(now);
                 network.Turn();
             }
             return [.. network.Dialled];

@@ -33,7 +33,7 @@ public sealed class CostTests
             Assert.True(connection.Owner!.OnBytes(connection, bytes) == bytes.Length);
             between?.Invoke();
             connection.Output.Clear();
-            world.Face.Pump(world.Sessions.Now);
+            world.Face.Poll(world.Sessions.Now);
         }
         return GC.GetAllocatedBytesForCurrentThread() - before;
     }
@@ -89,7 +89,7 @@ public sealed class CostTests
                 owner.OnSynced(sessions.Tokens);
                 Assert.True(connection.Output.Length > 0);
                 connection.Output.Clear();
-                face.Pump(default);
+                face.Poll(default);
             }
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
@@ -125,7 +125,7 @@ public sealed class CostTests
             doors[i].Output.Release();
         }
         sessions.NowIs = new Instant(60_000_000, 0);
-        face.Pump(sessions.Now);
+        face.Poll(sessions.Now);
         long each = (GC.GetTotalMemory(true) - before) / doors.Length;
         Assert.InRange(each, 1, 1024);
         GC.KeepAlive(face);

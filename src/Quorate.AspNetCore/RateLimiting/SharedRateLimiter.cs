@@ -21,7 +21,7 @@ internal sealed class SharedRateLimiter : RateLimiter
     private readonly long _createdAt = ClientClock.Micros();
     private long _queued, _granted, _refused;
     private int _running;
-    private bool _isPumping;
+    private bool _isServingQueue;
     private volatile bool _isDisposed;
 
     public SharedRateLimiter(QuorateMap<string, byte[]> map, string name, TokenBucketRateLimiterOptions options, RateLimiterOutage outage)
@@ -156,8 +156,8 @@ internal sealed class SharedRateLimiter : RateLimiter
             if (isOldestFirst) _queue.AddLast(waiting);
             else _queue.AddFirst(waiting);
             _queued += weight;
-            if (!_isPumping) _ = Task.Run(PumpAsync);
-            return _isPumping = true;
+            if (!_isServingQueue) _ = Task.Run(ServeQueueAsync);
+            return _isServingQueue = true;
         }
     }
 
@@ -175,7 +175,7 @@ internal sealed class SharedRateLimiter : RateLimiter
     private bool TryAnswer(LinkedListNode<Waiter> waiting, SharedLease lease) =>
         TryDequeue(waiting) && waiting.Value.TrySetResult(Count(lease));
 
-    private async Task PumpAsync()
+    private async Task ServeQueueAsync()
     {
         while (NextWaiting() is { } first)
         {
@@ -200,7 +200,7 @@ internal sealed class SharedRateLimiter : RateLimiter
     {
         lock (_gate)
         {
-            _isPumping = _queue.Count > 0;
+            _isServingQueue = _queue.Count > 0;
             return _queue.First;
         }
     }

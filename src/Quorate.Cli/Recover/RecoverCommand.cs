@@ -122,7 +122,7 @@ internal static class RecoverCommand
         Console.WriteLine(RecoverText.Price(survivor, wanted.Above));
         if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
         using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, wanted.Above);
-        while (!cluster.Pump(BootClock.Now())) bell.WaitOne(10);
+        while (!cluster.Poll(BootClock.Now())) bell.WaitOne(10);
         Console.WriteLine(RecoverText.Done(survivor, cluster));
         return 0;
     }
@@ -133,7 +133,7 @@ internal static class RecoverCommand
         Console.WriteLine(PartitionChoice.Price);
         if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
         using var recovered = new RecoveredPartitions(survivor, partitions, wanted.Above, disk, new SystemSeed(), new Spoken());
-        while (!recovered.Pump(BootClock.Now())) bell.WaitOne(10);
+        while (!recovered.Poll(BootClock.Now())) bell.WaitOne(10);
         Console.WriteLine($"Done. Start member {survivor.Self.Value} as usual; the other members keep their data directories.");
         Console.WriteLine(RecoverText.AfterPartitions(wanted.Above));
         return 0;

@@ -151,7 +151,7 @@ internal sealed class ClientThread : ILoopClient
     {
         if (!_isTurning) BeginTurn(now);
         RunPosted();
-        Core.Pump(now);
+        Core.Poll(now);
         if (!Renew()) Core.Lose("the session timeout elapsed");
         _network.Flush();
         Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));

@@ -5,7 +5,7 @@ namespace Quorate.Client.Core;
 /// <summary>
 /// The deterministic client of one partition. It connects the session to the classes that track each kind of call: it passes received
 /// frames to them and decides in which order they send and fail. In each turn its owner calls <see cref="BeginTurn"/>, delivers the
-/// network's callbacks, and then calls <see cref="Pump"/>.
+/// network's callbacks, and then calls <see cref="Poll"/>.
 /// </summary>
 internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 {
@@ -47,7 +47,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public ConnectCalls Connects { get; }
     public PresenceReporter Presence { get; }
 
-    /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Pump"/> must be called again.</summary>
+    /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Poll"/> must be called again.</summary>
     public long NextWake { get; private set; }
 
     public bool IsServed => _channel.IsServed;
@@ -77,7 +77,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     }
 
     /// <summary>Performs all work that is due, and returns <see cref="NextWake"/>.</summary>
-    public long Pump(Instant now)
+    public long Poll(Instant now)
     {
         BeginTurn(now);
         _session.Poll(this);

@@ -67,7 +67,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     /// <summary>Ends a call without a callback. Returns whether it was on its way to a member.</summary>
     public bool Forget(GossipCall call) => !_unsent.Remove(call.Id) && _sent.Remove(call.Id);
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         BeginTurn(now);
         if (IsServed && settings.Identity.IsOther(_cluster)) Disconnect("the cluster was replaced");

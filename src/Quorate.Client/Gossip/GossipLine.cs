@@ -74,7 +74,7 @@ internal sealed class GossipLine : ILoopClient
             _core.BeginTurn(now);
             _network.Read();
             RunPosted();
-            _core.Pump(now);
+            _core.Poll(now);
             _network.Flush();
         }
         catch (Exception broken)

@@ -21,8 +21,8 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     /// <summary>Completes when every member knows the subscription.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
-        await Ask(begins: true, cancellationToken).ConfigureAwait(false);
-        _next = Ask(begins: false, cancellationToken);
+        await Poll(begins: true, cancellationToken).ConfigureAwait(false);
+        _next = Poll(begins: false, cancellationToken);
     }
 
     /// <summary>Returns the next messages, encoded as for <see cref="MessageOperation.Take"/>.</summary>
@@ -30,9 +30,9 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     /// <param name="cancellationToken">The caller's token.</param>
     public async Task<byte[]> TakeAsync(bool isAhead, CancellationToken cancellationToken)
     {
-        _next ??= Ask(begins: false, cancellationToken);
+        _next ??= Poll(begins: false, cancellationToken);
         byte[] messages = await _next.WaitAsync(cancellationToken).ConfigureAwait(false);
-        _next = isAhead ? Ask(begins: false, cancellationToken) : null;
+        _next = isAhead ? Poll(begins: false, cancellationToken) : null;
         return messages;
     }
 
@@ -42,7 +42,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
         client.Thread.TryPost(at => at.Core.Queries.Submit(new Farewell(topic, _number)));
     }
 
-    private Task<byte[]> Ask(bool begins, CancellationToken cancellationToken)
+    private Task<byte[]> Poll(bool begins, CancellationToken cancellationToken)
     {
         _call = new TakeCall(client, topic, Arguments(begins));
         return _call.RunAsync(null, cancellationToken);

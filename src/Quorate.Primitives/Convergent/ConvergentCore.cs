@@ -29,7 +29,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     /// <summary>Gets the messages to send, each to one peer or to all (0). The owner empties it.</summary>
     public List<(byte To, byte[] Bytes)> Outbox { get; } = [];
 
-    /// <summary>Gets the time of the last <see cref="Pump"/>.</summary>
+    /// <summary>Gets the time of the last <see cref="Poll"/>.</summary>
     public long NowMicros { get; private set; }
 
     public long NextWake => _changes.Length > 0 || Outbox.Count > 0 ? 0 : _wake;
@@ -77,7 +77,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     /// <summary>Begins to hand the data over. The owner makes no local change after this.</summary>
     public void Retire() => (_handOverVersion, _askToPullAt, _wake) = (State.Version, 0, 0);
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         NowMicros = now.Micros;
         if (_changes.Length > 0) SendChanges();
@@ -86,7 +86,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
         _wake = _askToPullAt;
         foreach (var peer in _peers)
         {
-            peer.Sync.Pump(now.Micros);
+            peer.Sync.Poll(now.Micros);
             _wake = Math.Min(_wake, peer.Sync.NextWake);
         }
     }

@@ -35,7 +35,7 @@ internal abstract class PeerSync(ConvergentCore core, byte peer)
         else _isHurried = true;
     }
 
-    public void Pump(long now)
+    public void Poll(long now)
     {
         if (now < NextWake) return;
         if (_unanswered is not null)
@@ -63,7 +63,7 @@ internal abstract class PeerSync(ConvergentCore core, byte peer)
     /// <summary>Returns what to send in place of a request that was not answered.</summary>
     protected virtual byte[] Repeat(byte[] request) => request;
 
-    /// <summary>Records that the open request was answered. The next one is sent by the next <see cref="Pump"/>.</summary>
+    /// <summary>Records that the open request was answered. The next one is sent by the next <see cref="Poll"/>.</summary>
     protected void Answered()
     {
         if (!_wasRepeated) _retryMicros = MinRetryMicros;

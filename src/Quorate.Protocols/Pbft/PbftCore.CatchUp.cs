@@ -64,7 +64,7 @@ internal sealed partial class PbftCore
     /// <summary>At each beat: who has decided more, and this replica did not move since the last one? What is merely under way comes by itself.</summary>
     private void CatchUp()
     {
-        PumpTransfer();
+        PollTransfer();
         bool moved = S.DecidedAtBeat != S.Log.Last;
         S.DecidedAtBeat = S.Log.Last;
         if (S.CountedNow < S.FetchUntil || (moved && S.Mark.Count == 0 && S.Log.Last >= S.Low)) return;

@@ -68,7 +68,7 @@ internal sealed partial class PbftCore
         (t.Token, t.Bytes) = (m.Token, m.Bytes);
         foreach (int part in m.Parts) t.Held[part] = true;
         Rules.Reached(Rule.PbftPartsHeld, m.Parts.Length > 0);
-        PumpTransfer();
+        PollTransfer();
     }
 
     private void OnStatePart(StatePart m)
@@ -89,11 +89,11 @@ internal sealed partial class PbftCore
             t.Bytes += m.Body.Bytes;
             t.Moved = S.CountedNow;
         }
-        PumpTransfer();
+        PollTransfer();
     }
 
     /// <summary>Keeps every member that has this snapshot busy with a few parts; gives the whole up when nothing comes any more, for then nobody may have it.</summary>
-    private void PumpTransfer()
+    private void PollTransfer()
     {
         if (S.Transfer is not { } t) return;
         bool needed = S.StateLost || t.Slot >= Missing;

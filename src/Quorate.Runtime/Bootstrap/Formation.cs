@@ -159,7 +159,7 @@ internal sealed class Formation
     public void OnLinkDown(ReplicaId peer) => _heard[peer.Value] = default;
 
     /// <summary>Repeats this member's announcement and, at the lowest id, the offer.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (Formed is not null || now.Micros < _next) return;
         _next = now.Micros + 100_000;

@@ -72,11 +72,11 @@ internal sealed class NewCluster : IDisposable
     /// Continues the recovery, and returns true once the new cluster owns the data directory. If it throws <see cref="DiskException"/>, the
     /// old data is unchanged.
     /// </summary>
-    public bool Pump(Instant now)
+    public bool Poll(Instant now)
     {
-        _store.Pump(now);
+        _store.Poll(now);
         if (_store.Failed is { } failed) throw failed;
-        if (!_snapshots.Pump() || !IsSaved(_store) || _store.Mapped is { } mapped && !IsSaved(mapped)) return false;
+        if (!_snapshots.Poll() || !IsSaved(_store) || _store.Mapped is { } mapped && !IsSaved(mapped)) return false;
         if (!_closing) _store.BeginClose();
         _closing = true;
         if (!_store.IsClosed) return false;

@@ -25,7 +25,7 @@ internal sealed class OfflineSnapshots
     }
 
     /// <summary>Returns true when all snapshots are stored. Throws <see cref="DiskException"/> if one cannot be written.</summary>
-    public bool Pump()
+    public bool Poll()
     {
         if (_current is null && _waiting.TryDequeue(out var next)) BeginWrite(next.Replica, next.Into);
         if (_current is not null) Write(_current);

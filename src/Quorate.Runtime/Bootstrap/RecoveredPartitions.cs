@@ -39,12 +39,12 @@ internal sealed class RecoveredPartitions : IDisposable
     }
 
     /// <summary>Returns true when everything is durable. Throws <see cref="DiskException"/> if it cannot be written.</summary>
-    public bool Pump(Instant now)
+    public bool Poll(Instant now)
     {
-        _store.Pump(now);
+        _store.Poll(now);
         if (_store.Failed is { } failed) throw failed;
         // Without its promise a recovered partition could elect a leader in a term that a lost member has used.
-        if (_promises.Exists(p => _store.Journal.Partition(p.Partition).Durable < p.Ticket) || !_snapshots.Pump()) return false;
+        if (_promises.Exists(p => _store.Journal.Partition(p.Partition).Durable < p.Ticket) || !_snapshots.Poll()) return false;
         if (!_closing) _store.BeginClose();
         _closing = true;
         return _store.IsClosed;

@@ -50,7 +50,7 @@ internal sealed partial class CertifiedHost
         _state.LetGo();
     }
 
-    private protected override void PumpSnapshot()
+    private protected override void PollSnapshot()
     {
         if (_writer is null || _finished) return;
         for (int bytes = 0; bytes < SliceBytes && SnapshotWantsTurn;)

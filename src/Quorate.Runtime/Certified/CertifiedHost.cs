@@ -52,7 +52,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         _ownWords.Count + _news.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0 : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros) : base.NextWake;
 
     /// <summary>Signatures are made and verified beside the main loop: each turn may have some.</summary>
-    public override bool Waits => true;
+    public override bool HasPendingWork => true;
 
     /// <summary>Passes only the initial configuration, because the core keeps its own record of the voters.</summary>
     private protected override Recovered Known(Recovered recovered) => recovered with { Configurations = [recovered.Configurations[0]] };
@@ -87,16 +87,16 @@ internal sealed partial class CertifiedHost : ReplicaHost
         return true;
     }
 
-    public override void Pump(Instant now)
+    public override void Poll(Instant now)
     {
         if (Begun)
         {
             TakeFinished(now);
             SealWhenDue();
         }
-        base.Pump(now);
+        base.Poll(now);
         // Finish inline signature work and messages to this member within the same turn.
-        for (int i = 0; i < MaxRounds && Begun && TakeFinished(now); i++) base.Pump(now);
+        for (int i = 0; i < MaxRounds && Begun && TakeFinished(now); i++) base.Poll(now);
     }
 
     private const int MaxRounds = 16;

@@ -57,10 +57,10 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         return true;
     }
 
-    /// <summary>Starts a lookup. It completes in a later call of <see cref="Pump"/>.</summary>
+    /// <summary>Starts a lookup. It completes in a later call of <see cref="Poll"/>.</summary>
     public void Begin(FenceLookup lookup) => _ready.Enqueue(lookup);
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (groups.Catalogue.Version is var version && version != _catalogVersion)
             (_catalogVersion, _hasGroups) = (version, GroupsWithLocks.Any());
@@ -153,7 +153,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     private static FenceFloor FloorIn(SessionHost sessions, PrimitiveKind kind, byte[] name) =>
         ((IFencingMachine)sessions.Machine).FloorOf(kind, name, sessions.LastZxid);
 
-    /// <summary>Records an answer. It may arrive in the turn of another partition, so the lookup continues in <see cref="Pump"/>.</summary>
+    /// <summary>Records an answer. It may arrive in the turn of another partition, so the lookup continues in <see cref="Poll"/>.</summary>
     private void OnAnswer(long id, FenceFloor? floor)
     {
         if (!_asked.Remove(id, out var lookup)) return;

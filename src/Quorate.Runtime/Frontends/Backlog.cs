@@ -20,7 +20,7 @@ internal sealed class Backlog(ServingLimits options)
 
     private readonly List<PacedConnection> _clients = [];
     private readonly long _maxBytes = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
-    private long _nextLook, _written;
+    private long _nextCheck, _written;
 
     /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
     public long Room { get; private set; } = options.MaxAheadBytes;
@@ -29,7 +29,7 @@ internal sealed class Backlog(ServingLimits options)
     public long Bytes { get; private set; }
 
     /// <summary>Gets the time at which waiting clients must be checked again.</summary>
-    public long NextWake => IsFlooded ? 0 : _clients.Count > ManyClients ? _nextLook : Instant.Never;
+    public long NextWake => IsFlooded ? 0 : _clients.Count > ManyClients ? _nextCheck : Instant.Never;
 
     /// <summary>
     /// Gets a value indicating whether this turn has written as much as all clients together may leave unread. One change can be due to
@@ -53,17 +53,17 @@ internal sealed class Backlog(ServingLimits options)
         _clients.Add(client);
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         _written = 0;
-        if (_clients.Count == 0 || (_clients.Count > ManyClients && now.Micros < _nextLook)) return;
-        _nextLook = now.Micros + ((long)_clients.Count * MicrosEach);
+        if (_clients.Count == 0 || (_clients.Count > ManyClients && now.Micros < _nextCheck)) return;
+        _nextCheck = now.Micros + ((long)_clients.Count * MicrosEach);
         long total = 0;
         int kept = 0;
         for (int i = 0; i < _clients.Count; i++)
         {
             var client = _clients[i];
-            client.LookAtOutput(now.Micros);
+            client.CheckOutput(now.Micros);
             if (!client.HoldsOutput)
             {
                 client.InBacklog = false;

@@ -34,10 +34,10 @@ internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[]
         foreach (var (_, face) in others) face.HangUpAll(reason);
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
-        first.Pump(now);
-        foreach (var (_, face) in others) face.Pump(now);
+        first.Poll(now);
+        foreach (var (_, face) in others) face.Poll(now);
     }
 
     public long NextWake

@@ -84,12 +84,12 @@ internal sealed class ClientShares
         else _byAddress.Remove(client.Address);
     }
 
-    internal void Pump(Instant now)
+    internal void Poll(Instant now)
     {
         Now = now.Micros;
         GoOnProven();
-        Backlog.Pump(now);
-        Turns.Pump();
+        Backlog.Poll(now);
+        Turns.Poll();
         Turn++;
         foreach (var client in _newest) _fresh.Enqueue((client, now.Micros + Limits.HandshakeMillis * Instant.MicrosPerMilli));
         _newest.Clear();
@@ -99,7 +99,7 @@ internal sealed class ClientShares
             if (client.IsFresh && deadline <= now.Micros) client.EndHandshake();
         }
         if (_fresh.Count > 1024 + 2 * Memory.Connections / ClientMemory.ConnectionBytes) DropGreeted();
-        Disconnects.Pump(now);
+        Disconnects.Poll(now);
     }
 
     /// <summary>Keeps a silent connection at the head of the queue from holding every closed one behind it in memory.</summary>

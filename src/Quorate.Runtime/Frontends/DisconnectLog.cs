@@ -45,7 +45,7 @@ internal sealed class DisconnectLog(IEventLog eventLog)
     }
 
     /// <summary>Logs the disconnects of this turn, grouped by reason.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         for (int i = _groups.Count - 1; i >= 0; i--)
         {

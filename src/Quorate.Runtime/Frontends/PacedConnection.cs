@@ -213,7 +213,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         _turn = _shares.Turn;
         if (_turnBytes > 0) _usual = _turnBytes;
         _turnRequests = _turnBytes = 0;
-        Look();
+        TrackReadProgress();
     }
 
     private protected void Spend(int bytes)
@@ -312,10 +312,10 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// <summary>
     /// Checks a client that has unread output: resumes it if it is reading, and disconnects it if it has stalled for too long.
     /// </summary>
-    internal void LookAtOutput(long now)
+    internal void CheckOutput(long now)
     {
         if (_stage == Stage.Gone) return;
-        if (_turn != _shares.Turn) Look();
+        if (_turn != _shares.Turn) TrackReadProgress();
         long events = _left + BehindBytes;
         if (_left > 0 && now - ReadAt > Patience)
         {
@@ -344,7 +344,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// Records the client's read progress. While its socket is paused, reading keeps its session alive, because its pings are queued behind
     /// its requests.
     /// </summary>
-    private void Look()
+    private void TrackReadProgress()
     {
         int unread = _connection.Unsent;
         if (unread < _unread || _unread == 0)

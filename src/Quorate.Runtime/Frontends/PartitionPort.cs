@@ -23,7 +23,7 @@ internal sealed class PartitionPort(Member member) : IFace
         // Each partition disconnects its own clients.
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         // Each partition is polled with its replica.
     }
@@ -55,7 +55,7 @@ internal sealed class PartitionPort(Member member) : IFace
                     : $"partition {number} is closed at this member; see the member's log for the reason");
                 return bytes.Length;
             }
-            if (partition.Within(connection, static (p, c) => p.Face.Accept(c), null) is not { } owner)
+            if (partition.Guarded(connection, static (p, c) => p.Face.Accept(c), null) is not { } owner)
             {
                 connection.Close();
                 return bytes.Length;

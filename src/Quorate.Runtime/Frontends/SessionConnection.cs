@@ -246,7 +246,7 @@ internal interface IFace : IApplySink
     void HangUpAll(string reason);
 
     /// <summary>Runs the frontend's timers. It is called in every turn.</summary>
-    void Pump(Instant now);
+    void Poll(Instant now);
 
     /// <summary>The monotonic time, in microseconds, of its next deadline.</summary>
     long NextWake { get; }

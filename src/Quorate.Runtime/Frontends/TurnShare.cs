@@ -46,7 +46,7 @@ internal sealed class TurnShare(ServingLimits options)
     public void Long(PacedConnection client) => _long.Enqueue(client);
 
     /// <summary>Continues long responses, sends deferred output, and gives the next queued connections their turn.</summary>
-    public void Pump()
+    public void Poll()
     {
         long left = options.TurnBytes / 2;
         for (int n = _long.Count; n > 0 && left > 0; n--) left -= _long.Dequeue().TakeLongTurn();

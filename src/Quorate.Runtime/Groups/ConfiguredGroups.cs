@@ -21,7 +21,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
     /// <summary>Creates the next missing group. Returns true if a command was queued.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="whyNot">Returns why a group cannot be created yet, or <see langword="null"/>.</param>
-    public bool Pump(Instant now, Func<WantedGroup, string?> whyNot)
+    public bool Poll(Instant now, Func<WantedGroup, string?> whyNot)
     {
         for (int i = 0; i < wanted.Count; i++)
         {

@@ -113,7 +113,7 @@ internal sealed partial class GroupHost
         _servesUntil = Instant.Never;
         foreach (var partition in _all)
         {
-            partition.Within(now, static (p, now) => p.BeginReading(now), false);
+            partition.Guarded(now, static (p, now) => p.BeginReading(now), false);
             _servesUntil = Math.Min(_servesUntil, partition.Sessions.ServesUntil);
         }
     }
@@ -137,10 +137,10 @@ internal sealed partial class GroupHost
         if (!sessions.Serving) _window.Stalled += sessions.WindowBytes;
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         _now = now;
-        _levels.Pump(now);
+        _levels.Poll(now);
         CloseBroken(); // partitions that failed while input was read
         Review(now);
         TellOfDirectory();
@@ -148,22 +148,22 @@ internal sealed partial class GroupHost
         if (_copies.MayBegin)
         {
             foreach (var partition in _all)
-                if (partition.Host is { Held: true }) partition.Within(now, static (p, now) => p.LetGo(now));
+                if (partition.Host is { Held: true }) partition.Guarded(now, static (p, now) => p.Release(now));
         }
-        _links.Pump();
-        for (int round = 0; round < 4 && PumpDue(now); round++)
+        _links.Poll();
+        for (int round = 0; round < 4 && PollDue(now); round++)
         {
             // Without a disk wait, a batch becomes durable at once and may let a partition continue.
         }
         foreach (var partition in _all)
-            if (partition.FaceIsDue(now)) partition.Within(now, static (p, now) => p.Face.Pump(now));
-        Gossip?.Pump(now);
-        Losses.Pump(now, _all);
-        _planner.Pump(now, _all);
-        Primaries.Pump(now);
-        _transactions.Pump(now, _all);
+            if (partition.FaceIsDue(now)) partition.Guarded(now, static (p, now) => p.Face.Poll(now));
+        Gossip?.Poll(now);
+        Losses.Poll(now, _all);
+        _planner.Poll(now, _all);
+        Primaries.Poll(now);
+        _transactions.Poll(now, _all);
         CloseBroken();
-        _client.Pump(now);
+        _client.Poll(now);
     }
 
     /// <summary>
@@ -191,7 +191,7 @@ internal sealed partial class GroupHost
     private long _busy;
 
     /// <summary>Polls the partitions that are due, and then flushes and writes once for all. Returns false if none was due.</summary>
-    private bool PumpDue(Instant now)
+    private bool PollDue(Instant now)
     {
         int count = 0, writing = 0;
         long pause = PauseMicros;
@@ -199,10 +199,10 @@ internal sealed partial class GroupHost
         {
             if (!partition.IsDue(now, pause)) continue;
             count++;
-            partition.Within(now, static (p, now) =>
+            partition.Guarded(now, static (p, now) =>
             {
                 p.BeginTurn(now);
-                p.Pump(now);
+                p.Poll(now);
             });
             _servesUntil = Math.Min(_servesUntil, partition.Sessions.ServesUntil);
             if (partition.Host!.IsWriting) writing++;
@@ -211,8 +211,8 @@ internal sealed partial class GroupHost
         _busy += writing - _busy / BusyParts;
         if (count == 0) return false;
         _doors.Network.FlushPeers();
-        _member.Store.Pump(now);
-        _levels.Pump(now);
+        _member.Store.Poll(now);
+        _levels.Poll(now);
         return true;
     }
 
@@ -232,12 +232,12 @@ internal sealed partial class GroupHost
     public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run)
     {
         foreach (var partition in _all)
-            partition.Within((now, peer, directory, run), static (p, link) => p.OnLinkUp(link.now, link.peer, link.directory, link.run));
+            partition.Guarded((now, peer, directory, run), static (p, link) => p.OnLinkUp(link.now, link.peer, link.directory, link.run));
     }
 
     public void OnLinkDown(Instant now, ReplicaId peer)
     {
-        foreach (var partition in _all) partition.Within((now, peer), static (p, link) => p.OnLinkDown(link.now, link.peer));
+        foreach (var partition in _all) partition.Guarded((now, peer), static (p, link) => p.OnLinkDown(link.now, link.peer));
         Primaries.OnLinkDown(peer);
         Losses.OnLinkDown(peer);
     }
@@ -254,15 +254,15 @@ internal sealed partial class GroupHost
         uint known = partition.Linked.IncarnationOf(from.Id);
         if (incarnation < known) return true; // from a replica that has ended, and does not know it yet
         if (incarnation > known)
-            partition.Within((now, from.Id, incarnation), static (p, a) => p.OnIncarnation(a.now, a.Id, a.incarnation));
+            partition.Guarded((now, from.Id, incarnation), static (p, a) => p.OnIncarnation(a.now, a.Id, a.incarnation));
         var frame = new PeerFrame(now, from, kind, r.Bytes(r.Remaining));
-        return partition.Within(frame, static (p, f) => p.OnFrame(f.Now, f.From, f.Kind, f.Body), true);
+        return partition.Guarded(frame, static (p, f) => p.OnFrame(f.Now, f.From, f.Kind, f.Body), true);
     }
 
     public void Retire(Instant now)
     {
         Gossip?.Retire();
-        foreach (var partition in _all) partition.Within(now, static (p, now) => p.Host!.Tell(now, new Retire()));
+        foreach (var partition in _all) partition.Guarded(now, static (p, now) => p.Host!.Tell(now, new Retire()));
     }
 
     /// <summary>Gets a value indicating whether this member leads a partition that another member could lead.</summary>
@@ -354,7 +354,7 @@ internal sealed partial class GroupHost
         var partition = new Partition(seat.Partition, sessions, face, membership, linked)
         {
             GridMicros = BeatMicros, Bulkhead = bulkhead,
-            MayRest = seat.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence
+            MayIdle = seat.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence
         };
         Span<byte> seed = stackalloc byte[8];
         _doors.Seed.Fill(seed);

@@ -87,9 +87,9 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
     public long NextWake => _isClosed ? Instant.Never : _memory?.NextWake ?? Instant.Never;
 
     /// <summary>Polls the in-memory store. The mapped store is polled with the member's own store.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
-        if (!_isClosed) _memory?.Pump(now);
+        if (!_isClosed) _memory?.Poll(now);
     }
 
     /// <summary>The member stops. What it held can still be looked up.</summary>

@@ -12,7 +12,7 @@ namespace Quorate.Runtime.Groups;
 internal sealed class GroupPlanner(
     Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels, LossWatch losses, PrimaryWatch primaries, IEventLog eventLog)
 {
-    private const long LookMicros = 250_000;
+    private const long CheckIntervalMicros = 250_000;
 
     /// <summary>The interval at which moves are planned while the catalog is unchanged.</summary>
     private const long IdleMicros = 1_000_000;
@@ -42,19 +42,19 @@ internal sealed class GroupPlanner(
     public long CallOffAfterMicros { get; set; } = 60_000_000;
 
     /// <summary>Gets the next deadline. It has some slack, so that an idle member plans in a turn for heartbeats.</summary>
-    public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + LookMicros / 4;
+    public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + CheckIntervalMicros / 4;
 
     private bool IsIdle => catalogue.Version == 0 && _configured.IsEmpty;
 
-    public void Pump(Instant now, IReadOnlyList<Partition> here)
+    public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
-        if (!IsIdle && now.Micros >= _next) Look(now, here);
+        if (!IsIdle && now.Micros >= _next) Check(now, here);
     }
 
-    private void Look(Instant now, IReadOnlyList<Partition> here)
+    private void Check(Instant now, IReadOnlyList<Partition> here)
     {
-        _next = now.Micros + LookMicros;
-        LookAtOwn(now, here);
+        _next = now.Micros + CheckIntervalMicros;
+        CheckLedPartitions(now, here);
         if (!member.Sessions.Leading)
         {
             _since.Clear();
@@ -64,7 +64,7 @@ internal sealed class GroupPlanner(
         foreach (var m in member.Sessions.Configuration.Members)
             if (IsHere(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
-        if (client.IsBusy || _configured.Pump(now, g => ValidateMembersReady() ?? (g.Labels.Count > 0 ? ValidateLabelSupport() : null))) return;
+        if (client.IsBusy || _configured.Poll(now, g => ValidateMembersReady() ?? (g.Labels.Count > 0 ? ValidateLabelSupport() : null))) return;
         foreach (var group in catalogue.Groups)
             if (Plan(now, group)) return; // plan the next change from the updated state
         PlanMoves(now);
@@ -82,19 +82,19 @@ internal sealed class GroupPlanner(
         IsLeft(group, p) && LastsFor(now, $"{group.Name}/{p.Number}", "left", HoldAfterLoss);
 
     /// <summary>What every member does for the partitions that it leads.</summary>
-    private void LookAtOwn(Instant now, IReadOnlyList<Partition> here)
+    private void CheckLedPartitions(Instant now, IReadOnlyList<Partition> here)
     {
         member.Membership.OthersReturn = here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
         foreach (var group in catalogue.Groups)
         {
             if (group.State != GroupState.Listed) continue;
             foreach (var row in group.Partitions)
-                member.Groups!.Find(row.Number)?.Within((Planner: this, now, group, row), static (p, look) =>
+                member.Groups!.Find(row.Number)?.Guarded((Planner: this, now, group, row), static (p, look) =>
                 {
-                    look.Planner._spread.Look(look.now, p, look.row);
+                    look.Planner._spread.Check(look.now, p, look.row);
                     look.Planner.NameEpoch(p, look.group, look.row);
                     if (look.group.Protocol == GroupRow.PrimaryBackup) look.Planner._mover.HandOver(look.now, p, look.row);
-                    else look.Planner._mover.Pump(look.now, p, look.row);
+                    else look.Planner._mover.Poll(look.now, p, look.row);
                 });
         }
     }

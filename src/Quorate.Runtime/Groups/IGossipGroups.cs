@@ -11,7 +11,7 @@ internal interface IGossipGroups : IMeasuredState
     /// <summary>Handles a frame from another member. Returns false if the frame is malformed.</summary>
     bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body);
 
-    void Pump(Instant now);
+    void Poll(Instant now);
 
     /// <summary>Stops serving clients, and asks the other members to fetch what only this member has.</summary>
     void Retire();

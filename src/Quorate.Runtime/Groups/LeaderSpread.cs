@@ -22,7 +22,7 @@ internal sealed class LeaderSpread(Member member)
     /// </summary>
     private readonly HashSet<int> _lent = [];
 
-    public void Look(Instant now, Partition partition, GroupPartition row)
+    public void Check(Instant now, Partition partition, GroupPartition row)
     {
         var sessions = partition.Sessions;
         if (_lent.Count > 0 && IsThere(Placement.Preferred(row))) _lent.Remove(partition.Number);

@@ -32,7 +32,7 @@ internal sealed class LinkTurns(int maxFetched)
     /// <summary>
     /// Sends queued entries. It runs before any partition is polled, so that the first one cannot take all the free capacity.
     /// </summary>
-    public void Pump()
+    public void Poll()
     {
 #if MUTANTS
         if (Mutants.On(Mutant.EntriesByNumber)) return;
@@ -52,7 +52,7 @@ internal sealed class LinkTurns(int maxFetched)
     private void Send(bool pressing)
     {
         foreach (var partition in _line)
-            if (partition.Host!.IsPressing == pressing && partition.Within(0, static (p, _) => p.Host!.SendDelayed(), false))
+            if (partition.Host!.IsPressing == pressing && partition.Guarded(0, static (p, _) => p.Host!.SendDelayed(), false))
                 _sent.Add(partition);
     }
 }

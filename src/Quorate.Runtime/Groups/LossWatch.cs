@@ -23,7 +23,7 @@ namespace Quorate.Runtime.Groups;
 internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels)
 {
     /// <summary>The interval between reports.</summary>
-    private const long LookMicros = 250_000;
+    private const long CheckIntervalMicros = 250_000;
 
     /// <summary>The time after which a report expires.</summary>
     private const long HeardMicros = 1_000_000;
@@ -53,14 +53,14 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         foreach (var known in _heard.Keys.Where(k => k.Member == peer.Value).ToArray()) _heard.Remove(known);
     }
 
-    public void Pump(Instant now, IReadOnlyList<Partition> here)
+    public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
-        if (now.Micros >= _next) Look(now, here); // a separate method, so that its closures are not allocated in every turn
+        if (now.Micros >= _next) Check(now, here); // a separate method, so that its closures are not allocated in every turn
     }
 
-    private void Look(Instant now, IReadOnlyList<Partition> here)
+    private void Check(Instant now, IReadOnlyList<Partition> here)
     {
-        _next = now.Micros + LookMicros;
+        _next = now.Micros + CheckIntervalMicros;
         if (levels.HasForgetful) Say(now, here);
         if (!member.Sessions.Leading)
         {

@@ -76,7 +76,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     public long Say(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null) =>
         Say(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments, heard, null);
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (HasSendable)
         {

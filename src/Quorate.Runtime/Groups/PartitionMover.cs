@@ -27,7 +27,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
 
     private readonly Dictionary<int, Leader> _leads = [];
 
-    public void Pump(Instant now, Partition partition, GroupPartition row)
+    public void Poll(Instant now, Partition partition, GroupPartition row)
     {
         var (sessions, standing) = (partition.Sessions, partition.Standing);
         if (!sessions.Leading) return;

@@ -19,7 +19,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private const long PatienceMicros = 250_000;
 
     /// <summary>The interval between checks for failed primaries.</summary>
-    private const long LookMicros = 25_000;
+    private const long CheckIntervalMicros = 25_000;
 
     private readonly SortedDictionary<int, ViewWatch> _watches = []; // of this leadership
     private readonly Dictionary<int, (byte[]? Row, bool Asked)> _told = [];
@@ -74,7 +74,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
             var (row, asked) = _told.GetValueOrDefault(partition.Number);
             if (catalogue.ViewOf(partition.Number) is not { } newest || (!asked && ReferenceEquals(newest, row))) continue;
             _told[partition.Number] = (newest, false);
-            partition.Within((now, newest, Watch: this, core), static (p, told) =>
+            partition.Guarded((now, newest, Watch: this, core), static (p, told) =>
             {
                 p.Host!.Tell(told.now, new Told(Payload.Of(told.newest)));
                 p.Sessions.Show(told.Watch.WithAddresses(told.core.Configuration));
@@ -90,10 +90,10 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     }
 
     /// <summary>Checks for failed primaries if this member leads the root.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (now.Micros < _next) return;
-        _next = now.Micros + LookMicros;
+        _next = now.Micros + CheckIntervalMicros;
         if (!client.IsBusy) _asked.Clear();
         if (!member.Sessions.Leading)
         {
@@ -105,7 +105,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         {
             if (group is not { State: GroupState.Listed, Protocol: GroupRow.PrimaryBackup }) continue;
             foreach (var p in group.Partitions)
-                if (p.State == GroupState.Listed && RowOf(group, p) is { } row) Look(now, p.Number, row);
+                if (p.State == GroupState.Listed && RowOf(group, p) is { } row) Check(now, p.Number, row);
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
             : $"{waits}. Only if that cannot be: quorate groups promote {group} --partition {partition} --member {heir.Id.Value}";
     }
 
-    private void Look(Instant now, int partition, View row)
+    private void Check(Instant now, int partition, View row)
     {
         if (WatchOf(now, partition).Next(now.Micros, row) is not { } proposed) return;
         if (_proposed.TryGetValue(partition, out var last) && (client.IsPending(last.Command) || now.Micros - last.At < PatienceMicros))

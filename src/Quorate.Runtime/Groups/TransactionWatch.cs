@@ -13,7 +13,7 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnClient root)
 {
-    private const long LookMicros = 50_000;
+    private const long CheckIntervalMicros = 50_000;
 
     /// <summary>The pause before a partition's next batch, if the last one has not finished its first transaction.</summary>
     private const long RetryMicros = 200_000;
@@ -46,21 +46,21 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
         }
     }
 
-    public void Pump(Instant now, IReadOnlyList<Partition> here)
+    public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
-        if (now.Micros >= _next) Look(now, here);
+        if (now.Micros >= _next) Check(now, here);
         _hasPrepared = false;
         for (int i = 0; i < here.Count; i++)
         {
             _hasPrepared |= MachineOf(here[i]).HasPrepared;
             if (_led.Count > 0 && _led.TryGetValue(here[i].Number, out var led))
-                here[i].Within((led.Client, now), static (_, say) => say.Client.Pump(say.now));
+                here[i].Guarded((led.Client, now), static (_, say) => say.Client.Poll(say.now));
         }
     }
 
-    private void Look(Instant now, IReadOnlyList<Partition> here)
+    private void Check(Instant now, IReadOnlyList<Partition> here)
     {
-        _next = now.Micros + LookMicros;
+        _next = now.Micros + CheckIntervalMicros;
         _decided.Clear();
         if (now.Micros >= _nextScan && !root.IsPending(_lastFinished)) Scan(now, here);
         if (_led.Count > 0 || _histories.Count > here.Count) ForgetAbsent(here);
@@ -70,7 +70,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
             if (!_histories.TryGetValue(here[i].Number, out var history))
                 _histories.Add(here[i].Number, history = new VersionHistory(AbandonedMicros));
             history.Record(now, here[i].Sessions.LastZxid);
-            if (Leads(here[i])) here[i].Within((Watch: this, now), static (p, look) => look.Watch.Look(look.now, p));
+            if (Leads(here[i])) here[i].Guarded((Watch: this, now), static (p, look) => look.Watch.Check(look.now, p));
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
     private static IPreparingMachine MachineOf(Partition partition) => (IPreparingMachine)partition.Sessions.Machine;
 
     /// <summary>Starts a batch, unless the partition's last one is under way. No partition waits for the batch of another.</summary>
-    private void Look(Instant now, Partition partition)
+    private void Check(Instant now, Partition partition)
     {
         var machine = MachineOf(partition);
         var led = _led.GetValueOrDefault(partition.Number);

@@ -33,7 +33,7 @@ internal sealed class HealthMonitor
     public MemberReport Report { get; private set; } = MemberReport.Empty;
 
     /// <summary>Runs at the end of a turn. It needs no timer, because a member with groups wakes several times per second.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (_member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalogue.Version != 0))
         {

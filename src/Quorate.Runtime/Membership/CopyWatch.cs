@@ -127,7 +127,7 @@ internal sealed class CopyWatch
     /// Announces changes, and starts the core once the directory is known to be current. If it is stale and the others form a quorum,
     /// discards it and returns the error that stops the member.
     /// </summary>
-    public DiskException? Pump(Instant now, ReplicaHost host, ClusterConfiguration configuration)
+    public DiskException? Poll(Instant now, ReplicaHost host, ClusterConfiguration configuration)
     {
         _now = now.Micros;
         if (_began == Instant.Never) _began = now.Micros;

@@ -17,7 +17,7 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, IEventLog eventL
     private readonly bool[] _up = new bool[256];
     private ClusterConfiguration _known = ClusterConfiguration.None;
     private long _knownIndex = -1, _toldIndex, _next;
-    private bool _look;
+    private bool _needsCheck;
 
     /// <summary>Gets the highest index at which a serving peer reported this member as removed, or 0.</summary>
     public long GoneAt => _toldIndex;
@@ -25,28 +25,28 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, IEventLog eventL
     /// <summary>Gets the recently removed members, which are still dialed so that they can be notified.</summary>
     public IReadOnlyList<(ConfiguredMember Member, long Until)> Gone => _gone;
 
-    public long NextWake => _look || _gone.Count > 0 ? _next : Instant.Never;
+    public long NextWake => _needsCheck || _gone.Count > 0 ? _next : Instant.Never;
 
     public void OnLinkUp(ReplicaId peer)
     {
         _up[peer.Value] = true;
-        _look = true;
+        _needsCheck = true;
     }
 
     public void OnLinkDown(ReplicaId peer) => _up[peer.Value] = false;
 
     /// <summary>Sends the notices that are due. Returns true if the set of members to dial may have changed.</summary>
-    public bool Pump(Instant now)
+    public bool Poll(Instant now)
     {
         bool changed = NoteWhoLeft(now);
         if (now.Micros < _next) return changed;
         _next = now.Micros + TellMicros;
         changed |= DropWhoWasTold(now);
-        _look = false;
+        _needsCheck = false;
         for (byte id = 1; id < 255; id++)
         {
             if (!_up[id] || sessions.Configuration.Find(new ReplicaId(id)) is not null) continue;
-            _look = true;
+            _needsCheck = true;
             Tell(new ReplicaId(id));
         }
         return changed;
@@ -63,7 +63,7 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, IEventLog eventL
         _known = sessions.Configuration;
         _knownIndex = sessions.ConfigurationIndex;
         if (_gone.Count > before) _next = now.Micros;
-        _look = true;
+        _needsCheck = true;
         return true;
     }
 

@@ -92,9 +92,9 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         : _watch?.NextWake
         ?? Instant.Never;
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
-        if (IsRoots) (_watch ??= new QuorumWatch(sessions, store, eventLog, _linked)).Pump(now, leaderless: !sessions.Serving
+        if (IsRoots) (_watch ??= new QuorumWatch(sessions, store, eventLog, _linked)).Poll(now, leaderless: !sessions.Serving
             && Host is { Standing.Leader.IsNone: true });
         ForgetOldDirectories();
         if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine) return; // operators replace lost members there (pbft.md §17 H6)

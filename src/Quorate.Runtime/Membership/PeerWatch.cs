@@ -66,7 +66,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         Settle();
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         _now = now;
         if (!HasBegun || _core.NextWake > now.Micros) return;

@@ -26,7 +26,7 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, IEven
     public long NextWake => Math.Min(_lostLogged || _lostSince == Instant.Never ? Instant.Never : _lostSince + LostMicros, _awayLogged
         || _awaySince == Instant.Never ? Instant.Never : _awaySince + AwayMicros);
 
-    public void Pump(Instant now, bool leaderless)
+    public void Poll(Instant now, bool leaderless)
     {
         bool lost = leaderless && !_lostLogged && AnyVoterLostData() && !Membership.CanGoOn(sessions.Configuration, new IntactVoters(this));
         if (Lasts(lost, now, ref _lostSince, LostMicros))

@@ -13,7 +13,7 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog
     private const long PauseMicros = 5_000_000;
 
     /// <summary>The interval between searches for a voter with free space.</summary>
-    private const long LookMicros = 250_000;
+    private const long CheckIntervalMicros = 250_000;
 
     private readonly bool[] _full = new bool[256];
     private bool _own, _stuck, _leads;
@@ -24,7 +24,7 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog
 
     public long NextWake => _own && _leads ? _next : Instant.Never;
 
-    public void Pump(Instant now, ReplicaHost host)
+    public void Poll(Instant now, ReplicaHost host)
     {
         if (sessions.LowSpace != _own)
         {
@@ -56,7 +56,7 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog
 #endif
         if (heir.IsNone)
         {
-            _next = now.Micros + LookMicros;
+            _next = now.Micros + CheckIntervalMicros;
             if (!_stuck) eventLog.Log(LogEvent.NoRoom, 3,
                 "new writes are refused: too many disks are full, and the members with free space are not a quorum. "
                     + "Clients can still read and delete");

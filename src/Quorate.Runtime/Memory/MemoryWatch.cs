@@ -102,7 +102,7 @@ internal sealed class MemoryWatch(Member member)
     }
 
     /// <summary>Runs once per turn, after entries were applied.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (now.Micros < _measureAt) return;
         _measureAt = now.Micros + (member.Groups?.All.Count ?? 0) * MicrosPerPartition;
@@ -147,7 +147,7 @@ internal sealed class MemoryWatch(Member member)
         if (Compact(member.Sessions)) return true;
         if (member.Groups is not { } groups) return false;
         for (int i = 0; i < groups.All.Count; i++)
-            if (groups.All[i].Within(0, static (partition, _) => Compact(partition.Sessions), false)) return true;
+            if (groups.All[i].Guarded(0, static (partition, _) => Compact(partition.Sessions), false)) return true;
         return groups.Gossip?.Compact() == true;
     }
 

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Messages;
 
 /// <summary>
 /// Routes messages between clients (docs/messages.md): to all listeners of a topic, to one of them, or as requests with replies. Messages
-/// are never stored, and are delivered at most once. They are sent in <see cref="Pump"/>, after the turn's consensus traffic.
+/// are never stored, and are delivered at most once. They are sent in <see cref="Poll"/>, after the turn's consensus traffic.
 /// </summary>
 internal sealed partial class Messenger
 {
@@ -81,7 +81,7 @@ internal sealed partial class Messenger
     public void BeginTurn(Instant now) => _now = now;
 
     /// <summary>Once a turn, after whatever protocols had to send.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         _now = now;
         _written = 0;

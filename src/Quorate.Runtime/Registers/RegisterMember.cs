@@ -78,9 +78,9 @@ public sealed class RegisterMember : IMemberKind
         host.Start(now, Self, seed, formed);
     }
 
-    void IMemberKind.Pump(Instant now)
+    void IMemberKind.Poll(Instant now)
     {
-        _host!.Pump(now);
+        _host!.Poll(now);
         _linksTold = _linksTold || _member!.Linked.TellWhenBegun(now, _host);
         if (Group is not { } group) return;
         Dial(now);

@@ -68,7 +68,7 @@ internal partial class ReplicaHost
 
     private void NoteUndelivered(ReplicaId to)
     {
-        IsCalled = true;
+        NeedsPoll = true;
         _delayed.Drop(to); // the core resends from the peer's last acknowledgment
         if (!_undelivered.Contains(to)) _undelivered.Add(to);
     }

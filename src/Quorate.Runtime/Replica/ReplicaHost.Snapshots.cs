@@ -47,7 +47,7 @@ internal partial class ReplicaHost
         if (_writer is not null || IsBusy || IsSnapshotUrgent) return;
         Shorten(_log.FirstWithin(trailingBytes));
         _coverTo = _state.AppliedIndex;
-        if (IsSnapshotUrgent) IsCalled = true;
+        if (IsSnapshotUrgent) NeedsPoll = true;
         else Peak.Reset();
     }
 
@@ -81,11 +81,11 @@ internal partial class ReplicaHost
     /// <summary>Asks for a snapshot now, whether due or not.</summary>
     public virtual void AskSnapshot(Action<string> answer)
     {
-        IsCalled = _snapshotAsked = true;
+        NeedsPoll = _snapshotAsked = true;
         _snapshotAnswer += answer;
     }
 
-    private protected virtual void PumpSnapshot()
+    private protected virtual void PollSnapshot()
     {
         CheckDelivered();
         TellUnstored();
@@ -274,7 +274,7 @@ internal partial class ReplicaHost
 
     private void Expect(ReplicaId from, Incoming? body)
     {
-        IsCalled = true;
+        NeedsPoll = true;
         ref var present = ref _incoming[from.Value];
         _coming += (body is null ? 0 : 1) - (present is null ? 0 : 1);
         present = body;

@@ -36,7 +36,7 @@ internal partial class ReplicaHost
     private protected Instant _now;
     private long _deliverTo, _lastProposal, _answeredUpTo, _applyUpTo, _turnAt = -1;
     private Ticket _durable;
-    private bool _isCalled;
+    private bool _needsPoll;
     private bool _lowSpace, _lowSent;
     private Recovered? _recovered;
 
@@ -135,17 +135,17 @@ internal partial class ReplicaHost
     /// <summary>
     /// Gets or sets a value indicating whether the replica needs a turn now, because it had input or a write became durable.
     /// </summary>
-    public bool IsCalled
+    public bool NeedsPoll
     {
-        get => _isCalled || _log.Durable > _durable || _log.WantedFirst != 0;
-        set => _isCalled = value;
+        get => _needsPoll || _log.Durable > _durable || _log.WantedFirst != 0;
+        set => _needsPoll = value;
     }
 
     /// <summary>Gets a value indicating whether a write is not durable yet.</summary>
     public bool IsWriting => _outbox.LastTicket > _durable;
 
     /// <summary>Gets a value indicating whether work is in progress that may advance in any turn without requesting one.</summary>
-    public virtual bool Waits => !Begun || ApplyWaits || _delayed.Any || IsBusy || SnapshotUnderWay || _awaitsWriter
+    public virtual bool HasPendingWork => !Begun || ApplyWaits || _delayed.Any || IsBusy || SnapshotUnderWay || _awaitsWriter
         || Unapplied > 0 || !_outbox.IsEmpty || _undelivered.Count > 0;
 
     /// <summary>Sets the observer of applied entries, for the simulator.</summary>
@@ -177,9 +177,9 @@ internal partial class ReplicaHost
     /// </summary>
     public bool SharesTurn { get; init; }
 
-    private void PumpStore()
+    private void PollStore()
     {
-        if (!SharesTurn) _store.Pump(_now);
+        if (!SharesTurn) _store.Poll(_now);
     }
 
     private protected void FlushPeers()
@@ -200,7 +200,7 @@ internal partial class ReplicaHost
     public void Tell(Instant now, HostMessage message)
     {
         _now = now;
-        IsCalled = true;
+        NeedsPoll = true;
         if (Begun) Receive(Sender.Host, message);
     }
 
@@ -210,7 +210,7 @@ internal partial class ReplicaHost
         long id = ++_lastProposal;
         _asked.Add(id, answer);
         _control.Add(new Proposal(id, kind, default, configuration, target));
-        IsCalled = true;
+        NeedsPoll = true;
     }
 
     /// <summary>
@@ -232,13 +232,13 @@ internal partial class ReplicaHost
     /// <summary>
     /// One turn: completions, deadlines, proposals, acting, applying, snapshots. The session layer's turn was begun by the member.
     /// </summary>
-    public virtual void Pump(Instant now)
+    public virtual void Poll(Instant now)
     {
         _now = now;
         // A host may be pumped several times in a turn.
         if (now.Micros != _turnAt) (_turnAt, _applyUpTo) = (now.Micros, AppliedBytes + TurnBytes);
         TurnParts.Enter(TurnPart.Journal);
-        PumpStore();
+        PollStore();
         TurnParts.Enter(TurnPart.Applying);
         GoOn();
         GoOnInstalling();
@@ -262,7 +262,7 @@ internal partial class ReplicaHost
         }
         Act();
         TurnParts.Enter(TurnPart.Snapshot);
-        PumpSnapshot();
+        PollSnapshot();
         TurnParts.Enter(TurnPart.Protocol);
         _state.NoteStanding(Standing);
         _state.EndTurn();
@@ -308,7 +308,7 @@ internal partial class ReplicaHost
             ProposeAll();
             if (ProcessOutbox()) FlushPeers();
             TurnParts.Enter(TurnPart.Journal);
-            PumpStore();
+            PollStore();
             if (SendDelayed()) FlushPeers();
             TurnParts.Enter(TurnPart.Applying);
             int before = applied;

@@ -39,7 +39,7 @@ public sealed class RingMember : IMemberKind
         host.Start(now, _member!.Options.Self, seed, formed);
     }
 
-    void IMemberKind.Pump(Instant now) => _host!.Pump(now);
+    void IMemberKind.Poll(Instant now) => _host!.Poll(now);
 
     void IMemberKind.OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run) => _host?.OnLinkUp(now, peer, directory, run);
 

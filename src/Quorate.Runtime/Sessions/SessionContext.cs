@@ -82,7 +82,7 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
         public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
         public IConnectionOwner? Accept(Connection connection) => null;
         public void HangUpAll(string reason) { }
-        public void Pump(Instant now) { }
+        public void Poll(Instant now) { }
         public void WindowOpened() { }
     }
 }

@@ -144,23 +144,23 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
 
     public void BeginTurn(Instant now) => Partition.BeginTurn(now);
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
-        if (!Partition.IsDue(now, 0)) _member!.Store.Pump(now); // completed disk I/O may make it due
-        if (Partition.IsDue(now, 0)) Partition.Pump(now);
-        _room!.Pump(now, Host!);
-        if (_farewell!.Pump(now)) _dialled = false;
+        if (!Partition.IsDue(now, 0)) _member!.Store.Poll(now); // completed disk I/O may make it due
+        if (Partition.IsDue(now, 0)) Partition.Poll(now);
+        _room!.Poll(now, Host!);
+        if (_farewell!.Poll(now)) _dialled = false;
         DialConfigured();
         CheckMemberList();
-        _groups?.Pump(now);
-        Fences?.Pump(now);
-        _member!.Health.Pump(now);
+        _groups?.Poll(now);
+        Fences?.Poll(now);
+        _member!.Health.Poll(now);
         if (_peers is { HasBegun: false }) BeginWatching(now);
-        _peers?.Pump(now);
-        _messages?.Pump(now);
+        _peers?.Poll(now);
+        _messages?.Poll(now);
     }
 
-    public void PumpClients(Instant now) => Partition.Face.Pump(now);
+    public void PollClients(Instant now) => Partition.Face.Poll(now);
 
     public long NextWake
     {

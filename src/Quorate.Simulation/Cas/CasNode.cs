@@ -214,7 +214,7 @@ internal sealed partial class CasNode : SimMachine
         }
         do
         {
-            _store!.Pump(Now);
+            _store!.Poll(Now);
             if (_store.Failed is { } failed)
             {
                 // storage.md §2.5: a failed write stops the member.

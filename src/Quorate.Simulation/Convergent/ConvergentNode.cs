@@ -66,7 +66,7 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
     {
         TraceLine("starts");
         (Groups, _knowsGroup, IsDown) = (new GossipGroups(this, _world.Limits), false, false);
-        Pump();
+        Poll();
     }
 
     public void Receive(byte from, byte[] frame)
@@ -74,7 +74,7 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
         if (IsDown) return;
         if (!Groups.OnFrame(new ReplicaId(from), frame))
             throw new BreachException("MessagesAreRead", $"n{Number} cannot read what n{from} sent");
-        if (Now >= PausedUntil) Pump();
+        if (Now >= PausedUntil) Poll();
     }
 
     public IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups()
@@ -121,11 +121,11 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
     {
         _world.Schedule.After(TickMicros, Tick);
         if (IsDown || Now < PausedUntil) return;
-        Pump();
+        Poll();
         if (!_world.IsLoaded || Groups.WhyUnavailable(Group) is not null) return;
         _user.Act();
-        if (Groups.NextWake <= Now) Pump();
+        if (Groups.NextWake <= Now) Poll();
     }
 
-    private void Pump() => Groups.Pump(new Instant(Now, 1_700_000_000_000 + _wallOffsetMillis + Now / 1000));
+    private void Poll() => Groups.Poll(new Instant(Now, 1_700_000_000_000 + _wallOffsetMillis + Now / 1000));
 }

@@ -201,7 +201,7 @@ internal sealed partial class CoreNode : SimMachine
             _hostInputs.Enqueue(new Applied(_appliedTold = Applied));
             Feed();
         }
-        if ((_looksRound || HasStorageWork) && !Pump()) return;
+        if ((_looksRound || HasStorageWork) && !Poll()) return;
         if (_looksRound || _writing is not null || Applied != _snapshotSeenAt) WriteSnapshot();
         _looksRound = false;
         WakeAtOwn(Math.Min(_core!.NextWake, _storeWake), minPause: 5);
@@ -212,11 +212,11 @@ internal sealed partial class CoreNode : SimMachine
     private bool HasStorageWork => _storeWake <= _now.Micros || Disk.HasCompleted || _store!.Snapshots.IsBusy || !_delayed!.IsIdle || _outgoing.Count > 0 || _bodies.Count > 0;
 
     // False: the node stopped.
-    private bool Pump()
+    private bool Poll()
     {
         do
         {
-            _store!.Pump(_now);
+            _store!.Poll(_now);
             if (_store.Failed is { } failed)
             {
                 // storage.md §2.5: a failed write stops the member.

@@ -75,11 +75,11 @@ internal sealed class FenceClient : ClientTurns, IEventLog
         foreach (var core in _cores.Values) core.BeginTurn(now);
     }
 
-    protected override long Pump(Instant now)
+    protected override long Poll(Instant now)
     {
         while (_posted.TryDequeue(out var work)) work();
         long wake = Instant.Never;
-        foreach (var core in _cores.Values) wake = Math.Min(wake, core.Pump(now));
+        foreach (var core in _cores.Values) wake = Math.Min(wake, core.Poll(now));
         return wake;
     }
 

@@ -109,6 +109,6 @@ internal sealed class AsyncUser : IEventLog
     {
         protected override void Begin(Instant now) => user._core.BeginTurn(now);
 
-        protected override long Pump(Instant now) => user._core.Pump(now);
+        protected override long Poll(Instant now) => user._core.Poll(now);
     }
 }

@@ -260,11 +260,11 @@ internal sealed class BankUser : IEventLog
             foreach (var core in user._cores) core.BeginTurn(now);
         }
 
-        protected override long Pump(Instant now)
+        protected override long Poll(Instant now)
         {
             user.Act(now);
             long wake = user._isBusy || user.IsStopped ? Instant.Never : user._nextAt;
-            foreach (var core in user._cores) wake = Math.Min(wake, core.Pump(now));
+            foreach (var core in user._cores) wake = Math.Min(wake, core.Poll(now));
             return wake;
         }
     }

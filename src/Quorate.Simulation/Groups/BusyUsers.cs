@@ -247,10 +247,10 @@ internal sealed class BusyUsers
         {
             protected override void Begin(Instant now) => user._core.BeginTurn(now);
 
-            protected override long Pump(Instant now)
+            protected override long Poll(Instant now)
             {
                 user.Act();
-                return user._core.Pump(now);
+                return user._core.Poll(now);
             }
         }
     }

@@ -117,11 +117,11 @@ internal sealed class FleetingUsers
         {
             protected override void Begin(Instant now) => user._core?.BeginTurn(now);
 
-            protected override long Pump(Instant now)
+            protected override long Poll(Instant now)
             {
                 user.Act(now);
                 long wake = user._leaves ? Instant.Never : user._actsAt;
-                return user._core is { } core ? Math.Min(wake, core.Pump(now)) : wake;
+                return user._core is { } core ? Math.Min(wake, core.Poll(now)) : wake;
             }
         }
 

@@ -119,7 +119,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
         // It has no timeouts: no fault of this simulation leaves a connection silent.
     }
 
-    protected override long Pump(Instant now)
+    protected override long Poll(Instant now)
     {
         if (_isStopped || _isWaiting) return Instant.Never;
         if (now.Micros < _nextAt) return _nextAt;

@@ -98,6 +98,6 @@ internal sealed class GroupFounder : IEventLog
     {
         protected override void Begin(Instant now) => founder._core.BeginTurn(now);
 
-        protected override long Pump(Instant now) => founder._core.Pump(now);
+        protected override long Poll(Instant now) => founder._core.Poll(now);
     }
 }

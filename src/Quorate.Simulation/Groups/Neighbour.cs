@@ -132,6 +132,6 @@ internal sealed class Neighbour : IEventLog
             owner.WriteNext();
         }
 
-        protected override long Pump(Instant now) => owner._core.Pump(now);
+        protected override long Poll(Instant now) => owner._core.Poll(now);
     }
 }

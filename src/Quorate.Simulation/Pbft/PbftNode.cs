@@ -215,7 +215,7 @@ internal sealed partial class PbftNode : SimMachine
         }
         do
         {
-            _store!.Pump(Now);
+            _store!.Poll(Now);
             if (_store.Failed is { } failed) throw new BreachException("NoDiskFails", $"n{Number}: {failed.Message}"); // none does in these worlds
             ApplyDelivered();
             SendDelayed();

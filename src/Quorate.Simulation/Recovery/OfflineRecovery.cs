@@ -44,7 +44,7 @@ internal sealed class OfflineRecovery : IDisposable
     {
         _member.Disk.RunDue(_cluster.Schedule.NowMicros);
         using var recovery = new RecoveredPartitions(_survivor, [_partition], 0, _member.Disk, new SimSeed(seed), _member);
-        for (int step = 0; !recovery.Pump(_member.Now); step++)
+        for (int step = 0; !recovery.Poll(_member.Now); step++)
         {
             if (step == maxSteps) return false;
             _cluster.Run(StepMicros);

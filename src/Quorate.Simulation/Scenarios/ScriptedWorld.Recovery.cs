@@ -38,7 +38,7 @@ internal sealed partial class ScriptedWorld
             using var survivor = Survivor.Read(member.Disk, options, new TreeAndSpace(views: CataloguedViews.Instance), member,
                 new GroupReader(static root => new CatalogueView(((TreeAndSpace)root).Space), static () => new TreeAndSpace()));
             using var cluster = new NewCluster(survivor, member.Disk, new SimSeed(_seeds.Next()), member);
-            while (!cluster.Pump(member.Now))
+            while (!cluster.Poll(member.Now))
             {
                 Run(1_000);
                 member.Disk.RunDue(Schedule.NowMicros);

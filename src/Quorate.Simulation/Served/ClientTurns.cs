@@ -30,7 +30,7 @@ internal abstract class ClientTurns
     protected abstract void Begin(Instant now);
 
     /// <summary>Behind it. Returns the monotone microseconds of its next turn at the latest.</summary>
-    protected abstract long Pump(Instant now);
+    protected abstract long Poll(Instant now);
 
     public void WakeAt(long micros)
     {
@@ -49,7 +49,7 @@ internal abstract class ClientTurns
     {
         Begin(Now);
         Network.Dispatch();
-        long next = Pump(Now);
+        long next = Poll(Now);
         Network.Collect();
         long wake = Clock.WorldOf(next);
         if (wake != Instant.Never) WakeAt(Math.Max(_schedule.NowMicros + 10, wake));
@@ -62,11 +62,11 @@ internal sealed class ZooKeeperTurns(SimFabric fabric, SimClock clock) : ClientT
     /// <summary>Whose turns these are; set before the first one.</summary>
     public ZooKeeperClient Client { get; set; } = null!;
 
-    protected override void Begin(Instant now) => Client.Pump(now);
+    protected override void Begin(Instant now) => Client.Poll(now);
 
-    protected override long Pump(Instant now)
+    protected override long Poll(Instant now)
     {
-        Client.Pump(now);
+        Client.Poll(now);
         return Client.NextWake;
     }
 }

@@ -74,7 +74,7 @@ internal sealed class Crowd
         long wake = Instant.Never;
         foreach (var client in _clients)
         {
-            client.Client.Pump(now);
+            client.Client.Poll(now);
             wake = Math.Min(wake, client.Client.NextWake);
         }
         _network.Collect();

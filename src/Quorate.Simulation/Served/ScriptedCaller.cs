@@ -136,7 +136,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         foreach (var core in _cores.Values) core.BeginTurn(now);
     }
 
-    protected override long Pump(Instant now)
+    protected override long Poll(Instant now)
     {
         long wake;
         do
@@ -147,7 +147,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
                 else _script = null;
             }
             wake = Instant.Never;
-            foreach (var core in _cores.Values) wake = Math.Min(wake, core.Pump(now));
+            foreach (var core in _cores.Values) wake = Math.Min(wake, core.Poll(now));
         }
         while (CanContinue); // a core that loses its session ends requests in its pump
         return wake;

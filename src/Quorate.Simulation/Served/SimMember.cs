@@ -195,7 +195,7 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         var member = _member!;
         member.BeginTurn(now);
         Network.Dispatch();
-        long wake = member.Pump(now);
+        long wake = member.Poll(now);
         Network.Collect();
         IsWorking = false;
         if (member.Failed is { } failed)

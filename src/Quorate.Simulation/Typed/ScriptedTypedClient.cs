@@ -175,6 +175,6 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
             if (!client._gone) client.Core.BeginTurn(now);
         }
 
-        protected override long Pump(Instant now) => client._gone ? Instant.Never : client.Core.Pump(now);
+        protected override long Poll(Instant now) => client._gone ? Instant.Never : client.Core.Poll(now);
     }
 }

@@ -187,11 +187,11 @@ internal sealed class TypedClient : IServedClient, IEventLog
             if (!client._gone) client.Core.BeginTurn(now);
         }
 
-        protected override long Pump(Instant now)
+        protected override long Poll(Instant now)
         {
             if (client._gone) return Instant.Never;
             foreach (var user in client._users) user.Act(now);
-            long wake = client.Core.Pump(now);
+            long wake = client.Core.Poll(now);
             foreach (var user in client._users) wake = Math.Min(wake, user.ActsAt);
             return wake;
         }

@@ -45,7 +45,7 @@ internal enum ClientState : byte
 }
 
 /// <summary>
-/// Receives the client's state changes, replies and events. It is called from <see cref="ZooKeeperClient.Pump"/> and from connection
+/// Receives the client's state changes, replies and events. It is called from <see cref="ZooKeeperClient.Poll"/> and from connection
 /// callbacks, and may issue new requests.
 /// </summary>
 internal interface IClientListener

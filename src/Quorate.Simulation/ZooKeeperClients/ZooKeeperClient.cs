@@ -73,7 +73,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         if (password.Length == 16) _password = password.ToArray();
         Become(ClientState.Disconnected);
         _dialAt = now.Micros;
-        Pump(now);
+        Poll(now);
     }
 
     /// <summary>Ends the session: everything before is answered first. State Closed follows.</summary>
@@ -96,7 +96,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     /// <summary>Walks away without a word: the session dies of its time-out.</summary>
     public void Abandon() => Shut();
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         _now = now;
         if (_dialAt <= now.Micros && _connection is null && State is not (ClientState.Closed or ClientState.New)) Dial();

@@ -40,7 +40,7 @@ internal sealed partial class Journal
         work.Owner.Arrived();
     }
 
-    private void PumpMoves()
+    private void PollMoves()
     {
         for (int i = _movers.Count - 1; i >= 0; i--)
             if (_movers[i].GoOnMoving()) _movers.RemoveAt(i);

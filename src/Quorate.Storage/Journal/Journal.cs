@@ -164,12 +164,12 @@ internal sealed partial class Journal
 
     private bool MayGatherOn => _nobodyWaits && _closed.Count == 0 && !_closing && _now < _patientUntil;
 
-    internal void Pump(Instant now)
+    internal void Poll(Instant now)
     {
         if (Failed is not null) return;
         _now = now.Micros;
-        if (_movers.Count > 0) PumpMoves();
-        _limit.Pump(now);
+        if (_movers.Count > 0) PollMoves();
+        _limit.Poll(now);
         if (_emptyAt != Instant.Never && (now.Micros >= _emptyAt || _closing) && IsQuiet) BeginEmptyBatch();
         SubmitNext();
         PumpRoom(now);

@@ -17,7 +17,7 @@ internal sealed class LogLimit(Journal journal)
     /// <summary>Gets the limit at level memory. It grows with the states, so that snapshots take a bounded share of the work.</summary>
     public long Bytes => journal.Options.MemoryLogBytes + (journal.Snapshots?.StateBytes ?? 0);
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (now.Micros < _checkAt && journal.WrittenUpTo < _checkAtBytes) return;
         _checkAt = now.Micros + CheckMicros;

@@ -26,7 +26,7 @@ internal sealed partial class PartitionLog : IEntrySource
     /// <summary>The log as it is gathered.</summary>
     public LogMap Map { get; } = new();
 
-    /// <summary>Gets the last durable ticket. It changes only inside <see cref="MemberStore.Pump"/>.</summary>
+    /// <summary>Gets the last durable ticket. It changes only inside <see cref="MemberStore.Poll"/>.</summary>
     public Ticket Durable { get; internal set; }
 
     /// <summary>The last promise gathered.</summary>

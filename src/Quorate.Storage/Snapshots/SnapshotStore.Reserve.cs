@@ -48,7 +48,7 @@ internal sealed partial class SnapshotStore
         return true;
     }
 
-    private void PumpReserve(Instant now)
+    private void PollReserve(Instant now)
     {
         if (_options.Level == StorageLevel.Memory || _growing is not null) return;
         bool inUse = false;

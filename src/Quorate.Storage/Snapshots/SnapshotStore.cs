@@ -198,9 +198,9 @@ internal sealed partial class SnapshotStore
     /// <summary>Records a gathered switch to this snapshot. The files that it replaces are retired once the switch is durable.</summary>
     internal void Switched(int partition, in BodyHandle body) => _switching.Add((partition, body.Token, _journal.Current?.Number ?? 0));
 
-    internal void Pump(Instant now)
+    internal void Poll(Instant now)
     {
-        if (_sinks.Count > 0) PumpSinks(now);
+        if (_sinks.Count > 0) PollSinks(now);
         for (int i = _switching.Count - 1; i >= 0; i--)
         {
 #if MUTANTS
@@ -211,7 +211,7 @@ internal sealed partial class SnapshotStore
             if (FileOf(new BodyHandle(default, _switching[i].Token, 0)) is { } file) Replace(file);
             _switching.RemoveAt(i);
         }
-        PumpReserve(now);
+        PollReserve(now);
     }
 
     internal long NextWake(Instant now)
@@ -288,14 +288,14 @@ internal sealed partial class SnapshotStore
         _disk.Submit(DiskQueue.Background, new OpenSnapshotWork(sink, sink.PartPath, sink.FromReserve ? Path.Join(_folder, StorePaths.ReserveName) : null));
     }
 
-    private void PumpSinks(Instant now)
+    private void PollSinks(Instant now)
     {
         RefillAllowance(now);
-        for (int i = 0; i < _sinks.Count; i++) PumpSink(_sinks[i]);
+        for (int i = 0; i < _sinks.Count; i++) PollSink(_sinks[i]);
         _sinks.RemoveAll(static s => s.Over);
     }
 
-    private void PumpSink(SnapshotSink sink)
+    private void PollSink(SnapshotSink sink)
     {
         if (sink.Publishing) return;
         if (sink.Abandoned)

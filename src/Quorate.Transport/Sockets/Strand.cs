@@ -1,13 +1,13 @@
 namespace Quorate.Transport.Sockets;
 
 /// <summary>Deterministic code that an event loop drives, such as a member.</summary>
-internal interface IPumped
+internal interface IPollable
 {
     /// <summary>Starts a turn, before any socket is read. This is where a pause must be detected (<see cref="Mesh.AfterGap"/>).</summary>
     void BeginTurn(Instant now);
 
     /// <summary>Processes the turn's input. Returns the latest monotonic time, in microseconds, for the next poll.</summary>
-    long Pump(Instant now);
+    long Poll(Instant now);
 }
 
 /// <summary>
@@ -26,17 +26,17 @@ internal sealed class Strand : IDisposable
     private const int EmptyTurns = 1000, EmptyMicros = 30_000;
 
     private readonly SocketNetwork _network;
-    private readonly IPumped _pumped;
+    private readonly IPollable _pollable;
     private readonly IEventLog _eventLog;
     private readonly Thread _thread;
     private volatile bool _stopping;
     private long _slowLoggedAt, _emptySince;
     private int _slowUnlogged, _empty;
 
-    public Strand(SocketNetwork network, IPumped pumped, IEventLog eventLog, string name = "quorate-strand")
+    public Strand(SocketNetwork network, IPollable pollable, IEventLog eventLog, string name = "quorate-strand")
     {
         _network = network;
-        _pumped = pumped;
+        _pollable = pollable;
         _eventLog = eventLog;
         _thread = new Thread(Run) { IsBackground = true, Name = name };
     }
@@ -114,10 +114,10 @@ internal sealed class Strand : IDisposable
             _network.Bell.Awake();
             var now = BootClock.Now();
             Watch.Begin(now.Micros);
-            _pumped.BeginTurn(now);
+            _pollable.BeginTurn(now);
             _network.Read(now.Micros);
             Watch.Enter(TurnPart.Other);
-            wake = _pumped.Pump(now);
+            wake = _pollable.Poll(now);
             Watch.Enter(TurnPart.Sending);
             _network.Flush();
             Turns++;

@@ -88,10 +88,10 @@ internal sealed class TypedFace : IFace, IRowWatcher
     {
         while (_clients.Count > 0) _clients[^1].HangUp(reason);
         Feed.OnAllDisconnected();
-        Shares.Disconnects.Pump(_sessions.Now); // a member that stops does not poll its frontends again
+        Shares.Disconnects.Poll(_sessions.Now); // a member that stops does not poll its frontends again
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (!_sessions.IsApplying) Feed.CompleteVersion();
         if (_sessions.Serving) Feed.OnServing();

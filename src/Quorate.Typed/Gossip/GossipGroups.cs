@@ -151,12 +151,12 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         }
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         Now = now;
         if (host.TakeChangedGroups() is { } groups) Review(groups);
         ReviewPeers();
-        foreach (var group in _all) Pump(group, now);
+        foreach (var group in _all) Poll(group, now);
         foreach (var queue in _queues) queue.Flush(now.Micros);
     }
 
@@ -179,12 +179,12 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
                     + "so some of it may be lost. Stop a member only when its status says that it is safe to stop");
     }
 
-    private void Pump(GossipGroup group, Instant now)
+    private void Poll(GossipGroup group, Instant now)
     {
         if (group.Core is not { } core) return;
         try
         {
-            core.Pump(now);
+            core.Poll(now);
             foreach (var (to, message) in core.Outbox) Enqueue(to, group.Name, group.Epoch, message);
             core.Outbox.Clear();
         }

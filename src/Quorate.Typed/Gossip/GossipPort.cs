@@ -39,7 +39,7 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
     public void Meter(GossipConnection client) => _metered.Add(client);
 
     /// <summary>Answers the watches that have changes or have timed out. All other requests are answered when they are read.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         _metered.RemoveAll(static client => !client.Recharge());
         if (_watches.Count == 0) NextWake = Instant.Never; // the last watch has left with its connection

@@ -137,12 +137,12 @@ internal sealed class ZooKeeperFace : IFace
     {
         Digests.Forget(); // the state may be replaced before clients come back
         for (int i = 0; i < _slots.Count; i++) _slots[i]?.HangUp(reason);
-        Shares.Disconnects.Pump(_sessions.Now); // a member that stops does not poll its frontend again
+        Shares.Disconnects.Poll(_sessions.Now); // a member that stops does not poll its frontend again
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
-        Shares.Pump(now);
+        Shares.Poll(now);
         if (_ensemble is not null && _ensemble.TryRead(out byte[]? text)) ShowEnsemble(text, now);
         _removable = RemovedATurn;
         while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek(), ref _removable)) _freeSlots.Add(_leaving.Dequeue());

@@ -8,7 +8,7 @@ namespace Quorate.Commit;
 /// </summary>
 internal sealed class CommitPlace : IDisposable
 {
-    private const long LookMicros = 5_000_000;
+    private const long RecoveryScanMicros = 5_000_000;
 
     private readonly TwoPhaseCore _core = new(new TwoPhaseOptions());
     private readonly Outbox _outbox = new();
@@ -16,7 +16,7 @@ internal sealed class CommitPlace : IDisposable
     private readonly CommitTurn _turn;
     private readonly PartitionLog _log;
     private Ticket _durable;
-    private long _lookAt;
+    private long _nextScanAt;
 
     private readonly record struct HeldWord(Ticket After, ReplicaId To, ProtocolMessage Message);
 
@@ -40,7 +40,7 @@ internal sealed class CommitPlace : IDisposable
     /// <summary>Whether a write has become durable since the core was last notified.</summary>
     public bool HasNews => _log.Durable > _durable;
 
-    public long NextWake => Math.Min(_core.NextWake, _lookAt);
+    public long NextWake => Math.Min(_core.NextWake, _nextScanAt);
 
     public void Start(Instant now, ulong run, ClusterConfiguration all)
     {
@@ -62,7 +62,7 @@ internal sealed class CommitPlace : IDisposable
     }
 
     /// <summary>Reports durable writes to the core and runs its due timers.</summary>
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         if (HasNews)
         {
@@ -78,9 +78,9 @@ internal sealed class CommitPlace : IDisposable
             _core.Wake(now, _outbox);
             Act();
         }
-        if (_lookAt > now.Micros) return;
-        _lookAt = now.Micros + LookMicros;
-        Resource.Look();
+        if (_nextScanAt > now.Micros) return;
+        _nextScanAt = now.Micros + RecoveryScanMicros;
+        Resource.ScanPrepared();
     }
 
     public void Dispose() => Resource.Dispose();

@@ -9,7 +9,7 @@ namespace Quorate.Commit;
 /// The event loop's part of two-phase commit: one core per local resource, their shared journal, and the connections to other processes.
 /// Messages between local cores are delivered directly and in order.
 /// </summary>
-internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
+internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 {
     /// <summary>Identifies this kind of process in the handshake, so that it and cluster members reject each other.</summary>
     private const ulong Cluster = 0x32_50_43_31; // "2PC1"
@@ -73,23 +73,23 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
         _mesh.BeginTurn(now);
     }
 
-    public long Pump(Instant now)
+    public long Poll(Instant now)
     {
         Now = now;
         if (IsClosing)
         {
-            _store.Pump(now);
+            _store.Poll(now);
             if (_store.IsClosed) Closed!();
             return _store.NextWake;
         }
         do
         {
-            Work();
-            _store.Pump(now);
+            PollParticipants();
+            _store.Poll(now);
             if (_store.Failed is { } failed) throw failed; // stops the loop, because pending writes may be lost
         }
         while (_places.Exists(static p => p.HasNews));
-        _mesh.Pump(now);
+        _mesh.Poll(now);
         long wake = Math.Min(_store.NextWake, _mesh.NextWake);
         foreach (var place in _places) wake = Math.Min(wake, place.NextWake);
         return wake;
@@ -191,9 +191,9 @@ internal sealed class CommitTurn : IPumped, IMeshHandler, IDisposable
 
     private CommitPlace? PlaceOf(ReplicaId number) => _places.Find(p => p.Number == number);
 
-    private void Work()
+    private void PollParticipants()
     {
-        foreach (var place in _places) place.Pump(Now);
+        foreach (var place in _places) place.Poll(Now);
         while (_words.TryDequeue(out var word))
         {
             if (word.Message is Inquiry m && m.Id.Coordinator == word.To && !Knows(word.From, m.Id)) continue;

@@ -15,7 +15,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     private readonly Dictionary<TransactionId, Line> _lines = [];
     private readonly CancellationTokenSource _stopped = new();
     private HashSet<TransactionId>? _moved;
-    private Task _looking = Task.CompletedTask;
+    private Task _scan = Task.CompletedTask;
 
     /// <summary>The outstanding calls of one transaction.</summary>
     private readonly record struct Line(Task Last, int Words);
@@ -30,18 +30,18 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     /// <summary>
     /// Queries the prepared transactions. Those with a concurrent call are skipped, because that call's result is more recent.
     /// </summary>
-    public void Look()
+    public void ScanPrepared()
     {
         if (_moved is not null) return;
         _moved = [.. _lines.Keys];
-        _looking = Task.Run(LookAsync);
+        _scan = Task.Run(ScanPreparedAsync);
     }
 
     /// <summary>Cancels all calls and waits for them to end.</summary>
     public async Task StopAsync()
     {
         await _stopped.CancelAsync().ConfigureAwait(false);
-        foreach (var call in _lines.Values.Select(l => l.Last).Append(_looking).ToArray())
+        foreach (var call in _lines.Values.Select(l => l.Last).Append(_scan).ToArray())
             await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the cancellation ends every call
     }
 
@@ -92,7 +92,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
 
     private Task<bool> AbortAsync(string name) => TryAsync("abort " + name, stopped => resource.AbortAsync(name, stopped));
 
-    private async Task LookAsync()
+    private async Task ScanPreparedAsync()
     {
         var names = await TryAsync("list prepared transactions", resource.FindPreparedAsync).ConfigureAwait(false);
         post(() =>

@@ -26,7 +26,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     private const ulong MaxOpen = 65_536;
 
     /// <summary>The interval at which the certificate files are checked for changes.</summary>
-    private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_certificateCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly EventLogQueue _eventLog = new();
@@ -36,7 +36,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     private readonly CommitTurn _turn;
     private readonly Strand _strand;
     private readonly Certificates? _certificates;
-    private readonly Timer? _looking;
+    private readonly Timer? _certificateTimer;
     private readonly HashSet<int> _resources;
     private readonly ConcurrentDictionary<ulong, bool> _begun = new();
     private ulong _transactions;
@@ -78,7 +78,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             IsStarting = true, // no sessions depend on this loop, so slow turns are not logged
         };
         _turn.Closed = _strand.Stop;
-        if (_certificates is not null) _looking = new Timer(_ => _certificates.Look(), null, s_look, s_look);
+        if (_certificates is not null) _certificateTimer = new Timer(_ => _certificates.Look(), null, s_certificateCheckInterval, s_certificateCheckInterval);
     }
 
     /// <summary>
@@ -162,7 +162,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     {
         try
         {
-            if (_looking is not null) await _looking.DisposeAsync().ConfigureAwait(false);
+            if (_certificateTimer is not null) await _certificateTimer.DisposeAsync().ConfigureAwait(false);
             foreach (var resource in _turn.Resources) await resource.StopAsync().ConfigureAwait(false);
             _turn.Dispose();
             _disk.Dispose();

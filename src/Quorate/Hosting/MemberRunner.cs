@@ -28,7 +28,7 @@ internal interface IRunnable
     /// <summary>
     /// Called once per second, off the event loop. It must post to the loop, so that an idle loop still proves that it is live.
     /// </summary>
-    void Look() => Runner.Post(static _ => { }, static _ => { });
+    void Tick() => Runner.Post(static _ => { }, static _ => { });
 
     /// <summary>Called when the member stops, before it is disposed.</summary>
     void Ending(string why)
@@ -50,7 +50,7 @@ internal interface IRunnable
 internal sealed class MemberRunner : IAsyncDisposable
 {
     private const long LiveMicros = 10_000_000;
-    private static readonly TimeSpan s_watch = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_tickInterval = TimeSpan.FromSeconds(1);
     private readonly IRunnable _kind;
     private readonly EventLogWriter _log;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -60,7 +60,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private FileDisk? _disk;
     private MemberTurn? _turn;
     private Strand? _strand;
-    private Timer? _watch;
+    private Timer? _tickTimer;
     private Task _logTask = Task.CompletedTask;
     private long _began;
 
@@ -159,7 +159,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         }
         Life.Opened(_disk!.BootId);
         _strand!.Start();
-        _watch = new Timer(_ => Watch(), null, s_watch, s_watch);
+        _tickTimer = new Timer(_ => Tick(), null, s_tickInterval, s_tickInterval);
     }
 
     private void Open()
@@ -175,10 +175,10 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.Started();
     }
 
-    private void Watch()
+    private void Tick()
     {
-        Tls?.Look();
-        _kind.Look();
+        Tls?.ReloadIfChanged();
+        _kind.Tick();
     }
 
     /// <summary>Flushes pending writes and stops the member. Idempotent.</summary>
@@ -198,7 +198,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAsync().ConfigureAwait(false);
-        if (_watch is not null) await _watch.DisposeAsync().ConfigureAwait(false);
+        if (_tickTimer is not null) await _tickTimer.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>

@@ -10,7 +10,7 @@ namespace Quorate.Hosting;
 /// or <see cref="HandOverMicros"/> have passed; (2) disconnect and write the pending batch and an empty batch after it, for at most
 /// <see cref="CloseMicros"/>; (3) run the last turn.
 /// </summary>
-internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figures, Func<Member, MemberStatus> describe) : IPumped
+internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figures, Func<Member, MemberStatus> describe) : IPollable
 {
     private const long FigureMicros = 100_000, LevelMicros = 1_000_000, HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
     private LoopFigures _figures = LoopFigures.None;
@@ -72,13 +72,13 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
         member.BeginTurn(now);
     }
 
-    public long Pump(Instant now)
+    public long Poll(Instant now)
     {
         if (Ended) return Instant.Never;
         clock.Now = now;
         Syncs?.Choose();
-        Recording?.Pump();
-        long wake = member.Pump(now);
+        Recording?.Poll();
+        long wake = member.Poll(now);
         Publish(now);
         if (member.Failed is { } failed) End(failed);
         else if (_closingUntil != 0)

@@ -95,9 +95,9 @@ public sealed partial class QuorateMember : IRunnable
     void IRunnable.Started() => _recording?.Prepare();
 
     /// <summary>Reloads the users file and reports the member's load to its peers.</summary>
-    void IRunnable.Look()
+    void IRunnable.Tick()
     {
-        _users?.Look();
+        _users?.ReloadIfChanged();
         if (!Monitor.TryEnter(_meter!)) // the previous measurement is blocked on a slow disk
         {
             _runner.Post(static () => { });

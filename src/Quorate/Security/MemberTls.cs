@@ -52,7 +52,7 @@ internal sealed class MemberTls
     }
 
     /// <summary>Reloads changed files. Called periodically, off the event loop.</summary>
-    public void Look()
+    public void ReloadIfChanged()
     {
         _certificates.Look();
         if (_ofMembers != _certificates) _ofMembers?.Look();

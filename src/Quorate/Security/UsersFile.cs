@@ -53,7 +53,7 @@ internal sealed class UsersFile : IUsers
     /// Checks the file for a change; called once per second, off the event loop. A change counts when two looks in a row agree on it, so
     /// that a file which an editor has only half written does not disconnect the users that are missing from it.
     /// </summary>
-    public void Look()
+    public void ReloadIfChanged()
     {
         lock (_looking)
         {

@@ -33,7 +33,7 @@ internal sealed class Stage : IEventLog
 
     void IEventLog.Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
-    public void Pump() => Core.Pump(Instant);
+    public void Pump() => Core.Poll(Instant);
 
     /// <summary>Turns whenever the core asked for one, until this time is reached.</summary>
     public void RunTo(long micros)

@@ -29,8 +29,8 @@ public sealed class UsersFileTests : IDisposable, IEventLog
 
     private static void LookTwice(UsersFile users)
     {
-        users.Look();
-        users.Look();
+        users.ReloadIfChanged();
+        users.ReloadIfChanged();
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class UsersFileTests : IDisposable, IEventLog
         var users = Open(path);
         users.Changed += () => Assert.Fail("the users were replaced");
         Write("users", "");
-        users.Look();
+        users.ReloadIfChanged();
         Write("users", "ann");
         LookTwice(users);
         LookTwice(users);

@@ -255,7 +255,7 @@ public sealed class ConvergentTests
         two.SetPeers([new GossipPeer(1, IsLegacy: false)]);
         while (!two.IsCaughtUp)
         {
-            two.Pump(new Instant(1, 0));
+            two.Poll(new Instant(1, 0));
             Assert.NotEmpty(two.Outbox);
             foreach (var (from, to, name) in new[] { (two, one, (byte)2), (one, two, (byte)1) })
             {

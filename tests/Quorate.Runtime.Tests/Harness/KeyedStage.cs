@@ -94,7 +94,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFaceFactory, ISignatu
         for (int left = _came.Count; left > 0; left--) _came.Dequeue()();
     }
 
-    public void Pump(Instant now) => Member.Pump(now);
+    public void Pump(Instant now) => Member.Poll(now);
     public void Log(LogEvent kind, int level, string text) { }
     public IStateMachine CreateMachine() => new DataTree(new TreeOptions { MembersMayLie = true });
     public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member) => new Resident.Faceless();

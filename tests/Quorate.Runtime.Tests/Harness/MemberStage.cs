@@ -107,7 +107,7 @@ internal sealed class Resident : IResident, IEventLog, ISeed, IFaceFactory
     public long Wake { get; private set; }
 
     public void BeginTurn(Instant now) => Member.BeginTurn(now);
-    public void Pump(Instant now) => Wake = Member.Pump(now);
+    public void Pump(Instant now) => Wake = Member.Poll(now);
     public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
     public void Fill(Span<byte> bytes)
@@ -131,7 +131,7 @@ internal sealed class Resident : IResident, IEventLog, ISeed, IFaceFactory
         public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
         public IConnectionOwner? Accept(Connection connection) => null;
         public void HangUpAll(string reason) { }
-        public void Pump(Instant now) => resident?.Ask();
+        public void Poll(Instant now) => resident?.Ask();
         public void WindowOpened() { }
     }
 }

@@ -31,7 +31,7 @@ internal sealed class PlainResident : IResident, IEventLog, ISeed
     public List<string> Notes { get; } = [];
 
     public void BeginTurn(Instant now) => Member.BeginTurn(now);
-    public void Pump(Instant now) => Member.Pump(now);
+    public void Pump(Instant now) => Member.Poll(now);
     public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
     public void Fill(Span<byte> bytes)

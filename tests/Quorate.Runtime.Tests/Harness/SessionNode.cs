@@ -76,7 +76,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, ISeed
         Act();
         Sessions.EndTurn();
         Act();
-        Mesh.Pump(now);
+        Mesh.Poll(now);
     }
 
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body)

@@ -73,7 +73,7 @@ internal sealed class Messengers
                 if (_down.Contains(to) || _down.Contains(from) || Deaf.Contains(to)) continue;
                 Assert.True(this[to].OnFrame(new ReplicaId((byte)from), frame));
             }
-            foreach (var messenger in _all) messenger.Pump(Now);
+            foreach (var messenger in _all) messenger.Poll(Now);
             if (_sent.Count == 0 && turn > 0) return;
         }
         Assert.Fail("it never comes to rest");

@@ -190,6 +190,6 @@ public class DelayedSendsTests
     {
         _now += micros;
         _disk.RunDue(_now);
-        store.Pump(new Instant(_now, 0));
+        store.Poll(new Instant(_now, 0));
     }
 }

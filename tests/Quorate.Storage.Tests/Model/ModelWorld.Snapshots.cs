@@ -48,9 +48,9 @@ public sealed partial class ModelWorld
         writer.Finish(1);
         for (long now = 1_000; ; now += 1_000)
         {
-            leader.Pump(new Instant(now, 0));
+            leader.Poll(new Instant(now, 0));
             if (!leader.Snapshots.TryTakeEvent(out var e)) continue;
-            return Ground.ReadAll(leader.Snapshots.OpenBody(e.Body)!, () => leader.Pump(new Instant(now += 1_000, 0)));
+            return Ground.ReadAll(leader.Snapshots.OpenBody(e.Body)!, () => leader.Poll(new Instant(now += 1_000, 0)));
         }
     }
 

@@ -119,7 +119,7 @@ public sealed partial class ModelWorld
     {
         _now += micros;
         _disk.RunDue(_now);
-        _store!.Pump(new Instant(_now, 0));
+        _store!.Poll(new Instant(_now, 0));
         if (_store.Failed is { } failed && !_armed) throw new BrokenPromise($"the journal failed: {failed.Message}");
         PumpFetches();
         TakeSnapshotEvents();

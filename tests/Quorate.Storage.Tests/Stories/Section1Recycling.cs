@@ -273,7 +273,7 @@ public class Section1Recycling
         for (int i = 27; i <= 80; i++)
         {
             g.Append(i, 5, new string('v', 3_000));
-            g.Store.Pump(new Instant(g.Now, 0));
+            g.Store.Poll(new Instant(g.Now, 0));
             g.Sim!.RunDue(g.Now += 1_000);
             if (Scan(g).Found.Values.Last() is var top && top.Header.Number > before && wanted(top)) return top;
         }

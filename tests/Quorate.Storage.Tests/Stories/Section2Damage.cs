@@ -182,7 +182,7 @@ public class Section2Damage
             {
                 long next = g.Log.Map.Last + 1;
                 g.Append(next, 3, [.. Enumerable.Range(0, 20).Select(i => new string((char)('a' + k), 700))]);
-                g.Store.Pump(new Instant(g.Now += 10, 0)); // submitted, not run
+                g.Store.Poll(new Instant(g.Now += 10, 0)); // submitted, not run
                 g.Sim!.Crash();
                 g.Open();
                 Assert.True(g.Log.Map.Last == next - 1 || g.Log.Map.Last == next + 19, $"seed {seed}: last {g.Log.Map.Last}");

@@ -90,7 +90,7 @@ public class Section2Passing
         {
             long next = g.Log.Map.Last + 1;
             g.Append(next, 3, new string((char)('a' + k), 2_000));
-            g.Store.Pump(new Instant(g.Now += 10, 0)); // submitted, not run
+            g.Store.Poll(new Instant(g.Now += 10, 0)); // submitted, not run
             g.Sim.Crash();
             g.Open();
             Assert.Empty(g.Log.Mark);

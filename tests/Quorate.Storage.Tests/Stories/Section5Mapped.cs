@@ -221,7 +221,7 @@ public class Section5Mapped
     private static void Pump(Ground g, MemberStore store)
     {
         g.Sim?.RunDue(g.Now);
-        store.Pump(new Instant(g.Now, 0));
+        store.Poll(new Instant(g.Now, 0));
     }
 
     private static string? Read(Ground g) => Read(g.Store);

@@ -6,7 +6,7 @@ namespace Quorate.Transport.Tests.Sockets;
 [Collection("doors")]
 public sealed class MeshOnSocketsTests
 {
-    private sealed class Member : IMeshHandler, IPumped, IBulkSource
+    private sealed class Member : IMeshHandler, IPollable, IBulkSource
     {
         public Member(byte id, string kind)
         {
@@ -27,7 +27,7 @@ public sealed class MeshOnSocketsTests
 
         public void BeginTurn(Instant now) { }
 
-        public long Pump(Instant now)
+        public long Poll(Instant now)
         {
             for (byte to = 1; to <= 3; to++)
             {
@@ -37,7 +37,7 @@ public sealed class MeshOnSocketsTests
                 Mesh.End(new ReplicaId(to));
             }
             Network.FlushPeers();
-            Mesh.Pump(now);
+            Mesh.Poll(now);
             return Math.Min(Mesh.NextWake, now.Micros + 5_000);
         }
 

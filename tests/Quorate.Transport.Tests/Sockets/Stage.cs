@@ -19,12 +19,12 @@ internal sealed class Notes : IEventLog
 }
 
 /// <summary>A pumped thing made of delegates.</summary>
-internal sealed class Pumped : IPumped
+internal sealed class Pumped : IPollable
 {
     public Func<Instant, long> OnPump { get; set; } = _ => Instant.Never;
     public Action<Instant> OnTurn { get; set; } = _ => { };
     public void BeginTurn(Instant now) => OnTurn(now);
-    public long Pump(Instant now) => OnPump(now);
+    public long Poll(Instant now) => OnPump(now);
 }
 
 /// <summary>An owner made of delegates.</summary>

@@ -195,7 +195,7 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
         _arrived.Clear();
         foreach (var action in arrived) action();
         BeforePump?.Invoke();
-        Mesh.Pump(new Instant(_world.Now, _world.Now / 1000));
+        Mesh.Poll(new Instant(_world.Now, _world.Now / 1000));
         foreach (var connection in _dirty.ToArray()) connection.SendNow();
         _dirty.Clear();
         _touched = _arrived.Count > 0;

@@ -230,7 +230,7 @@ public sealed class ConnectionBudgetTests
         client.Close();
         stage.Until(() => memory.Watches == 0);
         var late = stage.Stage.Street.Now with { Micros = stage.Stage.Street.Now.Micros + 600_000 };
-        long[] wakes = [.. Enumerable.Range(0, 10).Select(_ => stage.Stage[1].Member.Pump(late))];
+        long[] wakes = [.. Enumerable.Range(0, 10).Select(_ => stage.Stage[1].Member.Poll(late))];
         Assert.True(wakes[^1] > late.Micros, "the member keeps asking for a turn");
     }
 }

@@ -207,7 +207,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, ISeed, IFaceFactory
             // The door of the peers begins the turn.
         }
 
-        public void Pump(Instant now) => member.Member.Pump(now);
+        public void Pump(Instant now) => member.Member.Poll(now);
     }
 
     private sealed class Tap(IConnectionOwner mesh, List<(FrameKind, byte[])> received) : IConnectionOwner

@@ -47,7 +47,7 @@ internal sealed class GossipCluster
         {
             while (_frames.TryDequeue(out var one))
                 if (!this[one.To].Groups.OnFrame(new ReplicaId(one.From), one.Frame)) Unreadable++;
-            foreach (var member in Members) member.Groups.Pump(new Instant(Now, Now / 1000));
+            foreach (var member in Members) member.Groups.Poll(new Instant(Now, Now / 1000));
         }
         while (_frames.Count > 0 || Members.Exists(m => m.Groups.NextWake <= Now));
     }

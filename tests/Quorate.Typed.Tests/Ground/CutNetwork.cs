@@ -25,7 +25,7 @@ internal sealed class CutClient : IResident, INetwork, IEventLog
 
     public void BeginTurn(Instant now) => Core.BeginTurn(now);
 
-    public void Pump(Instant now) => Core.Pump(now);
+    public void Pump(Instant now) => Core.Poll(now);
 
     public Connection Connect(string address, IConnectionOwner owner) => _door.Connect(address, new Cutter(this, owner));
 

@@ -89,7 +89,7 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFace
         // Its peers' door begins the turn, and this one ends it.
     }
 
-    public void Pump(Instant now) => Member.Pump(now);
+    public void Pump(Instant now) => Member.Poll(now);
 
     public Connection Connect(string address, IConnectionOwner owner) => _peers.Connect(address, owner);
 

@@ -56,7 +56,7 @@ internal sealed class FaceWorld : IEventLog
     /// <summary>One turn: the face is pumped, then everybody's input is read once.</summary>
     public void Turn()
     {
-        Face.Pump(Sessions.Now);
+        Face.Poll(Sessions.Now);
         foreach (var client in _clients) client.Connection.Turn();
         if (Sessions.AtOnce) Sessions.AnswerSyncs();
     }

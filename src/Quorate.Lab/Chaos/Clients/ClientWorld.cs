@@ -11,7 +11,7 @@ namespace Quorate.Lab.Chaos.Clients;
 /// Runs all clients and checkers on one event loop, so that their observations are totally ordered. Only <see cref="Do"/> and
 /// <see cref="Ask"/> may be called from other threads.
 /// </summary>
-internal sealed class ClientWorld : IPumped, IEventLog, IDisposable
+internal sealed class ClientWorld : IPollable, IEventLog, IDisposable
 {
     public const int Locks = 3, SessionMillis = 3_000;
     public const string Root = "/chaos";
@@ -102,16 +102,16 @@ internal sealed class ClientWorld : IPumped, IEventLog, IDisposable
     public void BeginTurn(Instant now)
     {
         Now = now.Micros;
-        for (int i = 0; i < _actors.Count; i++) _actors[i].Client.Pump(now);
+        for (int i = 0; i < _actors.Count; i++) _actors[i].Client.Poll(now);
     }
 
-    public long Pump(Instant now)
+    public long Poll(Instant now)
     {
         long wake = Instant.Never;
         for (int i = 0; i < _actors.Count; i++)
         {
             var actor = _actors[i];
-            actor.Client.Pump(now);
+            actor.Client.Poll(now);
             if (!actor.Gone) wake = Math.Min(wake, actor.Act(now.Micros));
             wake = Math.Min(wake, actor.Client.NextWake);
         }

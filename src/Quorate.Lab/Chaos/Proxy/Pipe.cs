@@ -84,7 +84,7 @@ internal sealed class Pipe : IConnectionOwner
     }
 
     /// <summary>Lets go what is due; the next moment at which something will be.</summary>
-    public long Pump(long now)
+    public long Poll(long now)
     {
         if (now >= _redialAt)
         {

@@ -15,7 +15,7 @@ internal sealed record Route(int Port, int From, int To, int Target, int DialsMi
 /// A loopback proxy for all peer and client connections, which can cut, delay or stall each direction. It runs on its own event loop and
 /// uses the sockets of Quorate.Transport.
 /// </summary>
-internal sealed class Proxies : IPumped, IEventLog, IDisposable
+internal sealed class Proxies : IPollable, IEventLog, IDisposable
 {
     private readonly List<Pipe> _pipes = [];
     private readonly Strand _strand;
@@ -53,12 +53,12 @@ internal sealed class Proxies : IPumped, IEventLog, IDisposable
 
     public void BeginTurn(Instant now) => Now = now.Micros;
 
-    public long Pump(Instant now)
+    public long Poll(Instant now)
     {
         long wake = Instant.Never;
         for (int i = _pipes.Count - 1; i >= 0; i--)
         {
-            wake = Math.Min(wake, _pipes[i].Pump(now.Micros));
+            wake = Math.Min(wake, _pipes[i].Poll(now.Micros));
             if (_pipes[i].Gone) _pipes.RemoveAt(i);
         }
         return wake;

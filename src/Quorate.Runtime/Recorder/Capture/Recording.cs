@@ -96,11 +96,11 @@ internal sealed class Recording : NetworkTap, IDisposable
     }
 
     /// <summary>Sets the member to capture, and the additional types that count as its state.</summary>
-    public void Of(Member root, Func<IConnectionOwner, bool> isClient, params Type[] pumped)
+    public void Of(Member root, Func<IConnectionOwner, bool> isClient, params Type[] pollable)
     {
         _root = root;
         _isClient = isClient;
-        foreach (var type in pumped) _externals.AddPumped(type);
+        foreach (var type in pollable) _externals.AddPumped(type);
     }
 
     /// <summary>Prepares the image writer before the event loop starts, so that the first image costs no more than later ones.</summary>
@@ -133,7 +133,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         e.Int64(now.WallMillis);
     }
 
-    public void Pump() => Begin(RecordEvent.Pump);
+    public void Poll() => Begin(RecordEvent.Pump);
 
     public void Ask(RecordAsk ask, ReadOnlySpan<long> numbers = default, string text = "")
     {

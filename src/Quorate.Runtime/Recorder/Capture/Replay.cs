@@ -182,7 +182,7 @@ internal sealed class Replay
             case RecordEvent.Turn: Turn(); break;
             case RecordEvent.Pump:
                 Trace("pump");
-                _member.Pump(_now);
+                _member.Poll(_now);
                 break;
             case RecordEvent.TurnEnd: EndTurn(); break;
             case RecordEvent.Accepted: Accept(); break;
