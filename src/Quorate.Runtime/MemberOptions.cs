@@ -72,7 +72,7 @@ internal sealed class MemberOptions
     public string Release { get; init; } = "";
 
     /// <summary>Gets the groups to create if they are missing.</summary>
-    public IReadOnlyList<Groups.WantedGroup> Groups { get; init; } = [];
+    public IReadOnlyList<Groups.ConfiguredGroup> Groups { get; init; } = [];
 
     /// <summary>Gets a value indicating whether invariants are checked after every step, as in simulation and debug builds.</summary>
     public bool CheckInvariants { get; init; }

@@ -42,7 +42,7 @@ internal sealed class PeerRuns
 
     /// <summary>Gets the incarnation that a configuration names for a peer, or 0 if it names another store.</summary>
     public uint IncarnationIn(ConfiguredMember peer) =>
-        StoreOf(peer.Id) is not 0 and var store && Seat.IncarnationOf(peer.Directory, store) is { } named ? named : 0;
+        StoreOf(peer.Id) is not 0 and var store && ReplicaAssignment.IncarnationOf(peer.Directory, store) is { } named ? named : 0;
 
     public void SetIncarnation(ReplicaId peer, uint incarnation) =>
         (_incarnations ??= new (ulong, uint)[256])[peer.Value] = (StoreOf(peer), incarnation);

@@ -12,7 +12,7 @@ internal sealed class IdentityFile : IDisposable
     private const int SlotBytes = Limits.BlockBytes;
 
     /// <summary>
-    /// All formats have the same layout. Format 2 says that there may be <see cref="Seats"/>; each later format also says that logs and
+    /// All formats have the same layout. Format 2 says that there may be <see cref="ReplicaAssignments"/>; each later format also says that logs and
     /// snapshots may follow one more <see cref="RulesLevel"/>.
     /// </summary>
     private const ushort FirstFormat = 1, GroupsFormat = 2, FormatNumber = GroupsFormat + (int)RulesLevel.Latest;

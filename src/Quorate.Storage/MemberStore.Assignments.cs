@@ -3,15 +3,15 @@ namespace Quorate.Storage;
 /// <summary>The assignments of replicas other than the root's. They are saved in the background, one write at a time.</summary>
 internal sealed partial class MemberStore
 {
-    private const long SeatRetryMicros = 1_000_000;
+    private const long AssignmentRetryMicros = 1_000_000;
 
     private string Folder => StorePaths.Folder(_root, Identity.Directory);
 
-    private SaveSeats? _savingSeats;
-    private long _seatsAt;
+    private SaveAssignmentsWork? _savingAssignments;
+    private long _assignmentsAt;
     private GossipGroupFile? _gossipGroups;
 
-    public required Seats Seats { get; init; }
+    public required ReplicaAssignments Assignments { get; init; }
 
     /// <summary>Reads the saved list of gossip groups. It is called once, at start-up.</summary>
     public GossipGroupFile OpenGossipGroups()
@@ -27,7 +27,7 @@ internal sealed partial class MemberStore
     /// </summary>
     public void Forget(int partition)
     {
-        Invariant.That(Seats.IsOver(partition) && Seats.Saved > 0, "OnlyWhatIsOverIsForgotten", $"partition {partition}");
+        Invariant.That(Assignments.IsOver(partition) && Assignments.Saved > 0, "OnlyWhatIsOverIsForgotten", $"partition {partition}");
         Journal.Find(partition)?.Forget();
         Snapshots.Forget(partition);
     }
@@ -39,10 +39,10 @@ internal sealed partial class MemberStore
     /// Clears what is left of a forgotten partition, so that it can start again empty. Call it until it returns <see langword="true"/>.
     /// </summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="firstBatch">The <see cref="Seat.FirstBatch"/> of the next incarnation.</param>
+    /// <param name="firstBatch">The <see cref="ReplicaAssignment.FirstBatch"/> of the next incarnation.</param>
     public bool TryClear(int partition, out ulong firstBatch)
     {
-        Invariant.That(Seats.IsOver(partition), "OnlyWhatIsOverIsForgotten", $"partition {partition}");
+        Invariant.That(Assignments.IsOver(partition), "OnlyWhatIsOverIsForgotten", $"partition {partition}");
         firstBatch = Journal.DurableNumber + 1;
         // The snapshots come first: one that is just being published still touches the log.
         return Snapshots.TryDrop(partition) && Journal.TryDrop(partition) && Snapshots.TryPurge(partition);
@@ -68,27 +68,27 @@ internal sealed partial class MemberStore
         if (level > _rules) _rules = level;
     }
 
-    private void SaveSeats()
+    private void SaveAssignments()
     {
         if (_saving is not null) return;
         if (_rules > Identity.Rules) Identity.MarkRules(_rules);
         if (UsesGroups) Identity.MarkGroups();
-        if (_savingSeats is not null || Seats.Saved == Seats.Version || _now.Micros < _seatsAt) return;
-        _savingSeats = new SaveSeats(Folder, Seats.Encode(), Seats.Version);
-        _disk.Submit(DiskQueue.Reads, _savingSeats);
+        if (_savingAssignments is not null || Assignments.Saved == Assignments.Version || _now.Micros < _assignmentsAt) return;
+        _savingAssignments = new SaveAssignmentsWork(Folder, Assignments.Encode(), Assignments.Version);
+        _disk.Submit(DiskQueue.Reads, _savingAssignments);
     }
 
-    private bool TakeSeats(DiskWork work)
+    private bool CompleteAssignments(DiskWork work)
     {
-        if (work != _savingSeats) return false;
-        _savingSeats = null;
+        if (work != _savingAssignments) return false;
+        _savingAssignments = null;
         if (work.Failure is not { } failure)
         {
-            Seats.Saved = ((SaveSeats)work).Version;
+            Assignments.Saved = ((SaveAssignmentsWork)work).Version;
             return true;
         }
-        _seatsAt = _now.Micros + SeatRetryMicros;
-        _eventLog.Log(LogEvent.DiskFailed, 2, $"{StorePaths.Seats(Folder)} could not be written: {failure.Message}; retrying");
+        _assignmentsAt = _now.Micros + AssignmentRetryMicros;
+        _eventLog.Log(LogEvent.DiskFailed, 2, $"{StorePaths.Assignments(Folder)} could not be written: {failure.Message}; retrying");
         return true;
     }
 }

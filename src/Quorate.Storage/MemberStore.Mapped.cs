@@ -32,7 +32,7 @@ internal sealed partial class MemberStore
         _disk.CreateDirectory(MappedRoot);
         var disk = new UnsyncedDisk(_disk) { IsGiven = true };
         _disk.CreateDirectory(MappedFolder);
-        new SaveSeats(MappedFolder, new Seats().Encode(), version: 0).Run(disk);
+        new SaveAssignmentsWork(MappedFolder, new ReplicaAssignments().Encode(), version: 0).Run(disk);
         var identity = IdentityFile.Create(disk, MappedRoot, StorePaths.Identity(MappedRoot), MappedOptions, Opening.Seed);
         return Mapped = Recover(disk, identity, isNew: true);
     }
@@ -75,11 +75,11 @@ internal sealed partial class MemberStore
     /// </summary>
     private IdentityFile? ReadMappedIdentity(UnsyncedDisk disk)
     {
-        string path = StorePaths.Identity(MappedRoot), seats = StorePaths.Seats(MappedFolder);
+        string path = StorePaths.Identity(MappedRoot), assignments = StorePaths.Assignments(MappedFolder);
         var identity = (_disk.Exists(path) ? IdentityFile.Open(disk, path) : null)
             ?? throw new StorageRefusal($"{path} is missing or damaged");
-        string? missing = identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id" : _disk.Exists(seats) ? null
-            : $"{seats} is missing";
+        string? missing = identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id" : _disk.Exists(assignments) ? null
+            : $"{assignments} is missing";
         if (identity.Begun && missing is null) return identity;
         bool isBegun = identity.Begun;
         identity.Dispose();

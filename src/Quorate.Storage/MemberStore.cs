@@ -152,7 +152,7 @@ internal sealed partial class MemberStore : IDisposable
         _now = now;
         TakeCompletions();
         SaveSeen();
-        SaveSeats();
+        SaveAssignments();
         _gossipGroups?.Poll(now);
         Journal.Poll(now);
         Mapped?.Poll(now);
@@ -168,7 +168,7 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     /// <summary>Everything is on the disk, or never will be.</summary>
-    public bool IsClosed => Journal.IsClosed && Snapshots.ReadsUnderWay == 0 && _saving is null && _savingSeats is null
+    public bool IsClosed => Journal.IsClosed && Snapshots.ReadsUnderWay == 0 && _saving is null && _savingAssignments is null
         && _gossipGroups is not { IsSaving: true } && Mapped is not { IsClosed: false };
 
     /// <summary>
@@ -218,7 +218,7 @@ internal sealed partial class MemberStore : IDisposable
     private void TakeCompletions()
     {
         while (_disk.TryComplete(out var work))
-            if (!GiveMapped(work) && !Journal.Take(work) && !TakeSaved(work) && !TakeSeats(work)
+            if (!GiveMapped(work) && !Journal.Take(work) && !TakeSaved(work) && !CompleteAssignments(work)
                 && _gossipGroups?.Take(work, _now) != true) Snapshots.Take(work);
         Mapped?.TakeCompletions();
     }
@@ -291,14 +291,14 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     private static MemberStore Recover(IDisk disk, string root, IDisposable? held, StorageOptions options, IdentityFile identity,
-        ISeed seed, IEventLog eventLog, bool fresh, Seats? former = null)
+        ISeed seed, IEventLog eventLog, bool fresh, ReplicaAssignments? former = null)
     {
         string folder = StorePaths.Folder(root, identity.Directory);
         disk.CreateDirectory(folder);
         disk.SyncDirectory(root);
-        var seats = Seats.Load(disk, StorePaths.Seats(folder));
-        if (former is not null) seats.TakeFrom(former);
-        var recovery = new JournalRecovery(disk, options, folder, identity.Key.ToArray()) { Seats = seats };
+        var assignments = ReplicaAssignments.Load(disk, StorePaths.Assignments(folder));
+        if (former is not null) assignments.TakeFrom(former);
+        var recovery = new JournalRecovery(disk, options, folder, identity.Key.ToArray()) { Assignments = assignments };
         recovery.Read(identity.Begun);
         if (recovery.Unknown.Count > 0)
         {
@@ -306,23 +306,23 @@ internal sealed partial class MemberStore : IDisposable
             recovery.CloseFiles();
             if (options.Beside is not null) throw new StorageRefusal(recovery.Unknown[0].ToString());
             identity.DrawAnew(seed);
-            return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, seats);
+            return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, assignments);
         }
         foreach (string warning in recovery.Warnings) eventLog.Log(LogEvent.Damage, 2, warning);
         var journal = new Journal(disk, options, eventLog, folder, identity.Key) { Directory = identity.Directory, Run = identity.Run,
-            Seats = seats };
+            Assignments = assignments };
         var snapshots = new SnapshotStore(disk, options, eventLog, folder, journal);
         snapshots.OpenAndSync();
         recovery.MakeDurable();
         journal.Load(recovery);
-        snapshots.Choose(recovery.Damage, seats);
+        snapshots.Choose(recovery.Damage, assignments);
         if (options.OwnRecords && recovery.Damage.Count > 0)
         {
             journal.Dispose();
             snapshots.Dispose();
             CheckLoss(recovery, recovery.Damage, options, identity, eventLog);
             identity.DrawAnew(seed);
-            return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, seats);
+            return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, assignments);
         }
         if (recovery.Damage.Count > 0 && options.IsAlone?.Invoke(new LostJournal(recovery.Damage, Known(recovery), identity)) == true)
         {
@@ -337,7 +337,7 @@ internal sealed partial class MemberStore : IDisposable
         journal.Partition(0);
         return new MemberStore(disk, root, held, identity, journal, snapshots, fresh, eventLog)
         {
-            Seats = seats, Opening = (options, seed),
+            Assignments = assignments, Opening = (options, seed),
         };
     }
 
@@ -386,10 +386,10 @@ internal sealed partial class MemberStore : IDisposable
         var known = new List<(int, ClusterConfiguration)>();
         foreach (var p in recovery.Partitions.Values)
             if (p.Facts.Latest is { } latest) known.Add((p.Facts.Partition, latest));
-        var seats = recovery.Seats.All;
-        Mutants.Swap(Mutant.FirstListForgotten, ref seats, []);
-        foreach (var seat in seats)
-            if (seat.State != SeatState.Over && !known.Exists(k => k.Item1 == seat.Partition)) known.Add((seat.Partition, seat.Formed));
+        var assignments = recovery.Assignments.All;
+        Mutants.Swap(Mutant.FirstListForgotten, ref assignments, []);
+        foreach (var assignment in assignments)
+            if (assignment.State != AssignmentState.Over && !known.Exists(k => k.Item1 == assignment.Partition)) known.Add((assignment.Partition, assignment.Formed));
         return known;
     }
 }

@@ -46,7 +46,7 @@ internal static class StorePaths
     /// <summary>Where the mark of that store was up to commit c0e576c5, when it had no folder of its own.</summary>
     public static string FormerMappedMark(string root) => Path.Join(root, "mapped");
 
-    public static string Seats(string folder) => Path.Join(folder, "seats");
+    public static string Assignments(string folder) => Path.Join(folder, "seats");
 
     public static string GossipGroups(string folder) => Path.Join(folder, "gossip");
 

@@ -27,7 +27,7 @@ public sealed class PrimaryCatalogueTests
 
     private string Holders => string.Join(' ', Partition.Present.Members.Select(m => $"{m.Id.Value}:{m.Directory}"));
 
-    private static Seat Seat(int member, int directory = 0) =>
+    private static ReplicaIncarnation Seat(int member, int directory = 0) =>
         new(new ReplicaId((byte)member), (ulong)(directory == 0 ? member : directory), 1);
 
     private AnswerCode Ask(ViewRequest request) => _ground.Say(GroupOperation.View, w =>
@@ -36,7 +36,7 @@ public sealed class PrimaryCatalogueTests
         w.Sized(request.Encode().Span);
     }).Code;
 
-    private AnswerCode Change(ViewRequestKind kind, Seat by, Seat of, params Seat[] silent) =>
+    private AnswerCode Change(ViewRequestKind kind, ReplicaIncarnation by, ReplicaIncarnation of, params ReplicaIncarnation[] silent) =>
         Ask(new ViewRequest(kind, by, of) { Term = Row.Term, Version = Row.Version, Silent = silent });
 
     private void Register(int member, int directory) =>
@@ -132,14 +132,14 @@ public sealed class PrimaryCatalogueTests
     public void Where_answers_do_not_wait_a_new_primary_says_that_some_may_be_lost()
     {
         byte[] row = CataloguedViews.Instance.Found(CatalogueGround.Three, isAsynchronous: true);
-        ulong Next(ViewRequestKind kind, Seat by, Seat of, params Seat[] silent)
+        ulong Next(ViewRequestKind kind, ReplicaIncarnation by, ReplicaIncarnation of, params ReplicaIncarnation[] silent)
         {
             var now = View.Decode(row)!;
             var word = new ViewRequest(kind, by, of) { Term = now.Term, Version = now.Version, Silent = silent };
             row = CataloguedViews.Instance.Decide(row, word.Encode().Span)!;
             return View.Decode(row)!.LossTerm;
         }
-        static Seat Never(int member) => Seat(member) with { Run = 0 };
+        static ReplicaIncarnation Never(int member) => Seat(member) with { Run = 0 };
         Assert.Equal(0ul, Next(ViewRequestKind.Elect, default, Never(1))); // there was nothing before
         Assert.Equal(0ul, Next(ViewRequestKind.Resign, Never(1), Never(2)));
         Assert.Equal(3ul, Next(ViewRequestKind.Elect, default, Never(3), Never(2)));
@@ -164,5 +164,5 @@ public sealed class PrimaryCatalogueTests
 
     private string Said() => $"in sync {Text(Row.InSync)}, learns {Text(Row.Learners)}";
 
-    private static string Text(Seat[] seats) => string.Join(' ', seats.Select(s => s.Id.Value));
+    private static string Text(ReplicaIncarnation[] seats) => string.Join(' ', seats.Select(s => s.Id.Value));
 }

@@ -6,7 +6,7 @@ internal sealed class CataloguedViews : IViewRules
     public static CataloguedViews Instance { get; } = new();
 
     public byte[] Found(ClusterConfiguration formed, bool isAsynchronous) =>
-        View.Founded(formed.Members.Select(static m => new Seat(m.Id, m.Directory, 0)),
+        View.Founded(formed.Members.Select(static m => new ReplicaIncarnation(m.Id, m.Directory, 0)),
             mode: isAsynchronous ? ReplicationMode.Async : ReplicationMode.Sync).Encode().Span.ToArray();
 
     public byte[]? Decide(ReadOnlySpan<byte> row, ReadOnlySpan<byte> request)
@@ -16,24 +16,24 @@ internal sealed class CataloguedViews : IViewRules
     }
 
     public byte[] Admit(ReadOnlySpan<byte> row, ConfiguredMember coming) =>
-        Next(Read(row), new ViewRequest(ViewRequestKind.Admit, Of: new Seat(coming.Id, coming.Directory, 0))) ?? row.ToArray();
+        Next(Read(row), new ViewRequest(ViewRequestKind.Admit, Of: new ReplicaIncarnation(coming.Id, coming.Directory, 0))) ?? row.ToArray();
 
     public byte[]? Dismiss(ReadOnlySpan<byte> row, ReplicaId going, ConfiguredMember? coming)
     {
         var now = Read(row);
-        var seat = now.SeatOf(going);
-        if (seat.IsNone) return row.ToArray();
+        var incarnation = now.IncarnationOf(going);
+        if (incarnation.IsNone) return row.ToArray();
         bool hasCome = coming is null || IsInSync(row, coming);
         Mutants.Swap(Mutant.OldBackupLeavesFirst, ref hasCome, true);
         if (!hasCome) return null;
-        var verdict = ViewRules.Decide(now, new ViewRequest(ViewRequestKind.Dismiss, Of: seat) { Term = now.Term, Version = now.Version });
+        var verdict = ViewRules.Decide(now, new ViewRequest(ViewRequestKind.Dismiss, Of: incarnation) { Term = now.Term, Version = now.Version });
         return verdict.Refusal is null ? verdict.View.Encode().Span.ToArray() : null;
     }
 
     public byte[]? Promote(ReadOnlySpan<byte> row, ReplicaId member, out string refusal)
     {
         var now = Read(row);
-        var named = new ViewRequest(ViewRequestKind.AcceptLoss, Of: now.SeatOf(member)) { Term = now.Term, Version = now.Version };
+        var named = new ViewRequest(ViewRequestKind.AcceptLoss, Of: now.IncarnationOf(member)) { Term = now.Term, Version = now.Version };
         var verdict = ViewRules.Decide(now, named);
         refusal = verdict.Refusal ?? "";
         return verdict.Refusal is null ? verdict.View.Encode().Span.ToArray() : null;
@@ -42,13 +42,13 @@ internal sealed class CataloguedViews : IViewRules
     public byte[] BeginAnew(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term)
     {
         var former = Read(row);
-        var seats = formed.Members.OrderBy(static m => m.Id).Select(static m => (m.Voter, Seat: new Seat(m.Id, m.Directory, 0))).ToArray();
+        var assignments = formed.Members.OrderBy(static m => m.Id).Select(static m => (m.Voter, Seat: new ReplicaIncarnation(m.Id, m.Directory, 0))).ToArray();
         return new View
         {
             Term = Math.Max(former.Term, term), Version = former.Version + 1, Mode = former.Mode, MinInSync = former.MinInSync,
             Losses = former.Losses, LossTerm = former.LossTerm,
-            InSync = [.. seats.Where(static s => s.Voter).Select(static s => s.Seat)],
-            Learners = [.. seats.Where(static s => !s.Voter).Select(static s => s.Seat)],
+            InSync = [.. assignments.Where(static s => s.Voter).Select(static s => s.Seat)],
+            Learners = [.. assignments.Where(static s => !s.Voter).Select(static s => s.Seat)],
         }.Encode().Span.ToArray();
     }
 
@@ -63,7 +63,7 @@ internal sealed class CataloguedViews : IViewRules
     public bool IsInSync(ReadOnlySpan<byte> row, ConfiguredMember member) =>
         Array.Exists(Read(row).InSync, s => (s.Id, s.Directory) == (member.Id, member.Directory));
 
-    public ulong DirectoryOf(ReadOnlySpan<byte> row, ReplicaId member) => Read(row).SeatOf(member).Directory;
+    public ulong DirectoryOf(ReadOnlySpan<byte> row, ReplicaId member) => Read(row).IncarnationOf(member).Directory;
 
     /// <summary>Who has a seat is the catalogue's own decision, and a loss an operator's.</summary>
     private static bool IsOfReplicas(ViewRequestKind kind) =>

@@ -3,9 +3,9 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>A primary's record of one incarnation of a peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
-internal sealed class PeerProgress(Seat seat) : ProbingWindow(seat.Id)
+internal sealed class PeerProgress(ReplicaIncarnation incarnation) : ProbingWindow(incarnation.Id)
 {
-    public Seat Seat { get; } = seat;
+    public ReplicaIncarnation Identity { get; } = incarnation;
 
     /// <summary>Whether commits wait for this peer: it is in sync in the latest view, or its addition was requested (§3.3).</summary>
     public bool Gates;

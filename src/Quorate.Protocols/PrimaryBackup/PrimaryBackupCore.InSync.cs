@@ -11,15 +11,15 @@ internal sealed partial class PrimaryBackupCore
     {
         foreach (var p in S.Peers)
         {
-            bool inSync = S.View.IsInSync(p.Seat), asked = S.Asked is { Kind: ViewRequestKind.Add } add && add.Of == p.Seat;
+            bool inSync = S.View.IsInSync(p.Identity), asked = S.Asked is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity;
 #if MUTANTS
-            bool leaves = S.Asked is { Kind: ViewRequestKind.Remove } removal && removal.Of == p.Seat;
+            bool leaves = S.Asked is { Kind: ViewRequestKind.Remove } removal && removal.Of == p.Identity;
             if (Mutants.On(Mutant.ShrunkUnconfirmed) && leaves) inSync = false;
             if (Mutants.On(Mutant.GrownLate)) asked = false;
             if (Mutants.On(Mutant.RemovedStillGates) && p.Gates) inSync = true;
 #endif
             p.Gates = inSync || asked;
-            p.Electable = p.Gates || S.View.IsEligible(p.Seat);
+            p.Electable = p.Gates || S.View.IsEligible(p.Identity);
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void Change(ViewRequestKind kind, PeerProgress p)
     {
-        AskOnce(new ViewRequest(kind, S.Self, p.Seat) { Term = S.View.Term, Version = S.View.Version });
+        AskOnce(new ViewRequest(kind, S.Self, p.Identity) { Term = S.View.Term, Version = S.View.Version });
         CountPeers();
         AdvanceCommit();
     }

@@ -11,7 +11,7 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
     /// </summary>
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
-        AddSeat(ref print, S.Self);
+        AddIncarnation(ref print, S.Self);
         print.Add(S.Term);
         print.Add(S.View.Encode().Span);
         S.Log.AddTo(ref print);
@@ -37,11 +37,11 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
         if (S.Leads) AddPrimary(ref print);
     }
 
-    private static void AddSeat(ref Fingerprint print, in Seat seat)
+    private static void AddIncarnation(ref Fingerprint print, in ReplicaIncarnation incarnation)
     {
-        print.Add((ulong)seat.Id.Value);
-        print.Add(seat.Directory);
-        print.Add(seat.Run);
+        print.Add((ulong)incarnation.Id.Value);
+        print.Add(incarnation.Directory);
+        print.Add(incarnation.Run);
     }
 
     private void AddPrimary(ref Fingerprint print)
@@ -54,7 +54,7 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
         S.Reads.AddPendingTo(ref print);
         foreach (var p in S.Peers)
         {
-            AddSeat(ref print, p.Seat);
+            AddIncarnation(ref print, p.Identity);
             print.Add((ulong)p.State);
             print.Add(p.Gates);
             print.Add(p.Match);

@@ -84,7 +84,7 @@ internal sealed partial class PrimaryBackupCore
             Commit = S.Commit,
             Round = S.Round,
             ProvenMicros = p.Proven,
-            ProvenRun = p.Seat.Run,
+            ProvenRun = p.Identity.Run,
         });
     }
 
@@ -152,7 +152,7 @@ internal sealed partial class PrimaryBackupCore
     private PeerProgress? HeardFrom(Sender from, AppendReply m)
     {
         if (S.Peer(from.Id) is not { } p) return null;
-        bool itself = p.Seat.Directory == from.Directory && p.Seat.Run == m.Run;
+        bool itself = p.Identity.Directory == from.Directory && p.Identity.Run == m.Run;
         Mutants.Swap(Mutant.AckByNamesake, ref itself, true);
         if (!itself) return null;
         p.RecordContact(from, S.CountedNow, m.SentMicros);

@@ -68,25 +68,25 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void SyncPeers()
     {
-        var seats = S.View.InSync.Concat(S.View.Eligible).Concat(S.View.Learners).Where(s => s != S.Self).ToArray();
-        S.Peers = Array.ConvertAll(seats, seat => Array.Find(S.Peers, p => p.Seat == seat) ?? Begin(seat));
+        var assignments = S.View.InSync.Concat(S.View.Eligible).Concat(S.View.Learners).Where(s => s != S.Self).ToArray();
+        S.Peers = Array.ConvertAll(assignments, incarnation => Array.Find(S.Peers, p => p.Identity == incarnation) ?? Begin(incarnation));
         CountPeers();
     }
 
-    private PeerProgress Begin(Seat seat)
+    private PeerProgress Begin(ReplicaIncarnation incarnation)
     {
-        var p = new PeerProgress(seat)
+        var p = new PeerProgress(incarnation)
         {
             Next = S.Log.Last + 1, Contact = S.CountedNow, CaughtUpAt = S.CountedNow, MarkIndex = S.Log.Last, MarkAt = S.CountedNow,
         };
 #if MUTANTS
         // Its former life's column is taken over with its name.
-        if (Mutants.On(Mutant.AckByNamesake) && S.Peer(seat.Id) is { } former) (p.Match, p.Next) = (former.Match, former.Match + 1);
+        if (Mutants.On(Mutant.AckByNamesake) && S.Peer(incarnation.Id) is { } former) (p.Match, p.Next) = (former.Match, former.Match + 1);
 #endif
         return p;
     }
 
-    private void OnSeatsChanged()
+    private void OnReplicasChanged()
     {
         SyncPeers();
         AdvanceCommit();
@@ -124,7 +124,7 @@ internal sealed partial class PrimaryBackupCore
         PeerProgress? best = null;
         foreach (var p in S.Peers)
         {
-            if (!S.View.IsInSync(p.Seat)) continue;
+            if (!S.View.IsInSync(p.Identity)) continue;
             if (p.Id == named) return p;
             if (named.IsNone && RecentlyHeard(p) && (best is null || p.Match > best.Match)) best = p;
         }
@@ -144,12 +144,12 @@ internal sealed partial class PrimaryBackupCore
     private void HandOverWhenAllIsCommitted()
     {
         if (S.HandoverTarget.IsNone || S.Asked is not null || !S.TermIsOpen || S.Commit != S.Log.Last) return;
-        if (S.Peer(S.HandoverTarget) is not { } p || !S.View.IsInSync(p.Seat) || p.Match != S.Log.Last) return;
+        if (S.Peer(S.HandoverTarget) is not { } p || !S.View.IsInSync(p.Identity) || p.Match != S.Log.Last) return;
         // From here on it answers nobody, until a newer row says that it is still the primary.
         S.HandoverDeadline = Instant.Never;
         Rules.Reached(Rule.BackupResigned);
         S.Reads.RefusePending(_out);
-        AskOnce(new ViewRequest(ViewRequestKind.Resign, S.Self, p.Seat) { Term = S.View.Term, Version = S.View.Version });
+        AskOnce(new ViewRequest(ViewRequestKind.Resign, S.Self, p.Identity) { Term = S.View.Term, Version = S.View.Version });
     }
 
     private void GiveHandoverUp(string why)

@@ -80,7 +80,7 @@ internal sealed partial class PrimaryBackupCore
         if (row.Primary == S.Self && !S.NeedsState)
         {
             if (!S.Leads || before.Term != row.Term) TakeOver();
-            else OnSeatsChanged();
+            else OnReplicasChanged();
             if (resigned && S.Leads) GiveHandoverUp("the management group refused it");
             return;
         }

@@ -44,7 +44,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     {
         _out = outbox;
         S.LastNow = now.Micros;
-        S.Self = new Seat(recovered.Self, recovered.Directory, recovered.Run);
+        S.Self = new ReplicaIncarnation(recovered.Self, recovered.Directory, recovered.Run);
         S.Snapshot = recovered.Snapshot;
         S.Log = recovered.Log.Copy();
         if (recovered.Configurations.Count > 0) _formed = recovered.Configurations[^1].Configuration;

@@ -22,7 +22,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
 
     private readonly record struct Decided(ulong Term, EntryKind Kind, uint Checksum);
 
-    private SortedDictionary<ulong, Seat> _primaries = [];
+    private SortedDictionary<ulong, ReplicaIncarnation> _primaries = [];
     private SortedDictionary<(long Index, ulong Term), Written> _appended = [];
     private SortedDictionary<byte, long> _delivered = [];
     private List<Decided> _decided = [];
@@ -86,22 +86,22 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     private void HoldCommitted(string when)
     {
         if (_decided.Count == 0 || MayLose) return;
-        foreach (var seat in Row.InSync.Concat(Row.Eligible))
+        foreach (var incarnation in Row.InSync.Concat(Row.Eligible))
         {
             long last = _decided.Count;
-            if (witness.DurableLog(seat.Id, seat.Directory) is not { } log || log.BeginIndex >= last) continue;
+            if (witness.DurableLog(incarnation.Id, incarnation.Directory) is not { } log || log.BeginIndex >= last) continue;
             Invariant.That(log.Matches(last, _decided[^1].Term), "InSyncHasCommitted",
-                $"{seat} holds {log.Last} of term {log.LastTerm}; ({last}, {_decided[^1].Term}) is committed; {when}");
+                $"{incarnation} holds {log.Last} of term {log.LastTerm}; ({last}, {_decided[^1].Term}) is committed; {when}");
         }
     }
 
     // ---- Logs
 
     /// <summary>A primary's own append: one life for each term (PB1).</summary>
-    public void Orders(Seat seat, ulong term)
+    public void Orders(ReplicaIncarnation incarnation, ulong term)
     {
-        if (!_primaries.TryGetValue(term, out var other)) _primaries.Add(term, seat);
-        else Invariant.That(other == seat, "OnePrimaryPerTerm", $"{other} and {seat} order in term {term}");
+        if (!_primaries.TryGetValue(term, out var other)) _primaries.Add(term, incarnation);
+        else Invariant.That(other == incarnation, "OnePrimaryPerTerm", $"{other} and {incarnation} order in term {term}");
     }
 
     /// <summary>

@@ -85,8 +85,8 @@ internal static class PrimaryBackupInvariants
         if (s.View.Mode == ReplicationMode.Async) return;
         foreach (var p in s.Peers)
         {
-            bool maximal = s.View.IsInSync(p.Seat) || (s.Asked is { Kind: ViewRequestKind.Add } add && add.Of == p.Seat);
-            Invariant.That(!maximal || p.Match >= s.Commit, "MaximalSet", $"{s.Self} commits {s.Commit}, {p.Seat} holds {p.Match}");
+            bool maximal = s.View.IsInSync(p.Identity) || (s.Asked is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity);
+            Invariant.That(!maximal || p.Match >= s.Commit, "MaximalSet", $"{s.Self} commits {s.Commit}, {p.Identity} holds {p.Match}");
         }
     }
 }

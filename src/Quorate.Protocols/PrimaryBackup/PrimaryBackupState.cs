@@ -32,7 +32,7 @@ internal sealed class PrimaryBackupState
 
     // Volatile state.
 
-    public Seat Self;
+    public ReplicaIncarnation Self;
     public Place Place;
 
     /// <summary>The latest view received.</summary>

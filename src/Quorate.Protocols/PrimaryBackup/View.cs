@@ -6,9 +6,9 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// <param name="Id">The member.</param>
 /// <param name="Directory">The data directory that holds its log.</param>
 /// <param name="Run">How many times the replica has started in that directory, or 0 if it never has.</param>
-internal readonly record struct Seat(ReplicaId Id, ulong Directory, ulong Run)
+internal readonly record struct ReplicaIncarnation(ReplicaId Id, ulong Directory, ulong Run)
 {
-    public static Seat None => default;
+    public static ReplicaIncarnation None => default;
     public bool IsNone => Id.IsNone;
 
     public override string ToString() => IsNone ? "nobody" : $"{Id}@{Run}";
@@ -31,7 +31,7 @@ internal enum ReplicationMode : byte
 internal sealed record View
 {
     private const byte Format = 1;
-    private const int SeatBytes = 17;
+    private const int IncarnationBytes = 17;
 
     /// <summary>Grows with each primary.</summary>
     public ulong Term { get; init; }
@@ -40,18 +40,18 @@ internal sealed record View
     public long Version { get; init; }
 
     /// <summary>Who may order in this term; none: nobody, until somebody in sync is there.</summary>
-    public Seat Primary { get; init; }
+    public ReplicaIncarnation Primary { get; init; }
 
     /// <summary>Each holds every committed entry durably. The primary is one of them.</summary>
-    public Seat[] InSync { get; init; } = [];
+    public ReplicaIncarnation[] InSync { get; init; } = [];
 
     /// <summary>
     /// They hold every committed entry too, because fewer than <see cref="MinInSync"/> are in sync and so nothing is committed (§6.4).
     /// </summary>
-    public Seat[] Eligible { get; init; } = [];
+    public ReplicaIncarnation[] Eligible { get; init; } = [];
 
     /// <summary>They catch up.</summary>
-    public Seat[] Learners { get; init; } = [];
+    public ReplicaIncarnation[] Learners { get; init; } = [];
 
     /// <summary>Fewer in sync commit nothing.</summary>
     public byte MinInSync { get; init; } = 1;
@@ -72,22 +72,22 @@ internal sealed record View
     public ulong LossTerm { get; init; }
 
     /// <summary>The first row: all are in sync, because there is nothing to have.</summary>
-    public static View Founded(IEnumerable<Seat> seats, byte minInSync = 1, ReplicationMode mode = ReplicationMode.Sync) =>
-        new() { Version = 1, InSync = [.. seats.OrderBy(s => s.Id)], MinInSync = minInSync, Mode = mode };
+    public static View Founded(IEnumerable<ReplicaIncarnation> assignments, byte minInSync = 1, ReplicationMode mode = ReplicationMode.Sync) =>
+        new() { Version = 1, InSync = [.. assignments.OrderBy(s => s.Id)], MinInSync = minInSync, Mode = mode };
 
-    public bool IsInSync(in Seat seat) => Array.IndexOf(InSync, seat) >= 0;
+    public bool IsInSync(in ReplicaIncarnation incarnation) => Array.IndexOf(InSync, incarnation) >= 0;
 
-    public bool IsEligible(in Seat seat) => Array.IndexOf(Eligible, seat) >= 0;
+    public bool IsEligible(in ReplicaIncarnation incarnation) => Array.IndexOf(Eligible, incarnation) >= 0;
 
-    public bool Lists(in Seat seat) => IsInSync(seat) || IsEligible(seat) || Array.IndexOf(Learners, seat) >= 0;
+    public bool Lists(in ReplicaIncarnation incarnation) => IsInSync(incarnation) || IsEligible(incarnation) || Array.IndexOf(Learners, incarnation) >= 0;
 
     /// <summary>The seat that this member has now; none when it has none.</summary>
-    public Seat SeatOf(ReplicaId id)
+    public ReplicaIncarnation IncarnationOf(ReplicaId id)
     {
-        foreach (var list in (ReadOnlySpan<Seat[]>)[InSync, Eligible, Learners])
-            foreach (var seat in list)
-                if (seat.Id == id) return seat;
-        return Seat.None;
+        foreach (var list in (ReadOnlySpan<ReplicaIncarnation[]>)[InSync, Eligible, Learners])
+            foreach (var incarnation in list)
+                if (incarnation.Id == id) return incarnation;
+        return ReplicaIncarnation.None;
     }
 
     /// <summary>Only enough that are in sync may commit.</summary>
@@ -95,15 +95,15 @@ internal sealed record View
 
     public Payload Encode()
     {
-        var w = new ByteWriter(64 + SeatBytes * (InSync.Length + Eligible.Length + Learners.Length));
+        var w = new ByteWriter(64 + IncarnationBytes * (InSync.Length + Eligible.Length + Learners.Length));
         w.Byte(Format);
         w.UInt64(Term);
         w.Int64(Version);
-        WriteSeat(w, Primary);
-        foreach (var list in (ReadOnlySpan<Seat[]>)[InSync, Eligible, Learners])
+        WriteIncarnation(w, Primary);
+        foreach (var list in (ReadOnlySpan<ReplicaIncarnation[]>)[InSync, Eligible, Learners])
         {
             w.Int32(list.Length);
-            foreach (var seat in list) WriteSeat(w, seat);
+            foreach (var incarnation in list) WriteIncarnation(w, incarnation);
         }
         w.Byte(MinInSync);
         w.Byte((byte)Mode);
@@ -122,10 +122,10 @@ internal sealed record View
         {
             Term = r.UInt64(),
             Version = r.Int64(),
-            Primary = ReadSeat(ref r),
-            InSync = ReadSeats(ref r),
-            Eligible = ReadSeats(ref r),
-            Learners = ReadSeats(ref r),
+            Primary = ReadIncarnation(ref r),
+            InSync = ReadIncarnations(ref r),
+            Eligible = ReadIncarnations(ref r),
+            Learners = ReadIncarnations(ref r),
             MinInSync = r.Byte(),
             Mode = (ReplicationMode)r.Byte(),
             Released = r.Bool(),
@@ -135,20 +135,20 @@ internal sealed record View
         return r.Ok && r.AtEnd && view.Version > 0 && view.Mode is ReplicationMode.Sync or ReplicationMode.Async ? view : null;
     }
 
-    internal static void WriteSeat(ByteWriter w, in Seat seat)
+    internal static void WriteIncarnation(ByteWriter w, in ReplicaIncarnation incarnation)
     {
-        w.Byte(seat.Id.Value);
-        w.UInt64(seat.Directory);
-        w.UInt64(seat.Run);
+        w.Byte(incarnation.Id.Value);
+        w.UInt64(incarnation.Directory);
+        w.UInt64(incarnation.Run);
     }
 
-    internal static Seat ReadSeat(ref ByteReader r) => new(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64());
+    internal static ReplicaIncarnation ReadIncarnation(ref ByteReader r) => new(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64());
 
-    internal static Seat[] ReadSeats(ref ByteReader r)
+    internal static ReplicaIncarnation[] ReadIncarnations(ref ByteReader r)
     {
-        var seats = new Seat[r.Count(SeatBytes)];
-        for (int i = 0; i < seats.Length; i++) seats[i] = ReadSeat(ref r);
-        return seats;
+        var assignments = new ReplicaIncarnation[r.Count(IncarnationBytes)];
+        for (int i = 0; i < assignments.Length; i++) assignments[i] = ReadIncarnation(ref r);
+        return assignments;
     }
 
     public bool Equals(View? other) => other is not null && Encode().Span.SequenceEqual(other.Encode().Span);
@@ -158,5 +158,5 @@ internal sealed record View
     public override string ToString() =>
         $"term {Term} version {Version}: {Primary}{Said(", in sync", InSync)}{Said(", eligible", Eligible)}{Said(", learners", Learners)}";
 
-    private static string Said(string what, Seat[] seats) => seats.Length == 0 ? "" : $"{what} {string.Join(' ', seats)}";
+    private static string Said(string what, ReplicaIncarnation[] assignments) => assignments.Length == 0 ? "" : $"{what} {string.Join(' ', assignments)}";
 }

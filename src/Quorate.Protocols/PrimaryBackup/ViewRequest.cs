@@ -35,10 +35,10 @@ internal enum ViewRequestKind : byte
 /// <param name="Kind">The requested change.</param>
 /// <param name="By">The replica that sends the request.</param>
 /// <param name="Of">The replica that the request is about.</param>
-internal sealed record ViewRequest(ViewRequestKind Kind, Seat By = default, Seat Of = default)
+internal sealed record ViewRequest(ViewRequestKind Kind, ReplicaIncarnation By = default, ReplicaIncarnation Of = default)
 {
     private const byte Format = 1;
-    private const int SeatBytes = 17;
+    private const int IncarnationBytes = 17;
 
     /// <summary>Of the row that the asker knows. Register: the highest that it ever promised.</summary>
     public ulong Term { get; init; }
@@ -56,22 +56,22 @@ internal sealed record ViewRequest(ViewRequestKind Kind, Seat By = default, Seat
     public long Last { get; init; }
 
     /// <summary>Elect: who said nothing lately.</summary>
-    public Seat[] Silent { get; init; } = [];
+    public ReplicaIncarnation[] Silent { get; init; } = [];
 
     public Payload Encode()
     {
-        var w = new ByteWriter(80 + SeatBytes * Silent.Length);
+        var w = new ByteWriter(80 + IncarnationBytes * Silent.Length);
         w.Byte(Format);
         w.Byte((byte)Kind);
-        View.WriteSeat(w, By);
-        View.WriteSeat(w, Of);
+        View.WriteIncarnation(w, By);
+        View.WriteIncarnation(w, Of);
         w.UInt64(Term);
         w.Int64(Version);
         w.Bool(Well);
         w.UInt64(LastTerm);
         w.Int64(Last);
         w.Int32(Silent.Length);
-        foreach (var seat in Silent) View.WriteSeat(w, seat);
+        foreach (var incarnation in Silent) View.WriteIncarnation(w, incarnation);
         return Payload.Of(w.Written.ToArray());
     }
 
@@ -80,14 +80,14 @@ internal sealed record ViewRequest(ViewRequestKind Kind, Seat By = default, Seat
     {
         var r = new ByteReader(bytes);
         if (r.Byte() != Format) return null;
-        var request = new ViewRequest((ViewRequestKind)r.Byte(), View.ReadSeat(ref r), View.ReadSeat(ref r))
+        var request = new ViewRequest((ViewRequestKind)r.Byte(), View.ReadIncarnation(ref r), View.ReadIncarnation(ref r))
         {
             Term = r.UInt64(),
             Version = r.Int64(),
             Well = r.Bool(),
             LastTerm = r.UInt64(),
             Last = r.Int64(),
-            Silent = View.ReadSeats(ref r),
+            Silent = View.ReadIncarnations(ref r),
         };
         return r.Ok && r.AtEnd && request.Kind is >= ViewRequestKind.Register and <= ViewRequestKind.Report ? request : null;
     }

@@ -51,11 +51,11 @@ internal static class ViewRules
     /// </summary>
     private static ViewVerdict Register(View now, ViewRequest r)
     {
-        var (seat, former) = (r.By, now.SeatOf(r.By.Id));
+        var (incarnation, former) = (r.By, now.IncarnationOf(r.By.Id));
         if (former.IsNone) return new ViewVerdict(now, "it has no seat here");
-        if (former == seat) return new ViewVerdict(now, null);
-        bool sameLog = former.Directory == seat.Directory;
-        if (sameLog && former.Run > seat.Run) return new ViewVerdict(now, "a later life of it is registered");
+        if (former == incarnation) return new ViewVerdict(now, null);
+        bool sameLog = former.Directory == incarnation.Directory;
+        if (sameLog && former.Run > incarnation.Run) return new ViewVerdict(now, "a later life of it is registered");
         bool versioned = r.Version == now.Version;
         Mutants.Swap(Mutant.DirectoryTakenUnversioned, ref versioned, true);
         if (!sameLog && now.Term > 0 && !versioned)
@@ -65,12 +65,12 @@ internal static class ViewRules
         Mutants.Swap(Mutant.UncleanStaysInSync, ref keeps, true);
         var next = now with
         {
-            InSync = Replace(now.InSync, former, keeps ? seat : default),
-            Eligible = Replace(now.Eligible, former, keeps ? seat : default),
-            Learners = Replace(now.Learners, former, seat),
+            InSync = Replace(now.InSync, former, keeps ? incarnation : default),
+            Eligible = Replace(now.Eligible, former, keeps ? incarnation : default),
+            Learners = Replace(now.Learners, former, incarnation),
         };
-        if (!keeps && Array.IndexOf(next.Learners, seat) < 0) next = next with { Learners = With(next.Learners, seat) };
-        if (former == now.Primary) next = AfterPrimaryRestarted(next, keeps ? seat : default);
+        if (!keeps && Array.IndexOf(next.Learners, incarnation) < 0) next = next with { Learners = With(next.Learners, incarnation) };
+        if (former == now.Primary) next = AfterPrimaryRestarted(next, keeps ? incarnation : default);
         // This group lost what it had decided (primary-backup.md §13): it goes on above what it hears of.
         if (r.Term > next.Term) next = next with { Term = r.Term, Primary = default };
         return NextView(next);
@@ -80,17 +80,17 @@ internal static class ViewRules
     /// What it had appended and not synced may live on at the others under the same term: a life that orders has a term of its own
     /// (§12, race 3).
     /// </summary>
-    private static View AfterPrimaryRestarted(View next, Seat seat)
+    private static View AfterPrimaryRestarted(View next, ReplicaIncarnation incarnation)
     {
-        if (seat.IsNone) return next with { Primary = default };
+        if (incarnation.IsNone) return next with { Primary = default };
         ulong term = next.Term + 1;
         Mutants.Swap(Mutant.TermKeptOverRestart, ref term, next.Term);
-        return next with { Primary = seat, Term = term, Released = false };
+        return next with { Primary = incarnation, Term = term, Released = false };
     }
 
     private static ViewVerdict Admit(View now, ViewRequest r)
     {
-        if (!now.SeatOf(r.Of.Id).IsNone) return new ViewVerdict(now, "it has a seat");
+        if (!now.IncarnationOf(r.Of.Id).IsNone) return new ViewVerdict(now, "it has a seat");
         return NextView(now with { Learners = With(now.Learners, r.Of with { Run = 0 }) });
     }
 
@@ -108,17 +108,17 @@ internal static class ViewRules
     private static ViewVerdict Add(View now, ViewRequest r)
     {
         if (r.By != now.Primary) return Refuse(now, "only the primary changes the in-sync set");
-        var seat = r.Of;
+        var incarnation = r.Of;
 #if MUTANTS
-        if (Mutants.On(Mutant.OldRunJoins)) seat = now.SeatOf(r.Of.Id);
+        if (Mutants.On(Mutant.OldRunJoins)) incarnation = now.IncarnationOf(r.Of.Id);
 #endif
-        if (now.IsInSync(seat)) return Refuse(now, "it is in sync");
-        if (!now.Lists(seat)) return Refuse(now, "this life of it is not registered"); // race 9
+        if (now.IsInSync(incarnation)) return Refuse(now, "it is in sync");
+        if (!now.Lists(incarnation)) return Refuse(now, "this life of it is not registered"); // race 9
         return NextView(Settle(now with
         {
-            InSync = With(now.InSync, seat),
-            Eligible = Without(now.Eligible, seat),
-            Learners = Without(now.Learners, seat),
+            InSync = With(now.InSync, incarnation),
+            Eligible = Without(now.Eligible, incarnation),
+            Learners = Without(now.Learners, incarnation),
         }));
     }
 
@@ -212,11 +212,11 @@ internal static class ViewRules
 
     // ---- Lists
 
-    private static Seat[] With(Seat[] list, Seat seat) => [.. list.Append(seat).OrderBy(s => s.Id)];
+    private static ReplicaIncarnation[] With(ReplicaIncarnation[] list, ReplicaIncarnation incarnation) => [.. list.Append(incarnation).OrderBy(s => s.Id)];
 
-    private static Seat[] Without(Seat[] list, Seat seat) => [.. list.Where(s => s != seat)];
+    private static ReplicaIncarnation[] Without(ReplicaIncarnation[] list, ReplicaIncarnation incarnation) => [.. list.Where(s => s != incarnation)];
 
     /// <summary>The new life stands where the former one did; without one its place is gone.</summary>
-    private static Seat[] Replace(Seat[] list, Seat former, Seat seat) =>
-        [.. list.Select(s => s == former ? seat : s).Where(s => !s.IsNone)];
+    private static ReplicaIncarnation[] Replace(ReplicaIncarnation[] list, ReplicaIncarnation former, ReplicaIncarnation incarnation) =>
+        [.. list.Select(s => s == former ? incarnation : s).Where(s => !s.IsNone)];
 }

@@ -78,42 +78,42 @@ internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 
     }
 
     /// <summary>Who lacks least of those that speak, where nobody has everything; none: nobody speaks that has anything.</summary>
-    public Seat MinBehind(long now, View row)
+    public ReplicaIncarnation MinBehind(long now, View row)
     {
-        var best = Seat.None;
+        var best = ReplicaIncarnation.None;
         ViewRequest? bests = null;
-        foreach (var seat in row.Learners)
-            if (Speaks(now, seat) && ReportOf(seat)!.Value.Report is { LastTerm: > 0 } report && (bests is null || IsLonger(report, bests)))
-                (best, bests) = (seat, report);
+        foreach (var incarnation in row.Learners)
+            if (Speaks(now, incarnation) && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report && (bests is null || IsLonger(report, bests)))
+                (best, bests) = (incarnation, report);
         return best;
     }
 
     /// <summary>In sync all have the same; where answers do not wait for the others, the longest log loses least (§7).</summary>
-    private Seat Best(long now, View row, Seat[] of)
+    private ReplicaIncarnation Best(long now, View row, ReplicaIncarnation[] of)
     {
-        var best = Seat.None;
+        var best = ReplicaIncarnation.None;
         ViewRequest? bests = null;
         var heard = Array.FindAll(of, s => s != row.Primary && Speaks(now, s));
         for (int i = 0; i < heard.Length; i++)
         {
-            var seat = heard[(i + rotation) % heard.Length];
-            var report = ReportOf(seat)!.Value.Report;
+            var incarnation = heard[(i + rotation) % heard.Length];
+            var report = ReportOf(incarnation)!.Value.Report;
             if (bests is not null && (row.Mode == ReplicationMode.Sync || !IsLonger(report, bests))) continue;
-            (best, bests) = (seat, report);
+            (best, bests) = (incarnation, report);
         }
         return best;
     }
 
     private static bool IsLonger(ViewRequest a, ViewRequest b) => a.LastTerm != b.LastTerm ? a.LastTerm > b.LastTerm : a.Last > b.Last;
 
-    private bool Speaks(long now, Seat seat) => ReportOf(seat) is { } heard && now - heard.At < patienceMicros;
+    private bool Speaks(long now, ReplicaIncarnation incarnation) => ReportOf(incarnation) is { } heard && now - heard.At < patienceMicros;
 
-    private bool Misses(long now, Seat seat) => Speaks(now, seat) && !ReportOf(seat)!.Value.Report.Well;
+    private bool Misses(long now, ReplicaIncarnation incarnation) => Speaks(now, incarnation) && !ReportOf(incarnation)!.Value.Report.Well;
 
-    private (long At, ViewRequest Report)? ReportOf(Seat seat)
+    private (long At, ViewRequest Report)? ReportOf(ReplicaIncarnation incarnation)
     {
         foreach (var heard in _heard)
-            if (heard.Report.By == seat) return heard;
+            if (heard.Report.By == incarnation) return heard;
         return null;
     }
 }

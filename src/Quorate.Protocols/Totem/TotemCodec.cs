@@ -295,17 +295,17 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         int hop = r.Int32();
         int count = r.Count(MinMemberInfoBytes);
         if (r.Failed || ring.IsNone || count is < 2 or > MaxMembers || hop < 1 || hop > 2 * count) return null;
-        var seats = new Seat[count];
+        var assignments = new Seat[count];
         for (int i = 0; i < count; i++)
         {
             var id = new ReplicaId(r.Byte());
-            seats[i] = r.Bool()
+            assignments[i] = r.Bool()
                 ? new Seat(id) { Filled = true, Directory = r.UInt64(), Run = r.UInt64(), Old = ReadRing(ref r), Aru = r.Int64(), High = r.Int64(), Stable = r.Int64(), Obliged = ReadSet(ref r) }
                 : new Seat(id);
-            bool ascends = !id.IsNone && id.Value < 255 && (i == 0 || id > seats[i - 1].Id);
-            bool sound = seats[i].Aru >= 0 && seats[i].Aru <= seats[i].High && seats[i].Filled == i < hop; // filled in passing, in order
+            bool ascends = !id.IsNone && id.Value < 255 && (i == 0 || id > assignments[i - 1].Id);
+            bool sound = assignments[i].Aru >= 0 && assignments[i].Aru <= assignments[i].High && assignments[i].Filled == i < hop; // filled in passing, in order
             if (r.Failed || !ascends || !sound) return null;
         }
-        return new CommitToken(ring, hop, seats);
+        return new CommitToken(ring, hop, assignments);
     }
 }

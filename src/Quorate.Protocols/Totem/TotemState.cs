@@ -179,7 +179,7 @@ internal readonly struct HeldValues(RingOrder ring) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        int seat = ring.SeatOf(voter.Id);
-        return seat >= 0 && ring.Seats[seat].Directory == voter.Directory ? ring.Marks[seat] : -1;
+        int assignment = ring.SeatOf(voter.Id);
+        return assignment >= 0 && ring.Seats[assignment].Directory == voter.Directory ? ring.Marks[assignment] : -1;
     }
 }

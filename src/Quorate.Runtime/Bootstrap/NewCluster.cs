@@ -87,7 +87,7 @@ internal sealed class NewCluster : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    private static bool IsSaved(MemberStore store) => store.Seats.Saved == store.Seats.Version;
+    private static bool IsSaved(MemberStore store) => store.Assignments.Saved == store.Assignments.Version;
 
     /// <summary>Moves a replica into the new cluster. Returns the lowest term in which votes are allowed.</summary>
     private ulong Take(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration, EpochJump jump)
@@ -119,7 +119,7 @@ internal sealed class NewCluster : IDisposable
                 var into = group.Storage == GroupRow.Mapped ? _store.OpenMapped() : _store;
                 var formed = WithOnlyVoter(Among(row.Present), _survivor.Self, into.Identity.Directory);
                 kept.Add((row.Number, formed, Take(copy!, into, formed, jump)));
-                into.Seats.Set(new Seat(row.Number, SeatState.Begun, group.Name, group.Protocol, group.EpochOf(row), formed)
+                into.Assignments.Set(new ReplicaAssignment(row.Number, AssignmentState.Begun, group.Name, group.Protocol, group.EpochOf(row), formed)
                 {
                     EntriesAreVotes = GroupProtocol.Find(group.Protocol, new AgreementOptions()) is { EntriesAreVotes: true },
                 });

@@ -36,17 +36,17 @@ internal sealed class SurvivingGroups
 
     private void Read(MemberStore store, GroupReader reader, IEventLog eventLog)
     {
-        foreach (var seat in store.Seats.All)
+        foreach (var assignment in store.Assignments.All)
         {
-            if (seat.State != SeatState.Begun || Catalogue.IsGone(seat.Partition)) continue;
+            if (assignment.State != AssignmentState.Begun || Catalogue.IsGone(assignment.Partition)) continue;
             try
             {
-                var copy = new SurvivingReplica(store, seat.Partition, reader.MakeMachine(), seat.Formed, seat.Epoch, eventLog);
-                if (copy.Sessions.AppliedIndex > 0) _copies.Add(seat.Partition, copy); // otherwise it was joining and has no data yet
+                var copy = new SurvivingReplica(store, assignment.Partition, reader.MakeMachine(), assignment.Formed, assignment.Epoch, eventLog);
+                if (copy.Sessions.AppliedIndex > 0) _copies.Add(assignment.Partition, copy); // otherwise it was joining and has no data yet
             }
             catch (StorageRefusal refusal)
             {
-                eventLog.Log(LogEvent.Damage, 2, $"group {seat.Group}, partition {seat.Partition}: {refusal.Message}");
+                eventLog.Log(LogEvent.Damage, 2, $"group {assignment.Group}, partition {assignment.Partition}: {refusal.Message}");
             }
         }
     }

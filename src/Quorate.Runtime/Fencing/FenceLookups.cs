@@ -45,7 +45,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     /// cluster in which no other group has locks.
     /// </summary>
     public string? GroupOf(Frontends.ISessions sessions) => groups.All.FirstOrDefault(p => p.Sessions == sessions) is { } partition
-        ? groups.FindSeat(partition.Number)?.Group : _hasGroups ? "" : null;
+        ? groups.FindAssignment(partition.Number)?.Group : _hasGroups ? "" : null;
 
     /// <summary>Starts a lookup if its name has no group and may stand for a lock outside the default group.</summary>
     public bool TryBeginBare(FenceLookup lookup, Frontends.ISessions sessions)

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Creates the missing groups that the settings list, while this member leads the root. Existing groups are never changed or deleted,
 /// because other members may have different settings.
 /// </summary>
-internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatalogue catalogue, OwnClient client, IEventLog eventLog)
+internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, ICatalogue catalogue, OwnClient client, IEventLog eventLog)
 {
     /// <summary>The delay before a creation that had no effect is repeated.</summary>
     private const long AgainMicros = 5_000_000;
@@ -21,7 +21,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
     /// <summary>Creates the next missing group. Returns true if a command was queued.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="whyNot">Returns why a group cannot be created yet, or <see langword="null"/>.</param>
-    public bool Poll(Instant now, Func<WantedGroup, string?> whyNot)
+    public bool Poll(Instant now, Func<ConfiguredGroup, string?> whyNot)
     {
         for (int i = 0; i < wanted.Count; i++)
         {
@@ -42,7 +42,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
         return false;
     }
 
-    private bool MayMake(WantedGroup group, string? whyNot)
+    private bool MayMake(ConfiguredGroup group, string? whyNot)
     {
         if (whyNot is not null && whyNot != _waits)
             eventLog.Log(LogEvent.Setting, 1, $"groups: {group.Name} cannot be created yet: {whyNot}");
@@ -50,7 +50,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
         return whyNot is null;
     }
 
-    private bool Make(WantedGroup group)
+    private bool Make(ConfiguredGroup group)
     {
         eventLog.Log(LogEvent.Setting, 1, $"groups: creating {group.Name}, which is listed in the settings");
         client.Say(GroupOperation.Create, w =>
@@ -67,7 +67,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<WantedGroup> wanted, ICatal
     }
 
     /// <summary>Describes how a group differs from the settings, or returns <see langword="null"/>.</summary>
-    private static string? Difference(WantedGroup wanted, GroupRow present)
+    private static string? Difference(ConfiguredGroup wanted, GroupRow present)
     {
         var differs = new List<string>();
         if (wanted.Partitions is { } partitions && partitions != present.PartitionCount)

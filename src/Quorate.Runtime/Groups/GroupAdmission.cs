@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupPlanner planner, LossWatch losses)
 {
-    private MembersNow Members => planner.Members(id => planner.IsHere(id) ? 0 : 1);
+    private MemberAvailability Members => planner.Members(id => planner.IsHere(id) ? 0 : 1);
 
     /// <summary>Checks the arguments of a client's <see cref="GroupOperation"/>.</summary>
     /// <param name="operation">The operation.</param>
@@ -44,7 +44,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
             }
             groups.Add(group with { Drained = [.. group.Drained.Union(starting.Append(id.Value))] });
         }
-        return new Moves(groups, Members).ValidateDrain(id);
+        return new MovePlanner(groups, Members).ValidateDrain(id);
     }
 
     private bool IsStopped(GroupRow group, GroupPartition p)
@@ -76,7 +76,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     }
 
     /// <summary>Unreachable members may return with any labels, so they count as usable.</summary>
-    private Plan PlanOf(GroupRow wanted, IReadOnlyList<GroupRow> others)
+    private PlacementPlan PlanOf(GroupRow wanted, IReadOnlyList<GroupRow> others)
     {
         var members = planner.Undrained(wanted).Members;
         if (!members.All(m => planner.IsHere(m.Id))) wanted = wanted with { Labels = [] };
@@ -97,7 +97,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     }
 
     /// <summary>Assumes that the other members have the same budget as this one.</summary>
-    private string? ValidateMemory(string name, Plan plan, List<GroupRow> others)
+    private string? ValidateMemory(string name, PlacementPlan plan, List<GroupRow> others)
     {
         int max = member.PartitionLimits.MaxPartitions;
         var all = others.SelectMany(static g => g.Partitions).Select(static p => p.Wanted).Concat(plan.Partitions).ToList();
@@ -112,7 +112,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
         string? why = member.Rules.Validate(RulesLevel.V1);
         if (why is null && replicas is > 0 and <= GroupRow.MaxReplicas
             && groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
-            why = new Moves(WithPlans(groups), Members).ValidateGrowth(group with { Replicas = replicas });
+            why = new MovePlanner(WithPlans(groups), Members).ValidateGrowth(group with { Replicas = replicas });
         return why is null ? null : $"cannot change the replicas of group \"{name}\": {why}";
     }
 }

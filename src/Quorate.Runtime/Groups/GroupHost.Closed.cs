@@ -47,20 +47,20 @@ internal sealed partial class GroupHost
         _all.Remove(partition);
         HangUp(partition);
         _levels.StoreOf(partition.Number).Snapshots.Abandon(partition.Number);
-        var seat = FindSeat(partition.Number)!;
-        Close(seat, bulkhead.Broken!, EpochAbove(partition, seat.Epoch), bulkhead);
+        var assignment = FindAssignment(partition.Number)!;
+        Close(assignment, bulkhead.Broken!, EpochAbove(partition, assignment.Epoch), bulkhead);
     }
 
-    /// <param name="seat">Which.</param>
+    /// <param name="assignment">Which.</param>
     /// <param name="why">For the operator.</param>
     /// <param name="epoch">Above all that it can have given out.</param>
     /// <param name="bulkhead">What broke in it; null where its records cannot be used.</param>
-    private void Close(Seat seat, string why, uint epoch, Bulkhead? bulkhead)
+    private void Close(ReplicaAssignment assignment, string why, uint epoch, Bulkhead? bulkhead)
     {
-        _closed[seat.Partition] = new ClosedPartition(seat.Partition, why, epoch);
+        _closed[assignment.Partition] = new ClosedPartition(assignment.Partition, why, epoch);
         string next = bulkhead is null ? "" : ". Restart this member to reopen the partition from its stored data";
         _doors.Notes.Log(LogEvent.PartitionClosed, 3,
-            $"group {seat.Group}, partition {seat.Partition}: {why}. The partition is closed at this member; other "
+            $"group {assignment.Group}, partition {assignment.Partition}: {why}. The partition is closed at this member; other "
                 + $"partitions keep serving{next}");
         if (bulkhead is not null) _doors.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.Whole);
         TellClosed();
@@ -69,13 +69,13 @@ internal sealed partial class GroupHost
     private void TellClosed() => _member.Facts.Say(_closed.Values.Select(static c => (c.Number, c.Brief)));
 
     /// <summary>Closes a partition whose records are unreadable. Each entry is assumed to have raised the epoch by one.</summary>
-    private void CloseUnread(Seat seat, string why, Bulkhead? bulkhead)
+    private void CloseUnread(ReplicaAssignment assignment, string why, Bulkhead? bulkhead)
     {
-        string own = $"partition {seat.Partition}: ";
+        string own = $"partition {assignment.Partition}: ";
         if (why.StartsWith(own, StringComparison.Ordinal)) why = why[own.Length..]; // the log line adds this prefix itself
-        var log = _levels.StoreOf(seat.Partition).Journal.Find(seat.Partition);
-        ulong above = seat.Epoch + (log?.Promise.Term ?? 0) + (ulong)(log?.Map.Last ?? 0) + 1;
-        Close(seat, why, (uint)Math.Min(above, uint.MaxValue / 2), bulkhead);
+        var log = _levels.StoreOf(assignment.Partition).Journal.Find(assignment.Partition);
+        ulong above = assignment.Epoch + (log?.Promise.Term ?? 0) + (ulong)(log?.Map.Last ?? 0) + 1;
+        Close(assignment, why, (uint)Math.Min(above, uint.MaxValue / 2), bulkhead);
     }
 
     /// <summary>Disconnects the partition's clients without relying on its state, which may be corrupt.</summary>

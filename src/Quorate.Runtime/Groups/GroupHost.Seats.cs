@@ -26,35 +26,35 @@ internal sealed partial class GroupHost
     private readonly Dictionary<int, long> _written = []; // the assignment version that must be durable
     private readonly SortedSet<int> _kept = [];            // over, and not forgotten yet
     private readonly HashSet<string> _unknown = [];        // groups of storage levels that this release does not know
-    private long _seenCatalogue = -1, _seenSaved = -1, _reviewAt = Instant.Never;
+    private long _seenCatalogue = -1, _seenSaved = -1, _reconcileAt = Instant.Never;
 
     /// <summary>For each partition, the last command that reported on its assignment. A pending report is not repeated.</summary>
     private readonly Dictionary<int, long> _reports = [];
 
-    private void Review(Instant now)
+    private void Reconcile(Instant now)
     {
         bool isRootNews = _rootServed != _member.Sessions.Serving;
-        if (!isRootNews && _catalogue.Version == _seenCatalogue && _levels.SavedSeats == _seenSaved && now.Micros < _reviewAt) return;
+        if (!isRootNews && _catalogue.Version == _seenCatalogue && _levels.SavedAssignments == _seenSaved && now.Micros < _reconcileAt) return;
         _rootServed = _member.Sessions.Serving;
-        (_seenCatalogue, _seenSaved, _reviewAt) = (_catalogue.Version, _levels.SavedSeats, Instant.Never);
+        (_seenCatalogue, _seenSaved, _reconcileAt) = (_catalogue.Version, _levels.SavedAssignments, Instant.Never);
         if (!_client.IsBusy) _reports.Clear();
         bool usesGroups = _catalogue.Version != 0;
-        Mutants.Swap(Mutant.FormatRaisedByHolders, ref usesGroups, _member.Store.Seats.All.Count > 0);
+        Mutants.Swap(Mutant.FormatRaisedByHolders, ref usesGroups, _member.Store.Assignments.All.Count > 0);
         _member.Store.UsesGroups |= usesGroups; // before the first one is made (partitions.md §8)
         foreach (var group in _catalogue.Groups)
-            foreach (var p in group.Partitions) Review(now, group, p);
-        foreach (var seat in _levels.Seats.ToArray())
-            if (seat.State != SeatState.Over && HasEnded(seat.Partition)) End(seat, "it was deleted");
+            foreach (var p in group.Partitions) Reconcile(now, group, p);
+        foreach (var assignment in _levels.Assignments.ToArray())
+            if (assignment.State != AssignmentState.Over && HasEnded(assignment.Partition)) End(assignment, "it was deleted");
         foreach (int over in _kept.ToArray())
             if (IsWritten(over) && _kept.Remove(over)) _levels.StoreOf(over).Forget(over);
         FindUnlisted();
     }
 
-    private void Review(Instant now, GroupRow group, GroupPartition p)
+    private void Reconcile(Instant now, GroupRow group, GroupPartition p)
     {
-        var (self, seat) = (_member.Options.Self, _levels.FindSeat(p.Number));
+        var (self, assignment) = (_member.Options.Self, _levels.FindAssignment(p.Number));
         bool isNamed = p.Names(self);
-        if (seat is null && !isNamed) return;
+        if (assignment is null && !isNamed) return;
         if (!GroupLevels.Knows(group.Storage))
         {
             LogUnknownStorage(group);
@@ -62,46 +62,46 @@ internal sealed partial class GroupHost
         }
         if (_levels.FindStore(group) is not { } store)
         {
-            _reviewAt = Math.Min(_reviewAt, now.Micros + AgainMicros);
+            _reconcileAt = Math.Min(_reconcileAt, now.Micros + AgainMicros);
             return;
         }
-        ulong first = _levels.DirectoryOf(group), held = first + (seat?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
-        bool said = p.HasSaidOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = seat is not null && directory != held;
+        ulong first = _levels.DirectoryOf(group), held = first + (assignment?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
+        bool said = p.HasSaidOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = assignment is not null && directory != held;
         bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Coming?.Id == self && p.Coming.Directory == directory));
         switch (p.StateIn(group))
         {
-            case GroupState.Offered when isFounder && seat is null: Write(store, SeatOf(group, p, SeatState.Offered)); break;
-            case GroupState.Offered when isFounder && !said && seat is { State: SeatState.Offered } && IsWritten(p.Number):
+            case GroupState.Offered when isFounder && assignment is null: Write(store, AssignmentOf(group, p, AssignmentState.Offered)); break;
+            case GroupState.Offered when isFounder && !said && assignment is { State: AssignmentState.Offered } && IsWritten(p.Number):
                 Say(now, GroupOperation.Ready, p.Number, directory);
                 break;
-            case GroupState.Listed when hasLeft || (seat is null && joins):
-                if (seat is { State: not SeatState.Over }) End(seat, "it has moved to another member");
-                else if (joins) Join(now, store, SeatOf(group, p, SeatState.Begun) with { Incarnation = (uint)(directory - first) });
+            case GroupState.Listed when hasLeft || (assignment is null && joins):
+                if (assignment is { State: not AssignmentState.Over }) End(assignment, "it has moved to another member");
+                else if (joins) Join(now, store, AssignmentOf(group, p, AssignmentState.Begun) with { Incarnation = (uint)(directory - first) });
                 break;
-            case GroupState.Listed when seat is { State: SeatState.Offered }:
-                Write(store, seat with { State = SeatState.Begun });
-                Begin(now, seat, store);
+            case GroupState.Listed when assignment is { State: AssignmentState.Offered }:
+                Write(store, assignment with { State = AssignmentState.Begun });
+                Begin(now, assignment, store);
                 break;
-            case GroupState.Listed when seat is { State: SeatState.Begun } && !isNamed:
+            case GroupState.Listed when assignment is { State: AssignmentState.Begun } && !isNamed:
                 Say(now, GroupOperation.Stray, p.Number, directory);
                 break;
-            case GroupState.Listed when seat is { State: SeatState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number) && !isFounder:
-                Begin(now, seat, store);
+            case GroupState.Listed when assignment is { State: AssignmentState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number) && !isFounder:
+                Begin(now, assignment, store);
                 break;
-            case GroupState.Leaving when seat is { State: not SeatState.Over }: End(seat, WhyLeaving(group)); break;
-            case GroupState.Leaving when isNamed && !said && (seat is null || IsWritten(p.Number)):
-                Say(now, GroupOperation.Over, p.Number, directory, seat?.Epoch ?? 0);
+            case GroupState.Leaving when assignment is { State: not AssignmentState.Over }: End(assignment, WhyLeaving(group)); break;
+            case GroupState.Leaving when isNamed && !said && (assignment is null || IsWritten(p.Number)):
+                Say(now, GroupOperation.Over, p.Number, directory, assignment?.Epoch ?? 0);
                 break;
         }
     }
 
     /// <summary>Writes the assignment of a joining replica, after the records of an earlier replica have been cleared.</summary>
-    private void Join(Instant now, MemberStore store, Seat seat)
+    private void Join(Instant now, MemberStore store, ReplicaAssignment assignment)
     {
-        if (store.Seats.Find(seat.Partition) is null) Write(store, seat);
-        else if (!_kept.Contains(seat.Partition) && store.TryClear(seat.Partition, out ulong firstBatch))
-            Write(store, seat with { FirstBatch = firstBatch });
-        else _reviewAt = Math.Min(_reviewAt, now.Micros + ClearMicros);
+        if (store.Assignments.Find(assignment.Partition) is null) Write(store, assignment);
+        else if (!_kept.Contains(assignment.Partition) && store.TryClear(assignment.Partition, out ulong firstBatch))
+            Write(store, assignment with { FirstBatch = firstBatch });
+        else _reconcileAt = Math.Min(_reconcileAt, now.Micros + ClearMicros);
     }
 
     private bool IsUnknown(int partition) => Find(partition) is null && FindClosed(partition) is null;
@@ -117,17 +117,17 @@ internal sealed partial class GroupHost
         return isGone;
     }
 
-    private static Seat SeatOf(GroupRow group, GroupPartition p, SeatState state)
+    private static ReplicaAssignment AssignmentOf(GroupRow group, GroupPartition p, AssignmentState state)
     {
         var formed = p.Formed;
         Mutants.Swap(Mutant.JoinerTakesItselfForFounder, ref formed, p.Wanted);
-        return new Seat(p.Number, state, group.Name, group.Protocol, group.EpochOf(p), formed)
+        return new ReplicaAssignment(p.Number, state, group.Name, group.Protocol, group.EpochOf(p), formed)
         {
             EntriesAreVotes = GroupProtocol.Find(group.Protocol, new AgreementOptions()) is { EntriesAreVotes: true },
         };
     }
 
-    private void Write(MemberStore store, Seat seat) => _written[seat.Partition] = store.Seats.Set(seat);
+    private void Write(MemberStore store, ReplicaAssignment assignment) => _written[assignment.Partition] = store.Assignments.Set(assignment);
 
     private void LogUnknownStorage(GroupRow group)
     {
@@ -137,14 +137,14 @@ internal sealed partial class GroupHost
 
     private bool IsWritten(int partition)
     {
-        bool isWritten = _written.GetValueOrDefault(partition) <= _levels.StoreOf(partition).Seats.Saved;
+        bool isWritten = _written.GetValueOrDefault(partition) <= _levels.StoreOf(partition).Assignments.Saved;
         Mutants.Swap(Mutant.SeatSaidUnwritten, ref isWritten, true);
         return isWritten;
     }
 
     private void Say(Instant now, GroupOperation operation, int partition, ulong directory, uint epoch = 0)
     {
-        _reviewAt = Math.Min(_reviewAt, now.Micros + AgainMicros);
+        _reconcileAt = Math.Min(_reconcileAt, now.Micros + AgainMicros);
         if (_client.IsPending(_reports.GetValueOrDefault(partition))) return;
         _reports[partition] = _client.Say(operation, w =>
         {
@@ -155,24 +155,24 @@ internal sealed partial class GroupHost
         });
     }
 
-    private void End(Seat seat, string why)
+    private void End(ReplicaAssignment assignment, string why)
     {
-        uint epoch = seat.Epoch;
-        if (_partitions.Remove(seat.Partition, out var partition))
+        uint epoch = assignment.Epoch;
+        if (_partitions.Remove(assignment.Partition, out var partition))
         {
-            epoch = EpochAbove(partition, seat.Epoch);
+            epoch = EpochAbove(partition, assignment.Epoch);
             HangUp(partition);
             _all.Remove(partition);
             _links.Leave(partition);
         }
-        else if (_closed.Remove(seat.Partition, out var closed))
+        else if (_closed.Remove(assignment.Partition, out var closed))
         {
             epoch = closed.Epoch;
             TellClosed();
         }
-        Write(_levels.StoreOf(seat.Partition), seat with { State = SeatState.Over, Epoch = epoch });
-        _kept.Add(seat.Partition);
-        _doors.Notes.Log(LogEvent.Configuration, 1, $"group {seat.Group}, partition {seat.Partition}: {why}");
+        Write(_levels.StoreOf(assignment.Partition), assignment with { State = AssignmentState.Over, Epoch = epoch });
+        _kept.Add(assignment.Partition);
+        _doors.Notes.Log(LogEvent.Configuration, 1, $"group {assignment.Group}, partition {assignment.Partition}: {why}");
     }
 
     /// <summary>

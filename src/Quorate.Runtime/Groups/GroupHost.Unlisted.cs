@@ -48,7 +48,7 @@ internal sealed partial class GroupHost
     private void FindUnlisted()
     {
         if (!_member.Sessions.Serving) return;
-        var unlisted = _levels.Seats.Where(IsUnlisted).Select(static s => (s.Partition, s.Group)).ToArray();
+        var unlisted = _levels.Assignments.Where(IsUnlisted).Select(static s => (s.Partition, s.Group)).ToArray();
         if (unlisted.AsSpan().SequenceEqual(_unlisted)) return;
         foreach (var (partition, group) in unlisted.Except(_unlisted))
             _doors.Notes.Log(LogEvent.Configuration, 2,
@@ -58,6 +58,6 @@ internal sealed partial class GroupHost
         _member.Facts.SayUnlisted(unlisted);
     }
 
-    private bool IsUnlisted(Seat seat) => seat.State == SeatState.Begun && !_catalogue.IsGone(seat.Partition)
-        && !_catalogue.Groups.Any(g => g.Partitions.Any(p => p.Number == seat.Partition));
+    private bool IsUnlisted(ReplicaAssignment assignment) => assignment.State == AssignmentState.Begun && !_catalogue.IsGone(assignment.Partition)
+        && !_catalogue.Groups.Any(g => g.Partitions.Any(p => p.Number == assignment.Partition));
 }

@@ -76,10 +76,10 @@ internal sealed partial class GroupHost
     }
 
     /// <summary>Finds the stored assignment of a partition at the open storage levels, or returns <see langword="null"/>.</summary>
-    public Seat? FindSeat(int partition) => _levels.FindSeat(partition);
+    public ReplicaAssignment? FindAssignment(int partition) => _levels.FindAssignment(partition);
 
     /// <summary>Gets the current and former assignments at all storage levels.</summary>
-    public IEnumerable<Seat> Seats => _levels.Seats;
+    public IEnumerable<ReplicaAssignment> Assignments => _levels.Assignments;
 
     /// <summary>Determines whether a partition has ended, so that clients can stop looking for it.</summary>
     public bool IsOver(int partition) => _catalogue.IsGone(partition)
@@ -93,8 +93,8 @@ internal sealed partial class GroupHost
     /// <summary>Restarts the stored partitions, even if the root is unavailable.</summary>
     public void Start(Instant now)
     {
-        foreach (var seat in _levels.Seats)
-            if (seat.State == SeatState.Begun) Begin(now, seat, _levels.StoreOf(seat.Partition));
+        foreach (var assignment in _levels.Assignments)
+            if (assignment.State == AssignmentState.Begun) Begin(now, assignment, _levels.StoreOf(assignment.Partition));
     }
 
     /// <summary>Checks each partition's permission to serve before any request is read (sessions.md §6.2).</summary>
@@ -142,7 +142,7 @@ internal sealed partial class GroupHost
         _now = now;
         _levels.Poll(now);
         CloseBroken(); // partitions that failed while input was read
-        Review(now);
+        Reconcile(now);
         TellOfDirectory();
         Primaries.Tell(now, _all);
         if (_copies.MayBegin)
@@ -220,7 +220,7 @@ internal sealed partial class GroupHost
     {
         get
         {
-            long wake = Math.Min(Math.Min(_client.NextWake, _planner.NextWake), Math.Min(Primaries.NextWake, _reviewAt));
+            long wake = Math.Min(Math.Min(_client.NextWake, _planner.NextWake), Math.Min(Primaries.NextWake, _reconcileAt));
             wake = Math.Min(wake, Math.Min(_levels.NextWake, _transactions.NextWake));
             if (Gossip is not null) wake = Math.Min(wake, Gossip.NextWake);
             long pause = PauseMicros;
@@ -289,77 +289,77 @@ internal sealed partial class GroupHost
         }
     }
 
-    private void Begin(Instant now, Seat seat, MemberStore store)
+    private void Begin(Instant now, ReplicaAssignment assignment, MemberStore store)
     {
         var options = _member.Options;
-        var notes = new PartitionEventLog(_doors.Notes, $"group {seat.Group}, partition {seat.Partition}");
-        if (GroupProtocol.FindForGroup(seat.Protocol, options.Agreement with
+        var notes = new PartitionEventLog(_doors.Notes, $"group {assignment.Group}, partition {assignment.Partition}");
+        if (GroupProtocol.FindForGroup(assignment.Protocol, options.Agreement with
             {
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * BeatMicros),
                 HeartbeatMicros = BeatMicros / 2, // one at each line of the grid, however late the last one left
-                Keeps = options.Agreement.Keeps && _levels.Keeps(store), Rotation = seat.Partition,
+                Keeps = options.Agreement.Keeps && _levels.Keeps(store), Rotation = assignment.Partition,
                 InflightBytes = _member.PartitionLimits.InflightBytes,
             }) is not { } protocol)
         {
-            CloseUnread(seat, $"it needs the protocol {seat.Protocol}, which this release does not know: install a newer one", null);
+            CloseUnread(assignment, $"it needs the protocol {assignment.Protocol}, which this release does not know: install a newer one", null);
             return;
         }
-        var bulkhead = new Bulkhead(seat.Partition, store, _member.Mesh, _doors.Faces);
+        var bulkhead = new Bulkhead(assignment.Partition, store, _member.Mesh, _doors.Faces);
         try
         {
-            Begin(now, seat, store, protocol, notes, bulkhead);
+            Begin(now, assignment, store, protocol, notes, bulkhead);
         }
         catch (StorageRefusal refusal)
         {
-            CloseUnread(seat, refusal.Message, null); // damage closes only this partition
+            CloseUnread(assignment, refusal.Message, null); // damage closes only this partition
         }
         catch (Exception broken) when (bulkhead.Holds(broken))
         {
-            CloseUnread(seat, bulkhead.Broken ?? broken.Message, bulkhead);
+            CloseUnread(assignment, bulkhead.Broken ?? broken.Message, bulkhead);
         }
     }
 
-    private void Begin(Instant now, Seat seat, MemberStore store, GroupProtocol protocol, PartitionEventLog notes, Bulkhead bulkhead)
+    private void Begin(Instant now, ReplicaAssignment assignment, MemberStore store, GroupProtocol protocol, PartitionEventLog notes, Bulkhead bulkhead)
     {
         var (options, mesh, linked) = (_member.Options, _member.Mesh, _levels.LinkedOf(store).ForPartition());
-        var frames = new PeerFrames(mesh, seat.Partition, seat.Incarnation);
+        var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation);
         var machine = _doors.Faces.CreatePartitionMachine();
         var settings = options.Sessions with
         {
             CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants, BeatMicros = BeatMicros,
         };
-        ulong directory = store.DirectoryOf(seat.Partition);
+        ulong directory = store.DirectoryOf(assignment.Partition);
         var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _doors.Seed, notes)
         {
             Share = _window, Time = _member.Sessions.Time, Bulkhead = bulkhead,
         };
-        sessions.Table.BeginAbove(seat.Epoch);
-        (machine as IIdIssuingMachine)?.SetFirstEpoch(seat.Epoch);
-        var face = _doors.Faces.CreatePartitionFace(machine, sessions, _member, seat.Partition);
+        sessions.Table.BeginAbove(assignment.Epoch);
+        (machine as IIdIssuingMachine)?.SetFirstEpoch(assignment.Epoch);
+        var face = _doors.Faces.CreatePartitionFace(machine, sessions, _member, assignment.Partition);
         sessions.UseFace(face);
         bool isHeld = !_copies.MayBegin; // an older copy would vote twice
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);
         var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _doors.Network, frames, store, sessions, notes)
         {
             CheckInvariants = options.CheckInvariants, Held = isHeld, SharesTurn = true,
-            Asks = question => Primaries.Ask(_now, seat.Partition, question),
+            Asks = question => Primaries.Ask(_now, assignment.Partition, question),
         };
         host.Sends.MayRead = _links.MayRead;
         var room = new WindowRoom(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);
         var membership = new Membership.Membership(sessions, notes, room, store, "")
         {
-            IsRoots = false, IsDecidedElsewhere = seat.Protocol == GroupRow.PrimaryBackup,
+            IsRoots = false, IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,
         };
         foreach (var link in linked.Standing) membership.OnLinkUp(link.Peer, link.Directory);
-        var partition = new Partition(seat.Partition, sessions, face, membership, linked)
+        var partition = new Partition(assignment.Partition, sessions, face, membership, linked)
         {
             GridMicros = BeatMicros, Bulkhead = bulkhead,
-            MayIdle = seat.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence
+            MayIdle = assignment.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence
         };
         Span<byte> seed = stackalloc byte[8];
         _doors.Seed.Fill(seed);
-        partition.Begin(now, host, BitConverter.ToUInt64(seed), seat.Formed);
-        _partitions.Add(seat.Partition, partition);
+        partition.Begin(now, host, BitConverter.ToUInt64(seed), assignment.Formed);
+        _partitions.Add(assignment.Partition, partition);
         _all.Clear();
         _all.AddRange(_partitions.Values);
         foreach (var each in _all) each.Host!.BufferBytes = _member.PartitionLimits.BufferBytes(_all.Count);

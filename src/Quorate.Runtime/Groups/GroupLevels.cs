@@ -21,9 +21,9 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
     public static bool Knows(string storage) => storage is GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory;
 
     /// <summary>Gets a counter that grows whenever an assignment is persisted at any level.</summary>
-    public long SavedSeats => member.Store.Seats.Saved + (Mapped?.Seats.Saved ?? 0) + (_memory?.Seats.Saved ?? 0);
+    public long SavedAssignments => member.Store.Assignments.Saved + (Mapped?.Assignments.Saved ?? 0) + (_memory?.Assignments.Saved ?? 0);
 
-    public IEnumerable<Seat> Seats => member.Store.Seats.All.Concat(Mapped?.Seats.All ?? []).Concat(_memory?.Seats.All ?? []);
+    public IEnumerable<ReplicaAssignment> Assignments => member.Store.Assignments.All.Concat(Mapped?.Assignments.All ?? []).Concat(_memory?.Assignments.All ?? []);
 
     /// <summary>Gets a value indicating whether a mapped or in-memory store is open.</summary>
     public bool HasForgetful => Mapped is not null || _memory is not null;
@@ -35,12 +35,12 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
     private IdentityFile Own => member.Store.Identity;
 
     /// <summary>Finds the assignment of a partition at any level.</summary>
-    public Seat? FindSeat(int partition) =>
-        member.Store.Seats.Find(partition) ?? Mapped?.Seats.Find(partition) ?? _memory?.Seats.Find(partition);
+    public ReplicaAssignment? FindAssignment(int partition) =>
+        member.Store.Assignments.Find(partition) ?? Mapped?.Assignments.Find(partition) ?? _memory?.Assignments.Find(partition);
 
     /// <summary>Gets the store that holds an assigned partition.</summary>
-    public MemberStore StoreOf(int partition) => Mapped?.Seats.Find(partition) is not null ? Mapped
-        : _memory?.Seats.Find(partition) is not null ? _memory : member.Store;
+    public MemberStore StoreOf(int partition) => Mapped?.Assignments.Find(partition) is not null ? Mapped
+        : _memory?.Assignments.Find(partition) is not null ? _memory : member.Store;
 
     /// <summary>
     /// Gets or opens the store of a group. If that fails, logs the error and returns <see langword="null"/>; the caller may retry.

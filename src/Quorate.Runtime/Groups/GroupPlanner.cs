@@ -28,7 +28,7 @@ internal sealed class GroupPlanner(
 
     private readonly Dictionary<string, (string State, long Since)> _since = [];
     private readonly long[] _seenAt = new long[256]; // when each member was last reachable
-    private readonly LeaderSpread _spread = new(member);
+    private readonly LeaderBalancer _spread = new(member);
     private readonly PartitionMover _mover = new(member, client);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalogue, client, eventLog);
     private long _next, _movesPlanned, _planMovesAt;
@@ -39,7 +39,7 @@ internal sealed class GroupPlanner(
     public long ReplaceAfterMicros { get; set; } = 600_000_000;
 
     /// <summary>Gets or sets how long the target of a move may be unreachable before another one is chosen.</summary>
-    public long CallOffAfterMicros { get; set; } = 60_000_000;
+    public long CancelAfterMicros { get; set; } = 60_000_000;
 
     /// <summary>Gets the next deadline. It has some slack, so that an idle member plans in a turn for heartbeats.</summary>
     public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + CheckIntervalMicros / 4;
@@ -99,10 +99,10 @@ internal sealed class GroupPlanner(
         }
     }
 
-    /// <summary>Describes the members for <see cref="Moves"/>.</summary>
-    public MembersNow Members(Func<ReplicaId, long> awayFor) => new(member.Sessions.Configuration, awayFor)
+    /// <summary>Describes the members for <see cref="MovePlanner"/>.</summary>
+    public MemberAvailability Members(Func<ReplicaId, long> awayFor) => new(member.Sessions.Configuration, awayFor)
     {
-        ReplaceAfter = ReplaceAfterMicros, CallOffAfter = CallOffAfterMicros, For = levels.MembersFor, Sites = new Sites(LabelsOf),
+        ReplaceAfter = ReplaceAfterMicros, CancelAfter = CancelAfterMicros, For = levels.MembersFor, Sites = new Sites(LabelsOf),
         Level = member.Rules.Level,
     };
 
@@ -116,22 +116,22 @@ internal sealed class GroupPlanner(
     {
         if (catalogue.Version == _movesPlanned && now.Micros < _planMovesAt) return;
         (_movesPlanned, _planMovesAt) = (catalogue.Version, now.Micros + IdleMicros);
-        var moves = new Moves(catalogue.Groups, Members(id => AwayFor(now, id)));
-        if (moves.Next() is { } move)
+        var planner = new MovePlanner(catalogue.Groups, Members(id => AwayFor(now, id)));
+        if (planner.Next() is { } move)
         {
             client.Say(GroupOperation.Move, w =>
             {
                 w.Int32(move.Partition.Number);
                 w.Int64(catalogue.Groups.First(g => g.Partitions.Contains(move.Partition)).Version);
-                w.Sized((move.Coming is null ? ClusterConfiguration.None : new ClusterConfiguration([move.Coming])).Encode());
-                w.Byte(move.Going.Value);
+                w.Sized((move.Target is null ? ClusterConfiguration.None : new ClusterConfiguration([move.Target])).Encode());
+                w.Byte(move.Source.Value);
             });
             return;
         }
         foreach (var group in catalogue.Groups)
         {
             if (group.State is not (GroupState.Listed or GroupState.Leaving)) continue;
-            string trouble = TroubleOf(now, group, moves);
+            string trouble = TroubleOf(now, group, planner);
             if (trouble == group.Trouble) continue;
             client.Say(GroupOperation.Explain, w =>
             {
@@ -141,12 +141,12 @@ internal sealed class GroupPlanner(
             });
             return;
         }
-        if (moves.IsEven && catalogue.Groups.Any(static g => g.Balances)) client.Say(GroupOperation.Balance, static w => w.Bool(false));
+        if (planner.IsEven && catalogue.Groups.Any(static g => g.Balances)) client.Say(GroupOperation.Balance, static w => w.Bool(false));
         else ForgetWhoLeft();
     }
 
     /// <summary>Describes stalled partitions, blocked moves and closed replicas. The text is replicated in the catalog.</summary>
-    private string TroubleOf(Instant now, GroupRow group, Moves moves)
+    private string TroubleOf(Instant now, GroupRow group, MovePlanner planner)
     {
         if (group.State == GroupState.Leaving)
         {
@@ -161,7 +161,7 @@ internal sealed class GroupPlanner(
         if (waits.Length == 0) waits = primaries.TroubleOf(now, group);
         if (waits.Length == 0) waits = Standstill.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
         if (waits.Length == 0) waits = Standstill.Of(group, id => !IsHere(id), IsClosed);
-        return string.Join("; ", new[] { waits, moves.TroubleOf(group), ClosedOf(group) }.Where(static why => why.Length > 0));
+        return string.Join("; ", new[] { waits, planner.TroubleOf(group), ClosedOf(group) }.Where(static why => why.Length > 0));
         bool IsClosed(ReplicaId id, int partition) => member.Groups!.WhyClosed(id, partition) is not null;
     }
 
@@ -271,7 +271,7 @@ internal sealed class GroupPlanner(
         var members = Undrained(group);
         bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
             && members.Members.All(m => IsHere(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
-        var (plan, trouble) = why is not null ? new Plan([], why)
+        var (plan, trouble) = why is not null ? new PlacementPlan([], why)
             : Placement.Of(group, members, IsHere, catalogue.Groups, catalogue.Next, new Sites(LabelsOf), mayStartSmall);
         if (plan.Length == 0 && trouble == group.Trouble) return false;
         client.Say(GroupOperation.Offer, w =>

@@ -134,7 +134,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         }
     }
 
-    private bool HasNothing(GroupPartition p) => p.Names(member.Options.Self) && levels.FindSeat(p.Number) is null;
+    private bool HasNothing(GroupPartition p) => p.Names(member.Options.Self) && levels.FindAssignment(p.Number) is null;
 
     private bool IsHopeless(Partition partition, MemberStore store)
     {

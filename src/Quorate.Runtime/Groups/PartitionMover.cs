@@ -4,7 +4,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Changes the configuration of a led partition to match the catalog, one step at a time, as <see cref="MoveOffice"/> decides. A step that
+/// Changes the configuration of a led partition to match the catalog, one step at a time, as <see cref="MoveSequencer"/> decides. A step that
 /// is refused or lost is retried at the next check.
 /// </summary>
 internal sealed class PartitionMover(Member member, OwnClient client)
@@ -15,9 +15,9 @@ internal sealed class PartitionMover(Member member, OwnClient client)
     /// <summary>The delay before a report is repeated.</summary>
     private const long AgainMicros = 1_000_000;
 
-    private sealed class Leader(ulong term, MoveOffice? last)
+    private sealed class Leader(ulong term, MoveSequencer? last)
     {
-        public MoveOffice Office { get; } = new(term, last);
+        public MoveSequencer Sequencer { get; } = new(term, last);
 
         /// <summary>Gets or sets the number of this term's barrier command.</summary>
         public long Word { get; set; }
@@ -34,9 +34,9 @@ internal sealed class PartitionMover(Member member, OwnClient client)
         var present = sessions.Configuration; // applied, and therefore committed
         bool isCommitted = sessions.ConfigurationIndex == standing.ConfigurationIndex;
         var leader = LeaderOf(partition);
-        leader.Office.IsFresh = leader.Word > 0 && client.Answered >= leader.Word;
+        leader.Sequencer.IsFresh = leader.Word > 0 && client.Answered >= leader.Word;
         var (step, who) =
-            leader.Office.Next(row, present, standing.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
+            leader.Sequencer.Next(row, present, standing.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
         switch (step)
         {
             // Not by an address, as an operator adds one to the root: members of a partition are linked already.
@@ -76,8 +76,8 @@ internal sealed class PartitionMover(Member member, OwnClient client)
     private Leader LeaderOf(Partition partition)
     {
         ulong term = partition.Standing.Term;
-        if (!_leads.TryGetValue(partition.Number, out var leader) || leader.Office.Term != term)
-            _leads[partition.Number] = leader = new Leader(term, leader?.Office);
+        if (!_leads.TryGetValue(partition.Number, out var leader) || leader.Sequencer.Term != term)
+            _leads[partition.Number] = leader = new Leader(term, leader?.Sequencer);
         return leader;
     }
 

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>The placement of a group's replicas, or the reason why there is none.</summary>
 /// <param name="Partitions">The first configuration of each partition; empty on failure.</param>
 /// <param name="Missing">The reason and the remedy, or an empty string. It is replicated in the catalog.</param>
-internal readonly record struct Plan(ClusterConfiguration[] Partitions, string Missing);
+internal readonly record struct PlacementPlan(ClusterConfiguration[] Partitions, string Missing);
 
 /// <summary>
 /// Chooses the members for a group's partitions (partitions.md §6), as a pure function that the root's leader calls. Replicas are spread
@@ -20,12 +20,12 @@ internal sealed class Placement
     private readonly ConfiguredMember[] _members; // by id
     private readonly Site[] _sites; // of each
     private readonly int[] _load, _leads;
-    private readonly int[][] _seats; // of each partition, in order
+    private readonly int[][] _assignments; // of each partition, in order
     private readonly int _first;
 
     private Placement(ConfiguredMember[] members, Sites sites, IReadOnlyList<GroupRow> others, int partitions, int first)
     {
-        (_members, _first, _seats) = (members, first, new int[partitions][]);
+        (_members, _first, _assignments) = (members, first, new int[partitions][]);
         _sites = [.. members.Select(sites.Of)];
         (_load, _leads) = (new int[members.Length], new int[members.Length]);
         Mutants.Swap(Mutant.PlacementForgetsOthers, ref others, []);
@@ -44,8 +44,8 @@ internal sealed class Placement
     /// <param name="groups">All existing groups.</param>
     /// <param name="next">The number that the first partition will have (<see cref="ICatalogue.Next"/>).</param>
     /// <param name="sites">The members' locations, or <see langword="null"/> if no member has labels.</param>
-    /// <param name="mayStartSmall">Whether a majority of the replicas is enough. <see cref="Moves"/> adds the others later.</param>
-    public static Plan Of(GroupRow wanted, ClusterConfiguration root, Func<ReplicaId, bool> isHere, IReadOnlyList<GroupRow> groups,
+    /// <param name="mayStartSmall">Whether a majority of the replicas is enough. <see cref="MovePlanner"/> adds the others later.</param>
+    public static PlacementPlan Of(GroupRow wanted, ClusterConfiguration root, Func<ReplicaId, bool> isHere, IReadOnlyList<GroupRow> groups,
         int next, Sites? sites = null, bool mayStartSmall = false)
     {
         sites ??= new Sites();
@@ -75,9 +75,9 @@ internal sealed class Placement
         for (int levels = 3; levels >= 0; levels--) // members that are nearly full may leave no choice of hosts, racks or zones
         {
             var placement = new Placement(here, sites, others, wanted.PartitionCount, next);
-            if (!placement.Seat(replicas, levels)) continue;
+            if (!placement.Assign(replicas, levels)) continue;
             placement.SpreadLeaders();
-            return new([.. placement._seats.Select(placement.Configuration)], "");
+            return new([.. placement._assignments.Select(placement.Configuration)], "");
         }
         return new([], $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {MaxReplicas} " +
             "replicas. Use fewer partitions, add members, or delete groups that nobody needs");
@@ -106,24 +106,24 @@ internal sealed class Placement
 
     private int IndexOf(ReplicaId id) => Array.FindIndex(_members, m => m.Id == id);
 
-    private ClusterConfiguration Configuration(int[] seats) => new(seats.Select(at => _members[at]).Select(
+    private ClusterConfiguration Configuration(int[] assignments) => new(assignments.Select(at => _members[at]).Select(
         m => new ConfiguredMember(m.Id, m.Directory, Voter: true, m.Address)));
 
     /// <summary>Assigns the replicas of all partitions. Returns false if the members lack capacity.</summary>
-    private bool Seat(int replicas, int levels)
+    private bool Assign(int replicas, int levels)
     {
-        for (int p = 0; p < _seats.Length; p++)
+        for (int p = 0; p < _assignments.Length; p++)
         {
-            int[] seats = [];
-            while (seats.Length < replicas)
+            int[] assignments = [];
+            while (assignments.Length < replicas)
             {
-                int next = Next(seats, levels);
+                int next = Next(assignments, levels);
                 if (next < 0) return false;
-                seats = [.. seats, next];
+                assignments = [.. assignments, next];
             }
-            Array.Sort(seats);
-            _seats[p] = seats;
-            foreach (int m in seats) _load[m]++;
+            Array.Sort(assignments);
+            _assignments[p] = assignments;
+            foreach (int m in assignments) _load[m]++;
             _leads[LeaderOf(p)]++;
         }
         return true;
@@ -132,14 +132,14 @@ internal sealed class Placement
     /// <summary>
     /// Chooses the member that is farthest from the partition's other replicas and holds the fewest, or -1 if all are full.
     /// </summary>
-    private int Next(int[] seats, int levels)
+    private int Next(int[] assignments, int levels)
     {
         int best = -1;
         (int, int, int, int, int) min = default;
         for (int m = 0; m < _members.Length; m++)
         {
-            if (_load[m] >= MaxReplicas || seats.Contains(m)) continue;
-            var (zone, rack, host) = Shared(m, seats);
+            if (_load[m] >= MaxReplicas || assignments.Contains(m)) continue;
+            var (zone, rack, host) = Shared(m, assignments);
             var cost = (levels > 0 ? zone : 0, levels > 1 ? rack : 0, levels > 2 ? host : 0, _load[m], _leads[m]);
             if (best < 0 || cost.CompareTo(min) < 0) (best, min) = (m, cost);
         }
@@ -147,10 +147,10 @@ internal sealed class Placement
     }
 
     /// <summary>With how many of them it shares its zone, its rack and its host: the fewer the better, in this order.</summary>
-    private (int Zone, int Rack, int Host) Shared(int member, int[] seats)
+    private (int Zone, int Rack, int Host) Shared(int member, int[] assignments)
     {
         var shared = (Zone: 0, Rack: 0, Host: 0);
-        foreach (int m in seats) _sites[member].CountIn(_sites[m], ref shared);
+        foreach (int m in assignments) _sites[member].CountIn(_sites[m], ref shared);
         Mutants.Swap(Mutant.PlacementSharesHost, ref shared.Host, 0);
         Mutants.Swap(Mutant.PlacementSharesZone, ref shared.Zone, 0);
         return shared;
@@ -158,10 +158,10 @@ internal sealed class Placement
 
     // ---- Leaders
 
-    private int LeaderOf(int partition) => LeaderOf(partition, _seats[partition]);
+    private int LeaderOf(int partition) => LeaderOf(partition, _assignments[partition]);
 
     /// <summary>Predicts the result of <see cref="Preferred(GroupPartition)"/>.</summary>
-    private int LeaderOf(int partition, int[] seats) => seats[(_first + partition) % seats.Length];
+    private int LeaderOf(int partition, int[] assignments) => assignments[(_first + partition) % assignments.Length];
 
     /// <summary>
     /// Reassigns replicas until the leaders are balanced, since partition numbers determine the leaders. Each change lowers the sum of the
@@ -173,23 +173,23 @@ internal sealed class Placement
         do
         {
             helped = false;
-            for (int p = 0; p < _seats.Length; p++)
+            for (int p = 0; p < _assignments.Length; p++)
             {
-                helped |= ChangeSeat(p);
-                for (int other = 0; other < p; other++) helped |= SwapSeats(p, other);
+                helped |= ChangeAssignment(p);
+                for (int other = 0; other < p; other++) helped |= SwapAssignments(p, other);
             }
         }
         while (helped);
     }
 
     /// <summary>Swaps the members of two partitions if that balances the leaders better.</summary>
-    private bool SwapSeats(int p, int other)
+    private bool SwapAssignments(int p, int other)
     {
-        var (here, there) = (_seats[p], _seats[other]);
+        var (here, there) = (_assignments[p], _assignments[other]);
         int a = LeaderOf(p), b = LeaderOf(other), nextA = LeaderOf(p, there), nextB = LeaderOf(other, here);
         if (MoveLead(a, nextA) + MoveLead(b, nextB) < 0)
         {
-            (_seats[p], _seats[other]) = (there, here);
+            (_assignments[p], _assignments[other]) = (there, here);
             return true;
         }
         MoveLead(nextB, b);
@@ -198,21 +198,21 @@ internal sealed class Placement
     }
 
     /// <summary>Moves a replica to a member that holds one fewer, which keeps the replica counts balanced.</summary>
-    private bool ChangeSeat(int p)
+    private bool ChangeAssignment(int p)
     {
-        foreach (int leaving in _seats[p])
+        foreach (int leaving in _assignments[p])
         {
-            int[] rest = [.. _seats[p].Where(m => m != leaving)];
+            int[] rest = [.. _assignments[p].Where(m => m != leaving)];
             for (int coming = 0; coming < _members.Length; coming++)
             {
                 if (_load[coming] != _load[leaving] - 1 || rest.Contains(coming)) continue;
                 if (Shared(coming, rest).CompareTo(Shared(leaving, rest)) > 0) continue;
-                int[] seats = [.. rest, coming];
-                Array.Sort(seats);
-                int leader = LeaderOf(p), next = LeaderOf(p, seats);
+                int[] assignments = [.. rest, coming];
+                Array.Sort(assignments);
+                int leader = LeaderOf(p), next = LeaderOf(p, assignments);
                 if (MoveLead(leader, next) < 0)
                 {
-                    _seats[p] = seats;
+                    _assignments[p] = assignments;
                     _load[leaving]--;
                     _load[coming]++;
                     return true;

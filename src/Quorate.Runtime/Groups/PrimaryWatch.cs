@@ -83,10 +83,10 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     }
 
     /// <summary>Adds the members' addresses from the root, because a view has none.</summary>
-    private ClusterConfiguration WithAddresses(ClusterConfiguration seats)
+    private ClusterConfiguration WithAddresses(ClusterConfiguration assignments)
     {
         var root = member.Sessions.Configuration;
-        return new(seats.Members.Select(m => m with { Address = root.Find(m.Id)?.Address ?? m.Address }));
+        return new(assignments.Members.Select(m => m with { Address = root.Find(m.Id)?.Address ?? m.Address }));
     }
 
     /// <summary>Checks for failed primaries if this member leads the root.</summary>

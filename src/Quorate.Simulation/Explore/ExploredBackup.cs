@@ -21,7 +21,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     public ExploredBackup(ExploreBounds bounds)
     {
         _replicas = bounds.Members;
-        _founded = View.Founded(Enumerable.Range(2, _replicas).Select(i => new Seat(new ReplicaId((byte)i), (ulong)i, 1)));
+        _founded = View.Founded(Enumerable.Range(2, _replicas).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)));
     }
 
     public override IProtocolCodec Codec { get; } = new ExploredBackupCodec();
@@ -73,7 +73,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
         if (left[Deed.Propose] > 0) acts.Add(new Act(Deed.Propose, id, 0));
         if (left[Deed.Transfer] > 0)
             foreach (var p in s.Peers)
-                if (s.View.IsInSync(p.Seat)) acts.Add(new Act(Deed.Transfer, id, p.Id.Value));
+                if (s.View.IsInSync(p.Identity)) acts.Add(new Act(Deed.Transfer, id, p.Id.Value));
     }
 
     public override void Do(ExploredNode node, Act act, ExploredStep host)

@@ -66,8 +66,8 @@ internal sealed class ExploredSeat(PrimaryBackupOptions options, View founded) :
         if (ReferenceEquals(row, Row)) return false;
         Row = row;
         _written = outbox.PersistRecord(++_records, row.Encode());
-        foreach (var seat in row.InSync.Concat(row.Eligible).Concat(row.Learners))
-            outbox.Send(seat.Id, new ViewNews(row.Encode()), _written);
+        foreach (var incarnation in row.InSync.Concat(row.Eligible).Concat(row.Learners))
+            outbox.Send(incarnation.Id, new ViewNews(row.Encode()), _written);
         return true;
     }
 
@@ -79,7 +79,7 @@ internal sealed class ExploredSeat(PrimaryBackupOptions options, View founded) :
         if (Core is { } replica) replica.Propose(now, proposals, outbox);
         else
         {
-            var of = Row.SeatOf(proposals[0].Target);
+            var of = Row.IncarnationOf(proposals[0].Target);
             var silent = Row.InSync.Where(s => s != of).ToArray();
             Judge(new ViewRequest(ViewRequestKind.Elect, Of: of) { Term = Row.Term, Version = Row.Version, Silent = silent }, outbox);
         }

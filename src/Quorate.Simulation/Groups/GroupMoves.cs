@@ -68,7 +68,7 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         world.Schedule.After(LookMicros, Look);
         foreach (var member in members)
             if (member is { Alive: true, Member.Groups.Planner: { } planner })
-                (planner.ReplaceAfterMicros, planner.CallOffAfterMicros) = (ReplaceMicros, CallOffMicros);
+                (planner.ReplaceAfterMicros, planner.CancelAfterMicros) = (ReplaceMicros, CallOffMicros);
         if (Catalogue is not { } catalogue) return;
         Check(catalogue);
         if (world.Schedule.NowMicros < _wishAt || catalogue.Groups.Count == 0) return;
@@ -119,8 +119,8 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
                     throw new BreachException("NewVotesBeforeOldLeaves", $"partition {p.Number} has {sessions.Configuration}");
                 if (isLogged && sessions.ConfigurationIndex < p.PresentAt && p.PresentAt <= sessions.AppliedIndex)
                     throw new BreachException("OnlyCommittedMovesEnd", $"partition {p.Number} has no configuration at {p.PresentAt}");
-                var seat = groups.FindSeat(p.Number)!;
-                if (seat.Formed.Names(sessions.Self, sessions.Directory) && !p.Formed.Names(sessions.Self, sessions.Directory))
+                var assignment = groups.FindAssignment(p.Number)!;
+                if (assignment.Formed.Names(sessions.Self, sessions.Directory) && !p.Formed.Names(sessions.Self, sessions.Directory))
                     throw new BreachException("JoinersHaveNoVote", $"n{member.Number} takes itself for a founder of partition {p.Number}");
             }
         }

@@ -140,7 +140,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
                 if (!member.Alive) continue;
                 foreach (var partition in member.Member.Groups!.All)
                 {
-                    ulong store = partition.Sessions.Directory - member.Member.Groups.FindSeat(partition.Number)!.Incarnation;
+                    ulong store = partition.Sessions.Directory - member.Member.Groups.FindAssignment(partition.Number)!.Incarnation;
                     if (store != member.Directory) continue; // it may be long before a lost one begins anew
                     if (!partition.Sessions.Serving) return false;
                     if (!applied.TryAdd(partition.Number, partition.Sessions.AppliedIndex)
@@ -239,7 +239,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
 /// <summary>Observes the entries that a member applies in a group partition.</summary>
 internal sealed class PartitionWitness(SimMember member, IMemberWorld world, Partition partition) : IApplyObserver
 {
-    private readonly string _protocol = member.Member.Groups!.FindSeat(partition.Number)!.Protocol;
+    private readonly string _protocol = member.Member.Groups!.FindAssignment(partition.Number)!.Protocol;
     private readonly DigestChecker _digests = world.DigestsOf(partition.Number);
 
     public void OnApplied(in EntryView entry)

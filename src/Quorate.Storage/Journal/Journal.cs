@@ -88,7 +88,7 @@ internal sealed partial class Journal
     internal Batch? Current => _gathering;
     internal ulong Directory { get; init; }
     internal ulong Run { get; init; }
-    internal Seats Seats { get; init; } = new();
+    internal ReplicaAssignments Assignments { get; init; } = new();
 
     /// <summary>Gets or sets the snapshot store. It is set before anything is gathered.</summary>
     internal SnapshotStore? Snapshots { get; set; }
@@ -116,7 +116,7 @@ internal sealed partial class Journal
 
     internal PartitionLog? Find(int number) => _partitions.Find(p => p.Number == number);
 
-    internal ulong DirectoryOf(int partition) => Directory + (Seats.Find(partition)?.Incarnation ?? 0);
+    internal ulong DirectoryOf(int partition) => Directory + (Assignments.Find(partition)?.Incarnation ?? 0);
 
     /// <summary>Gets the number of the newest batch that was begun.</summary>
     internal ulong NewestNumber => _nextNumber - 1;

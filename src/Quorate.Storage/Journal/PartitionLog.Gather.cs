@@ -105,7 +105,7 @@ internal sealed partial class PartitionLog
         Map.Matches(snapshot.Index, snapshot.Term) || (EntriesAreVotes && Map.Last > snapshot.Index);
 
     private bool EntriesAreVotes =>
-        Number == 0 ? _journal.Options.EntriesAreVotes : _journal.Seats.Find(Number) is { EntriesAreVotes: true };
+        Number == 0 ? _journal.Options.EntriesAreVotes : _journal.Assignments.Find(Number) is { EntriesAreVotes: true };
 
     /// <summary>Adds a promise that changes together with the log. The caller has ensured that both fit in the current batch.</summary>
     private void GatherPromise(in Promise promise)

@@ -26,7 +26,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     private FoundBatch? _top;
 
     /// <summary>Gets the assignments. Records of ended partitions remain while others pin their segments, and are skipped.</summary>
-    public Seats Seats { get; init; } = new();
+    public ReplicaAssignments Assignments { get; init; } = new();
 
     public IReadOnlyList<Segment> Segments => _segments;
 
@@ -198,7 +198,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         for (int i = 0; i < h.Ops.Length; i++)
         {
             ref readonly var op = ref h.Ops[i];
-            bool isOver = Seats.IsObsolete(op.Partition, h.Number);
+            bool isOver = Assignments.IsObsolete(op.Partition, h.Number);
             Mutants.Swap(Mutant.OverReadAgain, ref isOver, false);
             if (isOver) continue;
             if (!_partitions.TryGetValue(op.Partition, out var p)) _partitions.Add(op.Partition, p = new RecoveredPartition(op.Partition));

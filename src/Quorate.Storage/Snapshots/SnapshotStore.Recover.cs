@@ -37,11 +37,11 @@ internal sealed partial class SnapshotStore
     /// <summary>
     /// Chooses each partition's newest intact file that is either local or named by a durable switch, and deletes the others.
     /// </summary>
-    internal void Choose(List<StorageDamage> damage, Seats seats)
+    internal void Choose(List<StorageDamage> damage, ReplicaAssignments assignments)
     {
         foreach (var c in _candidates)
-            if (seats.IsOver(c.Partition)) Remove(c);
-        _candidates.RemoveAll(c => seats.IsOver(c.Partition));
+            if (assignments.IsOver(c.Partition)) Remove(c);
+        _candidates.RemoveAll(c => assignments.IsOver(c.Partition));
         foreach (int partition in _journal.PartitionNumbers.ToArray())
         {
             var log = _journal.Partition(partition);

@@ -49,8 +49,8 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>Call after <see cref="Check"/>.</summary>
-    internal IReadOnlyList<WantedGroup> WantedGroups() =>
-        [.. SettingValues.Parts(Groups).Select(part => Parse(part, out _)).OfType<WantedGroup>()];
+    internal IReadOnlyList<ConfiguredGroup> WantedGroups() =>
+        [.. SettingValues.Parts(Groups).Select(part => Parse(part, out _)).OfType<ConfiguredGroup>()];
 
     private string? CheckGroups()
     {
@@ -73,12 +73,12 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>Parses NAME or NAME=PARTITIONS, followed by colon-separated options.</summary>
-    private static WantedGroup? Parse(string part, out string wrong)
+    private static ConfiguredGroup? Parse(string part, out string wrong)
     {
         string[] words = part.Split(':');
         int equals = words[0].IndexOf('=', StringComparison.Ordinal);
         if (equals >= 0) words = [words[0][..equals], words[0][(equals + 1)..], .. words[1..]];
-        var group = new WantedGroup(words[0]);
+        var group = new ConfiguredGroup(words[0]);
         wrong = words is [var alone] && alone.All(char.IsAsciiDigit)
             ? "a group needs a name: write NAME=PARTITIONS, as in orders=8" : "";
         foreach (string word in words[1..])
@@ -94,7 +94,7 @@ public sealed partial class QuorateOptions
         return equals < 0 || part[..equals].ToLowerInvariant() is Wire.Labels.Zone or Wire.Labels.Rack;
     }
 
-    private static (WantedGroup Group, string Wrong) With(WantedGroup group, string word)
+    private static (ConfiguredGroup Group, string Wrong) With(ConfiguredGroup group, string word)
     {
         int equals = word.IndexOf('=', StringComparison.Ordinal);
         string value = SettingValues.Plain(word[(equals + 1)..]);

@@ -29,11 +29,11 @@ internal sealed record PartitionFigures(string Group, int Number, bool Serving, 
     {
         if (member.Groups is not { } groups) return [];
         var all = new List<PartitionFigures>();
-        foreach (var seat in groups.Seats)
+        foreach (var assignment in groups.Assignments)
         {
-            if (seat.State != SeatState.Begun) continue;
-            var partition = groups.Find(seat.Partition);
-            all.Add(new PartitionFigures(seat.Group, seat.Partition, partition?.Sessions.Serving == true,
+            if (assignment.State != AssignmentState.Begun) continue;
+            var partition = groups.Find(assignment.Partition);
+            all.Add(new PartitionFigures(assignment.Group, assignment.Partition, partition?.Sessions.Serving == true,
                 partition?.Standing.Leader.Value ?? 0, partition?.Sessions.AppliedIndex ?? 0));
         }
         return all;

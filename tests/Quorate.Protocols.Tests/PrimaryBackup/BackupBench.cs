@@ -12,7 +12,7 @@ internal sealed class BackupNode(ReplicaId id, ulong directory, BackupBench benc
     public PrimaryBackupCore Core { get; private set; } = null!;
     public PrimaryBackupState State => Core.State;
     public override IProtocolCore Protocol { get => Core; protected set => Core = (PrimaryBackupCore)value; }
-    public Seat Seat => new(Id, Directory, Run);
+    public ReplicaIncarnation Seat => new(Id, Directory, Run);
 
     protected override void MakeCore() => Core = new PrimaryBackupCore(bench.Options);
 
@@ -67,7 +67,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     {
         Options = options ?? new PrimaryBackupOptions();
         Nodes = [.. Enumerable.Range(1, members).Select(i => new BackupNode(new ReplicaId((byte)i), (ulong)i, this))];
-        Row = View.Founded(Nodes.Select(n => new Seat(n.Id, n.Directory, 0)), minInSync, mode);
+        Row = View.Founded(Nodes.Select(n => new ReplicaIncarnation(n.Id, n.Directory, 0)), minInSync, mode);
         All = new PrimaryBackupGlobalInvariants(this, Row);
         foreach (var node in Nodes) Start(node.Id.Value);
         Settle();

@@ -131,7 +131,7 @@ public static class BackupSchedules
     // §13: the root's leader may be the only one that a primary does not reach, and a new one has heard nobody yet.
     public static void One_silent_primary_needs_a_second_word_against_it()
     {
-        var seats = Enumerable.Range(1, 2).Select(i => new Seat(new ReplicaId((byte)i), (ulong)i, 1)).ToArray();
+        var seats = Enumerable.Range(1, 2).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)).ToArray();
         var row = new View { Term = 1, Version = 4, Primary = seats[0], InSync = seats };
         var watch = new ViewWatch(0, 100);
         watch.Hear(50, new ViewRequest(ViewRequestKind.Report, seats[1]));
@@ -214,7 +214,7 @@ public static class BackupSchedules
     // §7: 2 had less than 3 when it still heard 1. By now it has more.
     public static void Whoever_lacks_least_takes_over()
     {
-        var seats = Enumerable.Range(1, 3).Select(i => new Seat(new ReplicaId((byte)i), (ulong)i, 1)).ToArray();
+        var seats = Enumerable.Range(1, 3).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)).ToArray();
         var row = new View { Term = 1, Version = 4, Primary = seats[0], InSync = seats, Mode = ReplicationMode.Async };
         ViewRequest Report(int member, long last, bool hears) =>
             new(ViewRequestKind.Report, seats[member - 1]) { Term = 1, LastTerm = 1, Last = last, Well = hears };

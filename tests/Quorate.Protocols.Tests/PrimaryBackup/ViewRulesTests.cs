@@ -25,7 +25,7 @@ public class ViewRulesTests
     [Fact]
     public void Without_those_in_sync_nobody_takes_over_but_by_name()
     {
-        var (one, two) = (new Seat(new ReplicaId(1), 1, 1), new Seat(new ReplicaId(2), 2, 1));
+        var (one, two) = (new ReplicaIncarnation(new ReplicaId(1), 1, 1), new ReplicaIncarnation(new ReplicaId(2), 2, 1));
         var row = new View { Term = 3, Version = 9, Primary = one, InSync = [one], Learners = [two] };
         var watch = new ViewWatch(0, 100);
         watch.Hear(1_000, new ViewRequest(ViewRequestKind.Report, two) { LastTerm = 2, Last = 7 });
@@ -49,7 +49,7 @@ public class ViewRulesTests
     [Fact]
     public void A_row_and_a_request_read_as_they_were_written()
     {
-        var seats = Enumerable.Range(1, 4).Select(i => new Seat(new ReplicaId((byte)i), 7UL << i, (ulong)i)).ToArray();
+        var seats = Enumerable.Range(1, 4).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), 7UL << i, (ulong)i)).ToArray();
         var row = new View
         {
             Term = 5, Version = 77, Primary = seats[1], InSync = [seats[1]], Eligible = [seats[0]], Learners = [seats[2], seats[3]],

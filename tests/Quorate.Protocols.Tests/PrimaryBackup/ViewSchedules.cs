@@ -8,9 +8,9 @@ namespace Quorate.Protocols.Tests.PrimaryBackup;
 /// </summary>
 public static class ViewSchedules
 {
-    private static Seat Of(byte id, ulong run = 1, ulong directory = 0) => new(new ReplicaId(id), directory == 0 ? id : directory, run);
+    private static ReplicaIncarnation Of(byte id, ulong run = 1, ulong directory = 0) => new(new ReplicaId(id), directory == 0 ? id : directory, run);
 
-    private static ViewRequest Ask(View row, ViewRequestKind kind, Seat by, Seat of) =>
+    private static ViewRequest Ask(View row, ViewRequestKind kind, ReplicaIncarnation by, ReplicaIncarnation of) =>
         new(kind, by, of) { Term = row.Term, Version = row.Version };
 
     private static View After(View row, params ViewRequest[] requests)
@@ -98,7 +98,7 @@ public static class ViewSchedules
     // §8: the new one has everything before the old one goes.
     public static string A_replica_moves()
     {
-        var row = After(Led(2), new ViewRequest(ViewRequestKind.Admit, Of: new Seat(new ReplicaId(3), 0, 0)));
+        var row = After(Led(2), new ViewRequest(ViewRequestKind.Admit, Of: new ReplicaIncarnation(new ReplicaId(3), 0, 0)));
         row = After(row, new ViewRequest(ViewRequestKind.Register, Of(3)) { Version = row.Version });
         row = After(row, Ask(row, ViewRequestKind.Add, Of(1), Of(3)));
         return Said(After(row, Ask(row, ViewRequestKind.Dismiss, default, Of(2))));

@@ -17,16 +17,16 @@ public class MovesTests
         Partitions = [.. partitions.Select((p, i) => new GroupPartition(first + i, p, []))],
     };
 
-    private static MembersNow All(ClusterConfiguration root) => new(root, _ => 0);
+    private static MemberAvailability All(ClusterConfiguration root) => new(root, _ => 0);
 
     /// <summary>Until nothing is left to do; each move is over before the next is asked for.</summary>
-    private static int Run(List<GroupRow> groups, MembersNow members)
+    private static int Run(List<GroupRow> groups, MemberAvailability members)
     {
         int moves = 0;
-        while (new Moves(groups, members).Next() is { } move)
+        while (new MovePlanner(groups, members).Next() is { } move)
         {
             int replicas = move.Partition.Present.VoterCount;
-            Change(groups, move.Partition with { Coming = move.Coming, Going = move.Partition.Present.Find(move.Going) });
+            Change(groups, move.Partition with { Coming = move.Target, Going = move.Partition.Present.Find(move.Source) });
             Change(groups, End(Find(groups, move.Partition.Number)));
             Assert.Equal(replicas, Find(groups, move.Partition.Number).Present.VoterCount);
             Assert.True(++moves < 2_000, "it never ends");
@@ -67,7 +67,7 @@ public class MovesTests
                 groups.Add(Group(wanted.Name, next, Placement.Of(wanted, Cluster(before), _ => true, groups, next).Partitions));
             }
             var members = All(Cluster(after));
-            Assert.Null(new Moves(groups, members).Next()); // nobody asked for it
+            Assert.Null(new MovePlanner(groups, members).Next()); // nobody asked for it
             for (int i = 0; i < groups.Count; i++) groups[i] = groups[i] with { Balances = true };
             moved += Run(groups, members);
             var loads = members.Root.Members.Select(m => LoadOf(groups, m)).ToList();
@@ -75,7 +75,7 @@ public class MovesTests
             var leaving = members.Root.Members[chance.Below(after)];
             for (int i = 0; i < groups.Count; i++) groups[i] = groups[i] with { Balances = false, Drained = [leaving.Id.Value] };
             Run(groups, members);
-            bool isStuck = groups.Exists(g => new Moves(groups, members).TroubleOf(g).Length > 0);
+            bool isStuck = groups.Exists(g => new MovePlanner(groups, members).TroubleOf(g).Length > 0);
             Assert.Equal(isStuck, LoadOf(groups, leaving) > 0);
             if (!isStuck) emptied++;
         }
@@ -86,29 +86,29 @@ public class MovesTests
     public void A_member_that_is_away_for_long_is_replaced_if_another_one_can()
     {
         List<GroupRow> groups = [Group("orders", 1, Cluster(3))];
-        MembersNow Away(int members, long micros) => new(Cluster(members), id => id.Value == 2 ? micros : 0);
-        Assert.Null(new Moves(groups, Away(4, 599_000_000)).Next());
-        Assert.Null(new Moves(groups, Away(3, 700_000_000)).Next());
-        var move = new Moves(groups, Away(4, 600_000_000)).Next()!;
-        Assert.Equal((4, 2), (move.Coming!.Id.Value, move.Going.Value));
+        MemberAvailability Away(int members, long micros) => new(Cluster(members), id => id.Value == 2 ? micros : 0);
+        Assert.Null(new MovePlanner(groups, Away(4, 599_000_000)).Next());
+        Assert.Null(new MovePlanner(groups, Away(3, 700_000_000)).Next());
+        var move = new MovePlanner(groups, Away(4, 600_000_000)).Next()!;
+        Assert.Equal((4, 2), (move.Target!.Id.Value, move.Source.Value));
     }
 
     /// <summary>Member 2 is dead, and member 3 restarts all the time: each time one replica alone is left.</summary>
     [Fact]
     public void Who_is_dead_is_replaced_while_another_one_comes_and_goes()
     {
-        var members = new MembersNow(Cluster(4), id => id.Value switch { 2 => 600_000_000, 3 => 1_000_000, _ => 0 });
-        Assert.True(new Moves([Group("orders", 1, Cluster(3))], members).Next() is { Going.Value: 2 });
+        var members = new MemberAvailability(Cluster(4), id => id.Value switch { 2 => 600_000_000, 3 => 1_000_000, _ => 0 });
+        Assert.True(new MovePlanner([Group("orders", 1, Cluster(3))], members).Next() is { Source.Value: 2 });
     }
 
     [Fact]
     public void One_line_says_why_a_member_is_not_emptied()
     {
-        string Why(MembersNow members, GroupPartition? partition = null)
+        string Why(MemberAvailability members, GroupPartition? partition = null)
         {
             var group = Group("orders", 7, Cluster(3)) with { Drained = [3] };
             if (partition is not null) group = group with { Partitions = [partition] };
-            return new Moves([group], members).TroubleOf(group);
+            return new MovePlanner([group], members).TroubleOf(group);
         }
 
         Assert.Contains("3 replicas need 3 other members, and there are 2", Why(All(Cluster(3))), StringComparison.Ordinal);
@@ -124,17 +124,17 @@ public class MovesTests
     {
         var moving = new GroupPartition(1, Cluster(3), []) { Coming = Member(4), Going = Member(3) };
         List<GroupRow> groups = [Group("orders", 1, Cluster(3)) with { Partitions = [moving] }];
-        MembersNow Away(int members) => new(Cluster(members), id => id.Value == 4 ? 60_000_000 : 0);
-        Assert.Null(new Moves(groups, Away(4)).Next());
-        Assert.Contains("member 4 was to take it, and is away", new Moves(groups, Away(4)).TroubleOf(groups[0]), StringComparison.Ordinal);
-        Assert.Equal("", new Moves(groups, All(Cluster(4))).TroubleOf(groups[0]));
-        Assert.Equal(new Move(moving, null, new ReplicaId(4)), new Moves(groups, Away(5)).Next());
+        MemberAvailability Away(int members) => new(Cluster(members), id => id.Value == 4 ? 60_000_000 : 0);
+        Assert.Null(new MovePlanner(groups, Away(4)).Next());
+        Assert.Contains("member 4 was to take it, and is away", new MovePlanner(groups, Away(4)).TroubleOf(groups[0]), StringComparison.Ordinal);
+        Assert.Equal("", new MovePlanner(groups, All(Cluster(4))).TroubleOf(groups[0]));
+        Assert.Equal(new Move(moving, null, new ReplicaId(4)), new MovePlanner(groups, Away(5)).Next());
         var wiped = Cluster(4).With(Member(4) with { Directory = 5 });
-        Assert.Equal(new Move(moving, null, new ReplicaId(4)), new Moves(groups, All(wiped)).Next());
+        Assert.Equal(new Move(moving, null, new ReplicaId(4)), new MovePlanner(groups, All(wiped)).Next());
     }
 
     private static (MoveStep Step, int Member) Next(
-        MoveOffice office, GroupPartition row, ClusterConfiguration present, int at, int self = 2, bool isCommitted = true)
+        MoveSequencer office, GroupPartition row, ClusterConfiguration present, int at, int self = 2, bool isCommitted = true)
     {
         var (step, member) = office.Next(row, present, at, isCommitted, new ReplicaId((byte)self), _ => true);
         return (step, member?.Id.Value ?? 0);
@@ -145,7 +145,7 @@ public class MovesTests
     public void Who_comes_votes_before_anybody_goes()
     {
         var row = new GroupPartition(1, Cluster(3), []) { Moves = 1, Coming = Member(4), Going = Member(1) };
-        var (present, office) = (Cluster(3), new MoveOffice(7) { IsFresh = true });
+        var (present, office) = (Cluster(3), new MoveSequencer(7) { IsFresh = true });
         Assert.Equal((MoveStep.Add, 4), Next(office, row, present, 0, self: 1));
         present = present.With(Member(4) with { Voter = false });
         Assert.Equal((MoveStep.Promote, 4), Next(office, row, present, 5, self: 1));
@@ -167,7 +167,7 @@ public class MovesTests
     {
         var present = new ClusterConfiguration([Member(2), Member(3), Member(4)]);
         var old = new GroupPartition(1, Cluster(3), []) { Moves = 2, Going = Member(5) };
-        var office = new MoveOffice(8);
+        var office = new MoveSequencer(8);
         Assert.Equal((MoveStep.Ask, 0), Next(office, old, present, 8));
         office.IsFresh = true;
         Assert.Equal((MoveStep.Tell, 0), Next(office, old with { Moves = 3, Coming = Member(4), Going = Member(1) }, present, 8));
@@ -178,7 +178,7 @@ public class MovesTests
     public void A_configuration_that_is_not_committed_ends_nothing()
     {
         var row = new GroupPartition(1, Cluster(3), []) { Moves = 1, Coming = Member(4), Going = Member(1) };
-        var (present, office) = (Cluster(4).Without(new ReplicaId(1)), new MoveOffice(7) { IsFresh = true });
+        var (present, office) = (Cluster(4).Without(new ReplicaId(1)), new MoveSequencer(7) { IsFresh = true });
         Assert.Equal((MoveStep.None, 0), Next(office, row, present, 8, isCommitted: false));
         Assert.Equal((MoveStep.Tell, 0), Next(office, row, present, 8));
     }
@@ -188,7 +188,7 @@ public class MovesTests
     public void A_move_that_is_called_off_late_is_undone()
     {
         var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Going = Member(4) };
-        var (present, office) = (new ClusterConfiguration([Member(2), Member(3), Member(4)]), new MoveOffice(7) { IsFresh = true });
+        var (present, office) = (new ClusterConfiguration([Member(2), Member(3), Member(4)]), new MoveSequencer(7) { IsFresh = true });
         Assert.Equal((MoveStep.Add, 1), Next(office, row, present, 8));
         present = present.With(Member(1));
         Assert.Equal((MoveStep.Remove, 4), Next(office, row, present, 10));
@@ -200,7 +200,7 @@ public class MovesTests
     public void A_move_that_is_called_off_early_ends_by_a_configuration_that_was_written_since()
     {
         var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Going = Member(4) };
-        var office = new MoveOffice(7) { IsFresh = true };
+        var office = new MoveSequencer(7) { IsFresh = true };
         Assert.Equal((MoveStep.Write, 0), Next(office, row, Cluster(3), 3));
         Assert.Equal((MoveStep.Tell, 0), Next(office, row, Cluster(3), 4));
     }
@@ -210,9 +210,9 @@ public class MovesTests
     public void A_move_that_is_called_off_ends_where_each_configuration_begins_a_term()
     {
         var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Going = Member(4) };
-        var first = new MoveOffice(7) { IsFresh = true };
+        var first = new MoveSequencer(7) { IsFresh = true };
         Assert.Equal((MoveStep.Write, 0), Next(first, row, Cluster(3), 3));
-        var second = new MoveOffice(8, first);
+        var second = new MoveSequencer(8, first);
         Assert.Equal((MoveStep.Ask, 0), Next(second, row, Cluster(3), 4));
         second.IsFresh = true;
         Assert.Equal((MoveStep.Tell, 0), Next(second, row, Cluster(3), 4));

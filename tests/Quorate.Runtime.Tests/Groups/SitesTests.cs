@@ -85,20 +85,20 @@ public class SitesTests
             int replicas = (int)chance.Between(1, places.Length);
             var wanted = Wanted((int)chance.Between(1, 5), replicas);
             var group = Listed(wanted, Placement.Of(wanted, root, _ => true, [], 1).Partitions) with { Balances = true };
-            moved += Balance(ref group, new MembersNow(root, _ => 0) { Sites = sites });
+            moved += Balance(ref group, new MemberAvailability(root, _ => 0) { Sites = sites });
             int least = LeastCloseness(places, replicas);
             Assert.All(group.Partitions, p => Assert.True(Closeness(p.Present) == least, $"cluster {seed}: {string.Join(' ', places)}"));
         }
         Assert.True(moved > 200, $"{moved} moved");
     }
 
-    private static int Balance(ref GroupRow group, MembersNow members)
+    private static int Balance(ref GroupRow group, MemberAvailability members)
     {
         int moves = 0;
-        for (; new Moves([group], members).Next() is { } move; moves++)
+        for (; new MovePlanner([group], members).Next() is { } move; moves++)
         {
             Assert.True(moves < 200, "it never ends");
-            var moved = move.Partition with { Present = move.Partition.Present.Without(move.Going).With(move.Coming!) };
+            var moved = move.Partition with { Present = move.Partition.Present.Without(move.Source).With(move.Target!) };
             group = group with { Partitions = [.. group.Partitions.Select(p => p == move.Partition ? moved : p)] };
         }
         return moves;
@@ -125,12 +125,12 @@ public class SitesTests
         var (root, sites) = Cluster("arh", "brh", "ari", "crh", "asj", "bsh");
         var two = new ClusterConfiguration([root.Members[1], root.Members[3]]);
         var group = Listed(Wanted(1, 2, "zone=b,c"), [two]) with { Drained = [4] };
-        var members = new MembersNow(root, _ => 0) { Sites = sites };
-        Assert.Equal(6, new Moves([group], members).Next()!.Coming!.Id.Value);
+        var members = new MemberAvailability(root, _ => 0) { Sites = sites };
+        Assert.Equal(6, new MovePlanner([group], members).Next()!.Target!.Id.Value);
         group = group with { Drained = [4, 6] };
-        Assert.Null(new Moves([group], members).Next());
+        Assert.Null(new MovePlanner([group], members).Next());
         Assert.Contains("2 replicas need 2 other members with the label zone=b,c, and there are 1",
-            new Moves([group], members).TroubleOf(group), StringComparison.Ordinal);
+            new MovePlanner([group], members).TroubleOf(group), StringComparison.Ordinal);
     }
 
     /// <summary>Member 1 had them when the group was made.</summary>
@@ -139,9 +139,9 @@ public class SitesTests
     {
         var (root, sites) = Cluster("arh", "brh", "ari", "crh");
         var group = Listed(Wanted(1, 1, "zone=b,c"), [new ClusterConfiguration([root.Members[0]])]);
-        Assert.Null(new Moves([group], new MembersNow(root, _ => 0) { Sites = sites }).Next());
+        Assert.Null(new MovePlanner([group], new MemberAvailability(root, _ => 0) { Sites = sites }).Next());
         group = group with { Balances = true };
-        Assert.Equal(1, Balance(ref group, new MembersNow(root, _ => 0) { Sites = sites }));
+        Assert.Equal(1, Balance(ref group, new MemberAvailability(root, _ => 0) { Sites = sites }));
         Assert.Equal(2, group.Partitions[0].Present.Members[0].Id.Value);
     }
 }

@@ -49,7 +49,7 @@ public class ResizeTests
             world.Founder.SetReplicas(Shop, replicas);
             AwaitReplicas(world, replicas);
         }
-        var returned = world.Members.Where(static m => m.Member.Groups!.FindSeat(1)!.Incarnation > 0).ToList();
+        var returned = world.Members.Where(static m => m.Member.Groups!.FindAssignment(1)!.Incarnation > 0).ToList();
         Assert.InRange(returned.Count, 2, 3);
         foreach (var member in world.Members)
         {
@@ -98,7 +98,7 @@ public class ResizeTests
             member.Kill();
         }
         AwaitReplicas(world, 3);
-        Assert.Contains(world.Members, static m => m.Alive && m.Member.Groups!.Seats.Any(static s => s.Incarnation > 0));
+        Assert.Contains(world.Members, static m => m.Alive && m.Member.Groups!.Assignments.Any(static s => s.Incarnation > 0));
         world.Members[0].Kill();
         AssertServes(world);
     }

@@ -11,12 +11,12 @@ public class IncarnationTests
     {
         var g = new Ground(StorageLevel.Disk, simulated: true);
         g.Open();
-        var seat = new Seat(Partition, SeatState.Begun, "orders", "raft", 1, ClusterConfiguration.None);
+        var seat = new ReplicaAssignment(Partition, AssignmentState.Begun, "orders", "raft", 1, ClusterConfiguration.None);
         Save(g, seat);
         g.Vote(7, 2, Partition);
         for (int i = 1; i <= 5; i++) g.AppendTo(Partition, i, 7, new Entry(EntryKind.Command, Payload.Of("old"u8.ToArray())));
         g.Settle();
-        Save(g, seat with { State = SeatState.Over });
+        Save(g, seat with { State = AssignmentState.Over });
         g.Store.Forget(Partition);
         string leftOver = StorePaths.Snapshot(g.Folder, Partition, new SnapshotIdentity(3, 7, 0), installed: false);
         g.Disk.Open(leftOver, create: true).Dispose();
@@ -36,9 +36,9 @@ public class IncarnationTests
         Assert.Empty(g.Store.Damage);
     }
 
-    private static void Save(Ground g, Seat seat)
+    private static void Save(Ground g, ReplicaAssignment seat)
     {
-        long version = g.Store.Seats.Set(seat);
-        while (g.Store.Seats.Saved < version) g.Pump(1_000);
+        long version = g.Store.Assignments.Set(seat);
+        while (g.Store.Assignments.Saved < version) g.Pump(1_000);
     }
 }

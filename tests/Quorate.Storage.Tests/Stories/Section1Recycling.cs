@@ -61,16 +61,16 @@ public class Section1Recycling
     {
         var g = new Ground(StorageLevel.Disk, simulated: true);
         g.Open();
-        var seat = new Seat(5, SeatState.Begun, "orders", "raft", 1, ClusterConfiguration.None);
-        g.Store.Seats.Set(seat);
+        var seat = new ReplicaAssignment(5, AssignmentState.Begun, "orders", "raft", 1, ClusterConfiguration.None);
+        g.Store.Assignments.Set(seat);
         for (int i = 1; i <= 80; i++)
         {
             g.AppendTo(5, i, 1, new Entry(EntryKind.Command, Payload.Of(new byte[3_000])));
             g.Pump(1_000);
         }
         g.Settle();
-        long over = g.Store.Seats.Set(seat with { State = SeatState.Over });
-        while (g.Store.Seats.Saved < over) g.Pump(1_000);
+        long over = g.Store.Assignments.Set(seat with { State = AssignmentState.Over });
+        while (g.Store.Assignments.Saved < over) g.Pump(1_000);
         g.Store.Forget(5);
         for (int i = 1; i <= 120; i++)
         {

@@ -143,8 +143,8 @@ public class Section2Damage
     {
         var g = Filled();
         var alone = new ClusterConfiguration([new(new ReplicaId(1), g.Store.Identity.Directory, true, "h:1")]);
-        long written = g.Store.Seats.Set(new Seat(5, SeatState.Begun, "orders", "raft", 1, alone));
-        while (g.Store.Seats.Saved < written) g.Pump(1_000);
+        long written = g.Store.Assignments.Set(new ReplicaAssignment(5, AssignmentState.Begun, "orders", "raft", 1, alone));
+        while (g.Store.Assignments.Saved < written) g.Pump(1_000);
         g.Kill();
         var bad = BatchOf(g, 20);
         g.Sim!.FlipBit(bad.Segment.Path, bad.Header.Offset + 60);

@@ -22,7 +22,7 @@ public class Section5Mapped
         g.KillAndOpen();
         Assert.Equal(directory, g.Store.Mapped!.Identity.Directory);
         Assert.Equal(("own", "kept"), (g.Read(1), Read(g)));
-        Assert.Equal("cache", g.Store.Mapped.Seats.Find(Partition)!.Group);
+        Assert.Equal("cache", g.Store.Mapped.Assignments.Find(Partition)!.Group);
         Assert.Equal((g.Store.Identity.Run, 2ul), (g.Store.Mapped.Identity.Run, g.Store.Identity.Starts));
     }
 
@@ -61,7 +61,7 @@ public class Section5Mapped
             var next = g.Store.OpenMapped();
             Assert.NotEqual(directory, next.Identity.Directory);
             Assert.Equal(DirectoryIds.Mapped(own, g.Store.Identity.Run), next.Identity.Directory);
-            Assert.Null(next.Seats.Find(Partition));
+            Assert.Null(next.Assignments.Find(Partition));
             Assert.Equal(0, next.Journal.Partition(Partition).Map.Last);
             Assert.DoesNotContain(g.Sim.Paths, p => p.Contains(directory.ToString("x16"), StringComparison.Ordinal));
         }
@@ -205,11 +205,11 @@ public class Section5Mapped
         store ??= g.Store;
         var mapped = store.OpenMapped();
         var log = mapped.Journal.Partition(Partition);
-        long seats = mapped.Seats.Set(new Seat(Partition, SeatState.Begun, "cache", "raft", 1, ClusterConfiguration.None));
+        long seats = mapped.Assignments.Set(new ReplicaAssignment(Partition, AssignmentState.Begun, "cache", "raft", 1, ClusterConfiguration.None));
         var ticket = _box.PersistAppend(1, 1, [new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(text)))]);
         foreach (ref readonly var v in _box.Verbs) log.Gather(v, _box.EntriesOf(v));
         _box.Clear();
-        for (int i = 0; log.Durable < ticket || mapped.Seats.Saved < seats || mapped.Journal.Segments.Spare < 2; i++)
+        for (int i = 0; log.Durable < ticket || mapped.Assignments.Saved < seats || mapped.Journal.Segments.Spare < 2; i++)
         {
             Assert.True(i < 20_000, "nothing is written");
             g.Now += 500;

@@ -7,12 +7,12 @@ internal sealed class RingOrder
 {
     private List<Regular?> _came = []; // from Discarded + 1 on
 
-    public RingOrder(RingId id, Seat[] seats)
+    public RingOrder(RingId id, Seat[] assignments)
     {
         Id = id;
-        Seats = seats;
-        Marks = new long[seats.Length];
-        foreach (var seat in seats) Members |= seat.Id;
+        Seats = assignments;
+        Marks = new long[assignments.Length];
+        foreach (var assignment in assignments) Members |= assignment.Id;
     }
 
     public RingId Id { get; }

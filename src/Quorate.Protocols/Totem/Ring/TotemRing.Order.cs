@@ -281,8 +281,8 @@ internal sealed partial class TotemRing
     {
         Hear(from);
         if (m.Ring != S.Settled.Id || S.Phase != RingPhase.Operational) return;
-        int seat = S.Settled.SeatOf(from.Id);
-        if (seat >= 0) S.Settled.Marks[seat] = Math.Max(S.Settled.Marks[seat], m.Mark);
+        int assignment = S.Settled.SeatOf(from.Id);
+        if (assignment >= 0) S.Settled.Marks[assignment] = Math.Max(S.Settled.Marks[assignment], m.Mark);
         S.Settled.Decided = Math.Max(S.Settled.Decided, m.Decided);
     }
 

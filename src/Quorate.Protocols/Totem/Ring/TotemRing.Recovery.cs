@@ -23,7 +23,7 @@ internal sealed partial class TotemRing
         {
             // G8: the ring that this member proposes, too, and a number that it never entered.
             var ring = default(MemberSet);
-            foreach (var seat in token.Seats) ring |= seat.Id;
+            foreach (var assignment in token.Seats) ring |= assignment.Id;
             bool mine = !S.Aside && ring.Has(S.Self) && ring == S.Proposed - S.Failed && token.Hop < token.Seats.Length;
             bool newer = token.Ring.Number > S.Entered;
             Mutants.Swap(Mutant.RingNumberRollsBack, ref newer, token.Ring.Number > S.Settled.Id.Number);
@@ -52,13 +52,13 @@ internal sealed partial class TotemRing
         _out.PersistPromise(S.Promise);
         S.JoinDeadline = S.ConsensusDeadline = Instant.Never;
         Rules.Reached(Rule.RingEntered);
-        var seats = (Seat[])token.Seats.Clone();
-        int own = Array.FindIndex(seats, s => s.Id == S.Self);
+        var assignments = (Seat[])token.Seats.Clone();
+        int own = Array.FindIndex(assignments, s => s.Id == S.Self);
         var old = S.Settled;
-        seats[own] = new Seat(S.Self) { Filled = true, Directory = S.Directory, Run = S.Run, Old = old.Id, Aru = old.Aru, High = old.High, Stable = old.Stable, Obliged = old.Obliged };
-        S.Forming = new RingOrder(token.Ring, seats);
-        token = new CommitToken(token.Ring, token.Hop, seats);
-        if (seats.Length == 1)
+        assignments[own] = new Seat(S.Self) { Filled = true, Directory = S.Directory, Run = S.Run, Old = old.Id, Aru = old.Aru, High = old.High, Stable = old.Stable, Obliged = old.Obliged };
+        S.Forming = new RingOrder(token.Ring, assignments);
+        token = new CommitToken(token.Ring, token.Hop, assignments);
+        if (assignments.Length == 1)
         {
             Install(S.Forming);
             MakeToken();
@@ -97,22 +97,22 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>Those who come from this member's old ring.</summary>
-    private IEnumerable<Seat> Together(Seat[] seats) => seats.Where(s => s.Old == S.Settled.Id);
+    private IEnumerable<Seat> Together(Seat[] assignments) => assignments.Where(s => s.Old == S.Settled.Id);
 
     /// <summary>Old rings of which somebody here has more than somebody else, or a hole. By all their numbers: a member does not know what it never heard of (race 18).</summary>
-    private static bool Uneven(Seat[] seats, out List<RingId> rings)
+    private static bool Uneven(Seat[] assignments, out List<RingId> rings)
     {
         rings = [];
-        foreach (var seat in seats)
+        foreach (var assignment in assignments)
         {
-            if (seat.Old.IsNone || rings.Contains(seat.Old)) continue;
-            foreach (var other in seats)
+            if (assignment.Old.IsNone || rings.Contains(assignment.Old)) continue;
+            foreach (var other in assignments)
             {
-                if (other.Old != seat.Old || other == seat) continue;
-                bool even = seat.Aru == seat.High && other.Aru == other.High && other.High == seat.High;
-                Mutants.Swap(Mutant.OnlyOwnHolesCount, ref even, seat.Aru == seat.High && other.Aru == other.High);
+                if (other.Old != assignment.Old || other == assignment) continue;
+                bool even = assignment.Aru == assignment.High && other.Aru == other.High && other.High == assignment.High;
+                Mutants.Swap(Mutant.OnlyOwnHolesCount, ref even, assignment.Aru == assignment.High && other.Aru == other.High);
                 if (even) continue;
-                rings.Add(seat.Old);
+                rings.Add(assignment.Old);
                 break;
             }
         }
@@ -152,7 +152,7 @@ internal sealed partial class TotemRing
         {
             token.Complete |= S.Self;
             // From now on somebody may install the ring and deliver all of it to its users: so must this member, even if the ring breaks before it does (EVS 5).
-            foreach (var seat in Together(ring.Seats)) S.Settled.Obliged |= seat.Obliged | seat.Id;
+            foreach (var assignment in Together(ring.Seats)) S.Settled.Obliged |= assignment.Obliged | assignment.Id;
         }
         bool complete = ring.Members.IsWithin(token.Complete);
         Mutants.Swap(Mutant.InstalledBeforeAllTold, ref complete, true);
@@ -187,15 +187,15 @@ internal sealed partial class TotemRing
     /// 1 As on the old ring: everything in order, safe messages as far as somebody knows that all have them. 2 The transitional configuration: those of the old ring who are here. 3 The rest, which all of these have;
     /// behind a hole only from members that never had what is missing, for anybody else's message may rest on it (EVS 4, 5).
     /// </summary>
-    private void DeliverOld(RingOrder old, Seat[] seats)
+    private void DeliverOld(RingOrder old, Seat[] assignments)
     {
         long safe = 0;
         var obliged = old.Obliged;
-        var together = Together(seats).ToArray();
-        foreach (var seat in together)
+        var together = Together(assignments).ToArray();
+        foreach (var assignment in together)
         {
-            safe = Math.Max(safe, seat.Stable);
-            obliged |= seat.Obliged | seat.Id;
+            safe = Math.Max(safe, assignment.Stable);
+            obliged |= assignment.Obliged | assignment.Id;
         }
         while (old[old.Delivered + 1] is { } message && (!message.Safe || message.Seq <= safe)) Deliver(++old.Delivered, false);
         _events.Add(new RingEvent(RingEventKind.Transitional, old.Id, together));

@@ -196,8 +196,8 @@ internal sealed partial class TotemRing
         peer.JoinedIn = false;
         S.Failed -= peer.Id;
         var ring = S.Forming ?? S.Settled;
-        if (S.Phase != RingPhase.Gather && ring.SeatOf(peer.Id) is var at and >= 0 && ring.Seats[at] is { Filled: true } seat
-            && (seat.Run != run || seat.Directory != directory)) EnterGather("a ring member restarted");
+        if (S.Phase != RingPhase.Gather && ring.SeatOf(peer.Id) is var at and >= 0 && ring.Seats[at] is { Filled: true } assignment
+            && (assignment.Run != run || assignment.Directory != directory)) EnterGather("a ring member restarted");
     }
 
     public void OnLinkUp(LinkUp m)
@@ -259,8 +259,8 @@ internal sealed partial class TotemRing
 
     private void Multicast(RingOrder ring, TotemMessage message)
     {
-        foreach (var seat in ring.Seats)
-            if (seat.Id != S.Self) _out.Send(seat.Id, message);
+        foreach (var assignment in ring.Seats)
+            if (assignment.Id != S.Self) _out.Send(assignment.Id, message);
     }
 
     // ---- Print

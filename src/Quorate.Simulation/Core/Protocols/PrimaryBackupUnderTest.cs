@@ -67,8 +67,8 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
 
     private void Found()
     {
-        var seats = Enumerable.Range(1, World.Plan.Members).Select(i => new Seat(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));
-        var founded = View.Founded(seats, _minInSync);
+        var assignments = Enumerable.Range(1, World.Plan.Members).Select(i => new ReplicaIncarnation(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));
+        var founded = View.Founded(assignments, _minInSync);
         _all = new PrimaryBackupGlobalInvariants(this, founded);
         _catalogue = new SimCatalogue(World, founded, _all.Ruled, _seed ^ 0xCA7A);
     }

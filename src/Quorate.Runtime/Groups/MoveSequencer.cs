@@ -36,7 +36,7 @@ internal enum MoveStep : byte
 /// </summary>
 /// <param name="term">The term in which this member leads.</param>
 /// <param name="last">The sequencer of its previous leadership, or <see langword="null"/> if it has not led since it started.</param>
-internal sealed class MoveOffice(ulong term, MoveOffice? last = null)
+internal sealed class MoveSequencer(ulong term, MoveSequencer? last = null)
 {
     private int _move = last?._move ?? -1; // the latest known move
     private long _before = last?._before ?? 0; // the configuration index when that move became known

@@ -1,7 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>The lifecycle state of a replica assignment.</summary>
-internal enum SeatState : byte
+internal enum AssignmentState : byte
 {
     /// <summary>The assignment is recorded, but the partition is not known to have started.</summary>
     Offered = 1,
@@ -20,7 +20,7 @@ internal enum SeatState : byte
 /// <param name="Protocol">The protocol's name, as in the settings.</param>
 /// <param name="Epoch">The epoch in which its versions start.</param>
 /// <param name="Formed">The initial configuration, at index 0 of its log. A replica that has lost it must not vote.</param>
-internal sealed record Seat(int Partition, SeatState State, string Group, string Protocol, uint Epoch, ClusterConfiguration Formed)
+internal sealed record ReplicaAssignment(int Partition, AssignmentState State, string Group, string Protocol, uint Epoch, ClusterConfiguration Formed)
 {
     /// <summary>As <see cref="StorageOptions.EntriesAreVotes"/>, for its log.</summary>
     public bool EntriesAreVotes { get; init; }
@@ -36,12 +36,12 @@ internal sealed record Seat(int Partition, SeatState State, string Group, string
 }
 
 /// <summary>All replica assignments of a directory, stored in one small file that is replaced atomically.</summary>
-internal sealed class Seats
+internal sealed class ReplicaAssignments
 {
     private const ulong Magic = 0x3154_4145_5352_5551; // "QURSEAT1"
-    private readonly SortedDictionary<int, Seat> _seats = [];
+    private readonly SortedDictionary<int, ReplicaAssignment> _assignments = [];
 
-    public IReadOnlyCollection<Seat> All => _seats.Values;
+    public IReadOnlyCollection<ReplicaAssignment> All => _assignments.Values;
 
     /// <summary>Grows with each change.</summary>
     public long Version { get; private set; }
@@ -49,23 +49,23 @@ internal sealed class Seats
     /// <summary>Changes up to this one are on the disk.</summary>
     public long Saved { get; internal set; }
 
-    public Seat? Find(int partition) => _seats.GetValueOrDefault(partition);
+    public ReplicaAssignment? Find(int partition) => _assignments.GetValueOrDefault(partition);
 
     /// <summary>Adds or replaces an assignment. It is durable once <see cref="Saved"/> reaches the returned version.</summary>
-    public long Set(Seat seat)
+    public long Set(ReplicaAssignment assignment)
     {
-        _seats[seat.Partition] = seat;
+        _assignments[assignment.Partition] = assignment;
         return ++Version;
     }
 
     /// <summary>Takes over the active assignments of a former directory whose journal is lost.</summary>
-    internal void TakeFrom(Seats former)
+    internal void TakeFrom(ReplicaAssignments former)
     {
-        foreach (var seat in former.All)
-            if (seat.State != SeatState.Over) Set(seat with { Incarnation = 0, FirstBatch = 0 });
+        foreach (var assignment in former.All)
+            if (assignment.State != AssignmentState.Over) Set(assignment with { Incarnation = 0, FirstBatch = 0 });
     }
 
-    internal bool IsOver(int partition) => Find(partition & ~PartitionLog.RecordsBit) is { State: SeatState.Over };
+    internal bool IsOver(int partition) => Find(partition & ~PartitionLog.RecordsBit) is { State: AssignmentState.Over };
 
     /// <summary>Determines whether a partition's records in this batch belong to a replica that has ended.</summary>
     internal bool IsObsolete(int partition, ulong batch)
@@ -78,8 +78,8 @@ internal sealed class Seats
     {
         var w = new ByteWriter(1024);
         w.UInt64(Magic);
-        w.Int32(_seats.Count);
-        foreach (var s in _seats.Values)
+        w.Int32(_assignments.Count);
+        foreach (var s in _assignments.Values)
         {
             w.Int32(s.Partition);
             w.Byte((byte)s.State);
@@ -87,9 +87,9 @@ internal sealed class Seats
             w.Text(s.Protocol);
             w.UInt32(s.Epoch);
             w.Bool(s.EntriesAreVotes);
-            w.Sized(s.State == SeatState.Over ? ClusterConfiguration.None.Encode() : s.Formed.Encode());
+            w.Sized(s.State == AssignmentState.Over ? ClusterConfiguration.None.Encode() : s.Formed.Encode());
         }
-        foreach (var s in _seats.Values.Where(static s => s.Incarnation > 0)) // without any, the file keeps its first format
+        foreach (var s in _assignments.Values.Where(static s => s.Incarnation > 0)) // without any, the file keeps its first format
         {
             w.Int32(s.Partition);
             w.UInt32(s.Incarnation);
@@ -103,17 +103,17 @@ internal sealed class Seats
     /// Loads the file. Throws <see cref="StorageRefusal"/> if it is damaged, because the member then cannot know which partitions it may
     /// serve.
     /// </summary>
-    internal static Seats Load(IDisk disk, string path)
+    internal static ReplicaAssignments Load(IDisk disk, string path)
     {
-        var seats = new Seats();
-        if (!disk.Exists(path)) return seats;
+        var assignments = new ReplicaAssignments();
+        if (!disk.Exists(path)) return assignments;
         using var file = disk.Open(path, create: false);
         var bytes = new byte[file.Length];
         int length = file.Read(0, bytes);
-        if (length < 16 || !seats.Decode(bytes.AsSpan(0, length)))
+        if (length < 16 || !assignments.Decode(bytes.AsSpan(0, length)))
             throw new StorageRefusal($"{path} is damaged: it lists the partitions of this member. Restore the file, or start with an " +
                 "empty data directory; the data is then restored from the other members");
-        return seats;
+        return assignments;
     }
 
     private bool Decode(ReadOnlySpan<byte> bytes)
@@ -124,24 +124,24 @@ internal sealed class Seats
         for (int left = r.Count(19); left > 0; left--)
         {
             int partition = r.Int32();
-            var state = (SeatState)r.Byte();
+            var state = (AssignmentState)r.Byte();
             string group = r.Text(), protocol = r.Text();
             uint epoch = r.UInt32();
             bool votes = r.Bool();
             if (ClusterConfiguration.Decode(r.Sized()) is not { } formed) return false;
-            _seats[partition] = new Seat(partition, state, group, protocol, epoch, formed) { EntriesAreVotes = votes };
+            _assignments[partition] = new ReplicaAssignment(partition, state, group, protocol, epoch, formed) { EntriesAreVotes = votes };
         }
         while (r.Ok && !r.AtEnd)
         {
-            if (Find(r.Int32()) is not { } seat) return false;
-            _seats[seat.Partition] = seat with { Incarnation = r.UInt32(), FirstBatch = r.UInt64() };
+            if (Find(r.Int32()) is not { } assignment) return false;
+            _assignments[assignment.Partition] = assignment with { Incarnation = r.UInt32(), FirstBatch = r.UInt64() };
         }
         return r.Ok;
     }
 }
 
 /// <summary>Writes one version of the replica assignments.</summary>
-internal sealed class SaveSeats(string folder, byte[] bytes, long version) : ReplaceFile(folder, StorePaths.Seats(folder), bytes)
+internal sealed class SaveAssignmentsWork(string folder, byte[] bytes, long version) : ReplaceFile(folder, StorePaths.Assignments(folder), bytes)
 {
     public long Version { get; } = version;
 }

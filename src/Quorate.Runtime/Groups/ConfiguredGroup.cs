@@ -3,7 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>A group that is listed in the settings. A null property uses the default on creation, and matches any existing group.</summary>
-internal sealed record WantedGroup(string Name)
+internal sealed record ConfiguredGroup(string Name)
 {
     public int? Partitions { get; init; }
     public int? Replicas { get; init; }

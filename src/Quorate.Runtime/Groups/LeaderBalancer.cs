@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Groups;
 /// Transfers the leadership of each partition to its preferred member, so that leaders are spread evenly (partitions.md §6), and away from
 /// a full disk (§5). While the preferred member is unreachable, the others share its partitions.
 /// </summary>
-internal sealed class LeaderSpread(Member member)
+internal sealed class LeaderBalancer(Member member)
 {
     /// <summary>How long a member leads before it transfers to the preferred leader.</summary>
     private const long SettleMicros = 2_000_000;
@@ -20,12 +20,12 @@ internal sealed class LeaderSpread(Member member)
     /// The partitions that were transferred to a substitute. This happens once per absence, because members with different links would
     /// otherwise transfer them back and forth.
     /// </summary>
-    private readonly HashSet<int> _lent = [];
+    private readonly HashSet<int> _substituted = [];
 
     public void Check(Instant now, Partition partition, GroupPartition row)
     {
         var sessions = partition.Sessions;
-        if (_lent.Count > 0 && IsThere(Placement.Preferred(row))) _lent.Remove(partition.Number);
+        if (_substituted.Count > 0 && IsThere(Placement.Preferred(row))) _substituted.Remove(partition.Number);
         // A new leader would begin the wait after a recovery again (RecoveryHoldBack).
         if (!sessions.Leading || (sessions.Table.HoldBack is not null && !sessions.LowSpace))
         {
@@ -37,14 +37,14 @@ internal sealed class LeaderSpread(Member member)
         var heir = isFull ? sessions.RoomiestVoter() : Placement.Preferred(row);
         bool standsIn = !isFull && !IsThere(heir);
         Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
-        if (standsIn) heir = _lent.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsThere);
+        if (standsIn) heir = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsThere);
         if (!MayTakeOver(heir, partition)) _handOverAt.Remove(partition.Number);
         else if (!_handOverAt.TryGetValue(partition.Number, out long at))
             _handOverAt[partition.Number] = now.Micros + (isFull ? 0 : SettleMicros);
         else if (now.Micros >= at)
         {
             _handOverAt[partition.Number] = now.Micros + 5 * SettleMicros;
-            if (standsIn) _lent.Add(partition.Number);
+            if (standsIn) _substituted.Add(partition.Number);
             partition.Host!.Ask(ProposalKind.Transfer, null, heir, static (_, _) => { });
         }
     }

@@ -4,14 +4,14 @@ namespace Quorate.Runtime.Groups;
 
 /// <summary>The next move of a replica.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="Coming">The member that gets a replica; null if the partition shrinks, or if a move is called off.</param>
-/// <param name="Going">The member that gives a replica up; none if the partition grows.</param>
-internal sealed record Move(GroupPartition Partition, ConfiguredMember? Coming, ReplicaId Going);
+/// <param name="Target">The member that gets a replica; null if the partition shrinks, or if a move is called off.</param>
+/// <param name="Source">The member that gives a replica up; none if the partition grows.</param>
+internal sealed record Move(GroupPartition Partition, ConfiguredMember? Target, ReplicaId Source);
 
 /// <summary>The root leader's view of the members, for planning moves.</summary>
 /// <param name="Root">The root's present configuration: all members, with their directories.</param>
 /// <param name="AwayFor">Returns the microseconds for which a member has been unreachable, or 0.</param>
-internal readonly record struct MembersNow(ClusterConfiguration Root, Func<ReplicaId, long> AwayFor)
+internal readonly record struct MemberAvailability(ClusterConfiguration Root, Func<ReplicaId, long> AwayFor)
 {
     /// <summary>Gets how long a member may be unreachable before its replicas move to other members.</summary>
     public long ReplaceAfter { get; init; } = 600_000_000;
@@ -28,7 +28,7 @@ internal readonly record struct MembersNow(ClusterConfiguration Root, Func<Repli
     public ClusterConfiguration Of(GroupRow group) => For?.Invoke(group) ?? Root;
 
     /// <summary>Gets how long the target of a move may be unreachable before another one is chosen.</summary>
-    public long CallOffAfter { get; init; } = 60_000_000;
+    public long CancelAfter { get; init; } = 60_000_000;
 }
 
 /// <summary>
@@ -42,19 +42,19 @@ internal readonly record struct MembersNow(ClusterConfiguration Root, Func<Repli
 /// 5. If an operator requested it, rebalance: by labels, then by location, then by replica count.
 /// </code>
 /// </summary>
-internal sealed class Moves
+internal sealed class MovePlanner
 {
     /// <summary>The maximum number of concurrent moves. Each reads a whole state from a leader that is serving clients.</summary>
     private const int MaxConcurrent = 4;
 
     private readonly IReadOnlyList<GroupRow> _groups;
-    private readonly MembersNow _members;
+    private readonly MemberAvailability _members;
     private readonly Sites _sites;
     private readonly int[] _load = new int[256]; // replicas that a member will have when nothing moves any more
     private readonly int[] _held = new int[256]; // those that it must hold until then
     private readonly int _moving;
 
-    public Moves(IReadOnlyList<GroupRow> groups, in MembersNow members)
+    public MovePlanner(IReadOnlyList<GroupRow> groups, in MemberAvailability members)
     {
         (_groups, _members, _sites) = (groups, members, members.Sites ?? new Sites());
         foreach (var p in groups.SelectMany(static g => g.Partitions))
@@ -67,25 +67,25 @@ internal sealed class Moves
     }
 
     /// <summary>Returns the next move, or <see langword="null"/> if none is needed or possible.</summary>
-    public Move? Next() => CalledOff() ?? (_moving >= MaxConcurrent ? null : Shrunk() ?? Emptied() ?? Grown() ?? Balanced());
+    public Move? Next() => NextCancellation() ?? (_moving >= MaxConcurrent ? null : NextShrink() ?? NextEvacuation() ?? NextGrowth() ?? NextRebalance());
 
     /// <summary>Nothing moves, and no move would make it more even.</summary>
-    public bool IsEven => _moving == 0 && Balanced() is null;
+    public bool IsEven => _moving == 0 && NextRebalance() is null;
 
     /// <summary>Describes why a drain or a move is blocked, or returns an empty string. The text is replicated in the catalog.</summary>
     public string TroubleOf(GroupRow group)
     {
         foreach (var p in group.Partitions)
         {
-            if (p is { Coming: { } late, Going: { } going } && IsLate(group, late.Id) && Newcomer(group, p, going.Id) is null)
+            if (p is { Coming: { } late, Going: { } going } && IsLate(group, late.Id) && ChooseTarget(group, p, going.Id) is null)
             {
                 return $"member {going.Id.Value} keeps its replica of partition {p.Number}: member {late.Id.Value} was to take it, " +
                     $"and is {(group.Drained.Contains(late.Id.Value) ? "drained, too. Add a member" : "away. Start it, or add a member")}";
             }
             if (p.IsMoving || Surplus(group, p) is not null) continue;
             foreach (var m in p.Present.Members)
-                if (group.Drained.Contains(m.Id.Value) && Newcomer(group, p, m.Id) is null) return WhyNobody(group, p, m.Id);
-            if (IsShort(group, p) && Newcomer(group, p, ReplicaId.None) is null) return WhyNobody(group, p, ReplicaId.None);
+                if (group.Drained.Contains(m.Id.Value) && ChooseTarget(group, p, m.Id) is null) return WhyNobody(group, p, m.Id);
+            if (IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is null) return WhyNobody(group, p, ReplicaId.None);
         }
         return "";
     }
@@ -122,7 +122,7 @@ internal sealed class Moves
 
     private ConfiguredMember? Reserve(GroupRow group, GroupPartition p, ReplicaId going)
     {
-        if (Newcomer(group, p, going) is not { } coming) return null;
+        if (ChooseTarget(group, p, going) is not { } coming) return null;
         _held[coming.Id.Value]++;
         _load[coming.Id.Value]++;
         return coming;
@@ -131,22 +131,22 @@ internal sealed class Moves
     private IEnumerable<(GroupRow Group, GroupPartition Partition)> Serving =>
         _groups.SelectMany(static g => g.Partitions.Select(p => (g, p))).Where(static of => of.p.StateIn(of.g) == GroupState.Listed);
 
-    private Move? CalledOff()
+    private Move? NextCancellation()
     {
         foreach (var (group, p) in Serving)
         {
             if (p.Coming is not { } coming) continue;
             bool isLost = _members.Of(group).Find(coming.Id) is not { } now || p.DirectoryOf(now.Id, now.Directory) != coming.Directory;
-            if (isLost || (IsLate(group, coming.Id) && (p.Going is null || Newcomer(group, p, p.Going.Id) is not null)))
+            if (isLost || (IsLate(group, coming.Id) && (p.Going is null || ChooseTarget(group, p, p.Going.Id) is not null)))
                 return new Move(p, null, coming.Id);
         }
         return null;
     }
 
     private bool IsLate(GroupRow group, ReplicaId coming) =>
-        _members.AwayFor(coming) >= _members.CallOffAfter || group.Drained.Contains(coming.Value);
+        _members.AwayFor(coming) >= _members.CancelAfter || group.Drained.Contains(coming.Value);
 
-    private Move? Emptied()
+    private Move? NextEvacuation()
     {
 #if MUTANTS
         if (Mutants.On(Mutant.ReplacedInQuietOnly) && _members.Root.Members.Any(m => _members.AwayFor(m.Id) is > 0 and < 60_000_000))
@@ -154,21 +154,21 @@ internal sealed class Moves
 #endif
         foreach (var (group, p) in Serving)
             foreach (var m in p.Present.Members)
-                if (!p.IsMoving && MustGo(group, m.Id) && Newcomer(group, p, m.Id) is { } coming) return new Move(p, coming, m.Id);
+                if (!p.IsMoving && MustVacate(group, m.Id) && ChooseTarget(group, p, m.Id) is { } coming) return new Move(p, coming, m.Id);
         return null;
     }
 
-    private Move? Shrunk()
+    private Move? NextShrink()
     {
         foreach (var (group, p) in Serving)
             if (!p.IsMoving && Surplus(group, p) is { } going) return new Move(p, null, going.Id);
         return null;
     }
 
-    private Move? Grown()
+    private Move? NextGrowth()
     {
         foreach (var (group, p) in Serving.OrderBy(static of => of.Partition.Present.Members.Length)) // the fewest copies first
-            if (!p.IsMoving && IsShort(group, p) && Newcomer(group, p, ReplicaId.None) is { } coming) return new Move(p, coming, default);
+            if (!p.IsMoving && IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is { } coming) return new Move(p, coming, default);
         return null;
     }
 
@@ -191,7 +191,7 @@ internal sealed class Moves
         if (present.Length > (group.Replicas > 0 ? group.Replicas : GroupRow.DefaultReplicas))
         {
             return present.MaxBy(m =>
-                (IsOut(group, p, m), MustGo(group, m.Id), !_sites.Suits(group, m.Id), Shared(m, p, m.Id), _load[m.Id.Value]));
+                (IsOut(group, p, m), MustVacate(group, m.Id), !_sites.Suits(group, m.Id), Shared(m, p, m.Id), _load[m.Id.Value]));
         }
         if (group.Replicas > 0 || group.Drained.Count == 0 || present.Length <= Eligible(group).Count()) return null;
         return Array.Find(present, m => group.Drained.Contains(m.Id.Value) && _members.AwayFor(m.Id) > 0);
@@ -205,14 +205,14 @@ internal sealed class Moves
     private IEnumerable<ConfiguredMember> Eligible(GroupRow group) => _members.Of(group).Members.Where(m =>
         !group.Drained.Contains(m.Id.Value) && (_sites.Suits(group, m.Id) || _members.AwayFor(m.Id) > 0));
 
-    private bool MustGo(GroupRow group, ReplicaId id) =>
+    private bool MustVacate(GroupRow group, ReplicaId id) =>
         group.Drained.Contains(id.Value) || _members.Root.Find(id) is null || _members.AwayFor(id) >= _members.ReplaceAfter;
 
     /// <summary>
     /// Chooses the best rebalancing move, comparing labels, zones, racks, hosts and replica counts in that order. Each move improves one
     /// criterion and worsens no earlier one, so rebalancing terminates.
     /// </summary>
-    private Move? Balanced()
+    private Move? NextRebalance()
     {
         Move? best = null;
         var min = (Unsuited: 0, Zone: 0, Rack: 0, Host: 0, Load: 0);
@@ -226,7 +226,7 @@ internal sealed class Moves
                 int suits = _members.AwayFor(m.Id) > 0 || _sites.Suits(group, m.Id) ? 0 : -1; // an unreachable member may have the labels
                 foreach (var coming in members)
                 {
-                    if (!MayCome(group, p, coming)) continue;
+                    if (!CanReceive(group, p, coming)) continue;
                     var then = Shared(coming, p, m.Id);
                     int load = _load[coming.Id.Value] - _load[m.Id.Value] + 1; // one replica more is as even as one less
                     var change = (suits, then.Zone - now.Zone, then.Rack - now.Rack, then.Host - now.Host, load);
@@ -238,13 +238,13 @@ internal sealed class Moves
     }
 
     /// <summary>Chooses the member that is farthest from the partition's other replicas and, among those, holds the fewest.</summary>
-    private ConfiguredMember? Newcomer(GroupRow group, GroupPartition partition, ReplicaId going)
+    private ConfiguredMember? ChooseTarget(GroupRow group, GroupPartition partition, ReplicaId going)
     {
         ConfiguredMember? best = null;
         ((int, int, int), int) min = default;
         foreach (var m in _members.Of(group).Members)
         {
-            if (!MayCome(group, partition, m)) continue;
+            if (!CanReceive(group, partition, m)) continue;
             var cost = (Shared(m, partition, going), _load[m.Id.Value]);
             if (best is null || cost.CompareTo(min) < 0) (best, min) = (m, cost);
         }
@@ -256,7 +256,7 @@ internal sealed class Moves
 
     private bool IsBarred(GroupPartition p, ConfiguredMember m) => _members.Level < RulesLevel.V1 && p.HasLeft(m.Id, m.Directory);
 
-    private bool MayCome(GroupRow group, GroupPartition partition, ConfiguredMember m)
+    private bool CanReceive(GroupRow group, GroupPartition partition, ConfiguredMember m)
     {
         bool isThere = partition.Names(m.Id);
         Mutants.Swap(Mutant.MoveToWhoHasOne, ref isThere, false);
