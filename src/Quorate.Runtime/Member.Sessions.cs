@@ -38,8 +38,8 @@ internal sealed partial class Member
     /// <summary>Sends this member's load to its peers. It is called about once per second.</summary>
     public void Measured(in MeasuredLoad load)
     {
-        Loads.Tell(load);
-        Peers?.Carry(load.BusyPercent);
+        Loads.Send(load);
+        Peers?.SetLoad(load.BusyPercent);
     }
 
     /// <summary>Gets the failure detector, or <see langword="null"/> if it is disabled. Its results are only hints.</summary>

@@ -55,7 +55,7 @@ internal sealed class ClientLink : IDisposable
         greeting.Bytes(key.ToBytes());
         greeting.Int64(number);
         greeting.Sized(card);
-        Say(output, _hello = greeting.Written.ToArray());
+        SendHandshake(output, _hello = greeting.Written.ToArray());
     }
 
     /// <summary>Parses the member's response: its claimed identity, and the card that its key must have signed.</summary>
@@ -101,11 +101,11 @@ internal sealed class ClientLink : IDisposable
         answer.Sized(card);
         var seal = new LinkSeal(secret, _hello, answer.Written);
         answer.Bytes(seal.Proof);
-        Say(output, answer.Written);
+        SendHandshake(output, answer.Written);
         _seal = seal;
     }
 
-    private static void Say(ByteWriter output, ReadOnlySpan<byte> greeting)
+    private static void SendHandshake(ByteWriter output, ReadOnlySpan<byte> greeting)
     {
         int start = Frame.Begin(output, FrameKind.SealedHello);
         output.Bytes(greeting);

@@ -24,7 +24,7 @@ public class RulesLevelTests
         AssertLevel(stage, RulesLevel.Initial);
         Assert.Contains("member 2 runs an older release", stage[1].Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
 
-        stage[2].Member.Facts.Say(MemberFeatures.RulesV1);
+        stage[2].Member.Facts.Announce(MemberFeatures.RulesV1);
         stage.Street.Run(1_000);
         AssertLevel(stage, RulesLevel.Initial); // until it is used, the older release can be installed again
         Assert.Null(stage[1].Member.Rules.Validate(RulesLevel.V1));
@@ -32,7 +32,7 @@ public class RulesLevelTests
         Write(stage, client, 2);
         AssertLevel(stage, RulesLevel.V1); // no higher than member 2 has announced
 
-        stage[2].Member.Facts.Say(MemberFeatures.RulesV2);
+        stage[2].Member.Facts.Announce(MemberFeatures.RulesV2);
         stage.Street.Run(1_000);
         AssertLevel(stage, RulesLevel.V1);
         Write(stage, client, 3);
@@ -65,7 +65,7 @@ public class RulesLevelTests
     private static TypedStage WithOlderMember2()
     {
         var stage = new TypedStage(3, old: 2);
-        stage[2].Member.Facts.Say(MemberFeatures.Typed);
+        stage[2].Member.Facts.Announce(MemberFeatures.Typed);
         stage.Street.Run(100);
         return stage;
     }

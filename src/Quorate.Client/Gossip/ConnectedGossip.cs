@@ -148,7 +148,7 @@ internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> wher
 internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
 {
     public override async Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => new ByteReader(
-        await rows.AskAsync(GossipFrame.Add, [], w => w.Int64(amount), cancellationToken).ConfigureAwait(false)).Int64();
+        await rows.SendAsync(GossipFrame.Add, [], w => w.Int64(amount), cancellationToken).ConfigureAwait(false)).Int64();
 
     public override async Task<long> SeeAsync(CancellationToken cancellationToken = default) =>
         SumOf(await rows.ReadAsync([], cancellationToken).ConfigureAwait(false));

@@ -42,7 +42,7 @@ internal sealed class GossipLine : ILoopClient
     /// Whether it is part of a watch. The operation timeout does not apply then, and with a token it waits through outages.
     /// </param>
     /// <param name="cancellationToken">The caller's token.</param>
-    public async Task<byte[]> AskAsync(GossipFrame kind, byte[] arguments, bool isWatching, CancellationToken cancellationToken)
+    public async Task<byte[]> SendAsync(GossipFrame kind, byte[] arguments, bool isWatching, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (1 + sizeof(long) + arguments.Length is > TypedFrames.MaxBytes and var bytes)

@@ -61,7 +61,7 @@ internal sealed partial class GossipRows
         }
     }
 
-    private Task<byte[]> WaitAsync(long position, CancellationToken cancellationToken) => AskAsync(GossipFrame.Watch, [], w =>
+    private Task<byte[]> WaitAsync(long position, CancellationToken cancellationToken) => SendAsync(GossipFrame.Watch, [], w =>
     {
         w.Int64(position);
         w.Int32(_group.Line.WatchMillis);

@@ -23,7 +23,7 @@ internal sealed partial class GossipRows
     /// <summary>Gets the object that converts and names the keys and values. No call goes through it.</summary>
     public DataRows Primitive { get; }
 
-    public Task<byte[]> AskAsync(
+    public Task<byte[]> SendAsync(
         GossipFrame frame, byte[] key, Action<ByteWriter>? rest, CancellationToken cancellationToken, bool isWatching = false)
     {
         var w = new ByteWriter();
@@ -31,12 +31,12 @@ internal sealed partial class GossipRows
         w.Sized(_name);
         w.Sized(key);
         rest?.Invoke(w);
-        return _group.Line.AskAsync(frame, w.Written.ToArray(), isWatching, cancellationToken);
+        return _group.Line.SendAsync(frame, w.Written.ToArray(), isWatching, cancellationToken);
     }
 
     /// <summary>The siblings of one entry.</summary>
     public async Task<byte[]> ReadAsync(byte[] key, CancellationToken cancellationToken, bool isWatching = false) =>
-        new ByteReader(await AskAsync(GossipFrame.Read, key, null, cancellationToken, isWatching).ConfigureAwait(false)).Sized().ToArray();
+        new ByteReader(await SendAsync(GossipFrame.Read, key, null, cancellationToken, isWatching).ConfigureAwait(false)).Sized().ToArray();
 
     public Seen<T>? SeenOf<T, TKey>(TKey key, ReadOnlySpan<byte> siblings)
     {
@@ -52,7 +52,7 @@ internal sealed partial class GossipRows
     }
 
     public Task ChangeAsync(byte[] key, byte[]? value, byte[]? over, CancellationToken cancellationToken) =>
-        AskAsync(value is null ? GossipFrame.Remove : GossipFrame.Write, key, w =>
+        SendAsync(value is null ? GossipFrame.Remove : GossipFrame.Write, key, w =>
         {
             if (value is not null) w.Sized(value);
             w.Bool(over is not null);
@@ -67,7 +67,7 @@ internal sealed partial class GossipRows
         byte[] from = [];
         for (bool more = true; more;)
         {
-            byte[] answer = await AskAsync(GossipFrame.List, from, static w => w.Int32(Page), cancellationToken, isWatching)
+            byte[] answer = await SendAsync(GossipFrame.List, from, static w => w.Int32(Page), cancellationToken, isWatching)
                 .ConfigureAwait(false);
             var page = ReadPage(answer, out more);
             foreach (var entry in page) yield return entry;

@@ -22,7 +22,7 @@ internal sealed class FenceLine
     {
         (_fence, Generation) = (fence, generation);
         (_kind, _line, _name) = FenceNames.Read(fence);
-        _standing = new SharedWork(SayAsync);
+        _standing = new SharedWork(SendAsync);
     }
 
     public Fence Fence => _fence;
@@ -58,7 +58,7 @@ internal sealed class FenceLine
     public QuorateLostException Lost(DataRows rows) => new(
         $"Cannot use {rows}: it is fenced by a grant of the {_kind} \"{_line}\" that is no longer held. Nothing was changed.");
 
-    private async Task SayAsync()
+    private async Task SendAsync()
     {
         if (Stands) return; // registered since the caller checked
         var rows = _first!;

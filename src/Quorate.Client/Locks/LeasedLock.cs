@@ -19,7 +19,7 @@ internal sealed class LeasedLock(PartitionClient client, string name)
         await using var given = grant.ConfigureAwait(false); // releases the lock unless it becomes a lease
         var place = grant.Fence.Place!;
         cancellationToken.ThrowIfCancellationRequested();
-        bool isLeased = await AskAsync(LineOperation.Lease, "lease", w =>
+        bool isLeased = await SendAsync(LineOperation.Lease, "lease", w =>
         {
             w.Int64(place.Number);
             w.Int64(place.Token);
@@ -31,16 +31,16 @@ internal sealed class LeasedLock(PartitionClient client, string name)
     }
 
     /// <summary>Restarts the lease. Returns false if this token no longer holds the lock.</summary>
-    public Task<bool> RenewAsync(long token, TimeSpan lease) => AskAsync(LineOperation.Renew, "renew", w =>
+    public Task<bool> RenewAsync(long token, TimeSpan lease) => SendAsync(LineOperation.Renew, "renew", w =>
     {
         w.Int64(token);
         w.Int64(Lives.Millis(lease));
     });
 
     /// <summary>Releases the lock. Returns false if this token no longer holds it.</summary>
-    public Task<bool> ReleaseAsync(long token) => AskAsync(LineOperation.Return, "release", w => w.Int64(token));
+    public Task<bool> ReleaseAsync(long token) => SendAsync(LineOperation.Return, "release", w => w.Int64(token));
 
-    private async Task<bool> AskAsync(LineOperation operation, string told, Action<ByteWriter> arguments)
+    private async Task<bool> SendAsync(LineOperation operation, string told, Action<ByteWriter> arguments)
     {
         var call = client.Calls.Begin(_rows);
         arguments(call.Arguments);

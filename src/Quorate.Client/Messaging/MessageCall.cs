@@ -106,14 +106,14 @@ internal sealed class MessageWindow(int maxBytes, int max)
     {
         _at = at;
         _waiting.Enqueue(call);
-        GoOn();
+        SendWaiting();
     }
 
     public void Ended(MessageCall call)
     {
         if (!_open.Remove(call)) return;
         _bytes -= call.Bytes;
-        GoOn();
+        SendWaiting();
     }
 
     /// <summary>Fails the waiting calls together when no member answers, so that they do not time out one after another.</summary>
@@ -126,10 +126,10 @@ internal sealed class MessageWindow(int maxBytes, int max)
         foreach (var other in others)
             if (other.IsPatient && !_at!.Core.IsClosed) _waiting.Enqueue(other);
             else other.OnUnavailable(reason);
-        GoOn();
+        SendWaiting();
     }
 
-    private void GoOn()
+    private void SendWaiting()
     {
         while (_waiting.TryPeek(out var next) && (_open.Count == 0 || (_open.Count < max && _bytes + next.Bytes <= maxBytes)))
         {

@@ -37,7 +37,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         place.MayBeCompleted = true;
         try
         {
-            done = await AskAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
+            done = await SendItemCommandAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateOutcomeUnknownException unknown) when (rows.Timeout is null)
         {
@@ -62,7 +62,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         try
         {
-            return await AskAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
+            return await SendItemCommandAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateException again) when (again is QuorateUnavailableException or QuorateClusterReplacedException)
         {
@@ -74,7 +74,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         long millis = Queues.Delay(delay, nameof(delay));
         bool done = !place.IsDone
-            && await AskAsync(place, QueueOperation.Retry, "retry", cancellationToken, millis).ConfigureAwait(false);
+            && await SendItemCommandAsync(place, QueueOperation.Retry, "retry", cancellationToken, millis).ConfigureAwait(false);
         if (!done) throw Lost(place);
         LogIfDeadLetter(place);
         place.IsDone = true;

@@ -103,7 +103,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         if (place.IsLate)
         {
             long begun = ClientClock.Micros();
-            if (!await AskAsync(place, QueueOperation.Extend, "extend", cancellationToken).ConfigureAwait(false)) return false;
+            if (!await SendItemCommandAsync(place, QueueOperation.Extend, "extend", cancellationToken).ConfigureAwait(false)) return false;
             place.Limit(begun);
         }
         return place.Value is not null || await ReadLargeAsync(place, cancellationToken).ConfigureAwait(false);
@@ -130,7 +130,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     }
 
     /// <summary>Sends a command for a taken item. Returns false if this token no longer holds it.</summary>
-    private async Task<bool> AskAsync(
+    private async Task<bool> SendItemCommandAsync(
         ItemPlace place, QueueOperation operation, string told, CancellationToken cancellationToken, long? delayMillis = null)
     {
         var call = rows.Begin();

@@ -14,7 +14,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private readonly PartitionClient _client;
     private readonly WriteCommand _write;
     private readonly ReadQuestion _read;
-    private readonly Action<ClientThread> _do, _ask;
+    private readonly Action<ClientThread> _sendCommand, _sendQuery;
     private ManualResetValueTaskSourceCore<bool> _answer;
     private Exception? _failure;
     private bool _isDone;
@@ -33,8 +33,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     {
         (_client, _rows) = (client, rows);
         (_write, _read) = (new WriteCommand(this), new ReadQuestion(this));
-        _do = Do;
-        _ask = Ask;
+        _sendCommand = SendCommand;
+        _sendQuery = SendQuery;
     }
 
     /// <summary>Gets the partition's session, or null while the call is being routed.</summary>
@@ -88,7 +88,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         bool isRead = _isReading = Reads(operation), isWaitedFor = _isWaitedFor = Blocking.IsOn;
         Call call = isRead ? _read.Aim(_rows, operation) : _write.Aim(_rows, operation);
         (call.IsPatient, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
-        if (!_client.TryPost(call, isRead ? _ask : _do)) Fail(_client.Closed());
+        if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand)) Fail(_client.Closed());
         _cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((DataCall)call!).Cancel(cancelled), this);
         _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
         _deadline = Deadline.After(Timeout);
@@ -139,14 +139,14 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     private bool Reads(DataOperation operation) => OperationTable.Find(RequestPath.Ask, _rows.Kind, (byte)operation) is not null;
 
-    private void Do(ClientThread at)
+    private void SendCommand(ClientThread at)
     {
         At = at;
         at.Core.Commands.Submit(_write);
         EndIfFenceOver(at);
     }
 
-    private void Ask(ClientThread at)
+    private void SendQuery(ClientThread at)
     {
         At = at;
         if (Volatile.Read(ref _isSettled) == 0) at.Core.Queries.Submit(_read);
@@ -159,7 +159,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         bool isOutdated = Generation != 0 && Generation != _client.Generation;
         if ((isOutdated || At is { Core.IsDeleted: true }) && FindLostFence() is { } lost) Fail(lost);
         else if (isOutdated) Fail(QuorateClusterReplacedException.Of(_rows));
-        else if (_client.TryRepost(At, _isReading ? _read : _write, _isReading ? _ask : _do)) At = null;
+        else if (_client.TryRepost(At, _isReading ? _read : _write, _isReading ? _sendQuery : _sendCommand)) At = null;
         else Fail(_client.Unavailable(At, reason));
     }
 

@@ -68,7 +68,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     public async Task<TransactionName> NameAsync()
     {
         Task<long> session;
-        lock (_gate) session = _session = SayBeginAsync();
+        lock (_gate) session = _session = SendBeginAsync();
         return Next(await session.ConfigureAwait(false));
     }
 
@@ -80,12 +80,12 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     {
         lock (_gate)
         {
-            if (_session is null or { IsFaulted: true } or { IsCanceled: true }) _session = SayBeginAsync();
+            if (_session is null or { IsFaulted: true } or { IsCanceled: true }) _session = SendBeginAsync();
             return _session.WaitAsync(cancellationToken);
         }
     }
 
-    private async Task<long> SayBeginAsync()
+    private async Task<long> SendBeginAsync()
     {
         var call = AtRoot();
         await StartUndecidedAsync(call, TransactionOperation.Begin, "begin", default).ConfigureAwait(false);
@@ -164,7 +164,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         AnswerCode code;
         try
         {
-            code = await SayDecideAsync(inRoot, others, id, ticket, generation, isAsked).ConfigureAwait(false);
+            code = await SendDecideAsync(inRoot, others, id, ticket, generation, isAsked).ConfigureAwait(false);
         }
         catch (QuorateOutcomeUnknownException)
         {
@@ -179,7 +179,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         return code;
     }
 
-    private async Task<AnswerCode> SayDecideAsync(
+    private async Task<AnswerCode> SendDecideAsync(
         TransactionShare? inRoot, TransactionShare[] others, TransactionId id, long ticket, int generation, bool isAsked)
     {
         var call = AtRoot();

@@ -56,7 +56,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     private long MeanPause => CompareMicros * Math.Max(2, _peers.Count) / 2;
 
     /// <summary>Queues a local change for all peers.</summary>
-    public void Tell(ReadOnlySpan<byte> change)
+    public void Broadcast(ReadOnlySpan<byte> change)
     {
         _changes.Bytes(change);
         if (_changes.Length >= Limits.PageBytes) SendChanges();
@@ -82,7 +82,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
         NowMicros = now.Micros;
         if (_changes.Length > 0) SendChanges();
         if (now.Micros < _wake) return;
-        if (now.Micros >= _askToPullAt) AskToPull();
+        if (now.Micros >= _askToPullAt) RequestPull();
         _wake = _askToPullAt;
         foreach (var peer in _peers)
         {
@@ -146,7 +146,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
         return null;
     }
 
-    private void AskToPull()
+    private void RequestPull()
     {
         _askToPullAt = NowMicros + HandOverMicros;
         var w = GossipMessage.Stopping.Begin();

@@ -34,7 +34,7 @@ internal abstract class AtomicCommitInvariants
     public abstract void Recorded(ReplicaId by, in Payload record);
 
     /// <summary>A message leaves its member: nothing but what is durable may be behind it.</summary>
-    public abstract void Leaves(ReplicaId from, ProtocolMessage message);
+    public abstract void OnSend(ReplicaId from, ProtocolMessage message);
 
     public abstract AtomicCommitInvariants Copy();
 

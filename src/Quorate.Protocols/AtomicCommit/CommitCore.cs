@@ -105,7 +105,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     // ---- What a coordinator says to the participant in the same core waits for the disk like any other word
 
-    private protected void Say(ReplicaId to, CommitMessage message, Ticket after = default)
+    private protected void Send(ReplicaId to, CommitMessage message, Ticket after = default)
     {
         if (to == S.Self) S.Own.Add(new OwnWord(message, after));
         else _out.Send(to, message, after);

@@ -17,9 +17,9 @@ internal sealed partial class ThreePhaseCore
             var members = request.Participants.Distinct().Order().ToArray();
             var t = new Site { Id = id, Participants = members, Proposal = proposal, Lead = new Lead { Attempt = 0, Missing = members } };
             S.Sites.Add(id, t);
-            AskResource(ResourceAsk.Prepare, id);
+            SendToResource(ResourceAsk.Prepare, id);
             foreach (var p in members)
-                if (p != S.Self) Say(p, new Prepare(id, members));
+                if (p != S.Self) Send(p, new Prepare(id, members));
             Arm(t, _now + _options.AnswerMicros);
         }
     }
@@ -43,7 +43,7 @@ internal sealed partial class ThreePhaseCore
         }
         lead.Step = LeadStep.Acknowledgements;
         lead.Missing = members;
-        foreach (var p in members) Say(p, new PreCommit(t.Id, lead.Attempt));
+        foreach (var p in members) Send(p, new PreCommit(t.Id, lead.Attempt));
         Arm(t, _now + _options.AnswerMicros);
     }
 
@@ -76,7 +76,7 @@ internal sealed partial class ThreePhaseCore
         int n = t.Participants.Length, attempt = (t.Attempt / n + 1) * n + Array.IndexOf(t.Participants, S.Self);
         t.Lead = new Lead { Attempt = attempt, Step = LeadStep.States, Missing = t.Participants };
         _out.Log("takes over", (long)t.Id.Number, attempt);
-        foreach (var p in t.Participants) Say(p, new StateRequest(t.Id, attempt, t.Participants, ofAll));
+        foreach (var p in t.Participants) Send(p, new StateRequest(t.Id, attempt, t.Participants, ofAll));
         Arm(t, _now + _options.AnswerMicros);
     }
 

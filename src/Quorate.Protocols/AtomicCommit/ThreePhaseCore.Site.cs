@@ -7,16 +7,16 @@ internal sealed partial class ThreePhaseCore
     {
         if (t is not null) return;
         S.Sites.Add(m.Id, new Site { Id = m.Id, Participants = m.Participants });
-        AskResource(ResourceAsk.Prepare, m.Id);
+        SendToResource(ResourceAsk.Prepare, m.Id);
     }
 
-    private void AskResource(ResourceAsk ask, TransactionId id) => _out.Ask(ResourceWord.Of(ask, id));
+    private void SendToResource(ResourceAsk ask, TransactionId id) => _out.Ask(ResourceWord.Of(ask, id));
 
     private protected override void OnResource(ResourceWord word)
     {
         if (!S.Sites.TryGetValue(word.Id, out var t))
         {
-            if (word.Says == ResourceSays.Holds) AskResource(ResourceAsk.Abort, word.Id); // its Yes was never said
+            if (word.Says == ResourceSays.Holds) SendToResource(ResourceAsk.Abort, word.Id); // its Yes was never said
             return;
         }
         if (t.IsDecided)
@@ -39,11 +39,11 @@ internal sealed partial class ThreePhaseCore
                 t.State = SiteState.Waiting;
                 t.Ticket = Write(t);
                 Listen(t);
-                Say(t.Id.Coordinator, new Voted(t.Id, Vote.Yes), t.Ticket);
+                Send(t.Id.Coordinator, new Voted(t.Id, Vote.Yes), t.Ticket);
                 break;
             case ResourceSays.No:
                 t.Done = true;
-                Say(t.Id.Coordinator, new Voted(t.Id, Vote.No));
+                Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 Decide(t, false, S.Self);
                 break;
             case ResourceSays.NothingHere when t.Lead is not null:
@@ -53,7 +53,7 @@ internal sealed partial class ThreePhaseCore
             case ResourceSays.NothingHere: // no proof that it aborted: this may be a late copy of a question that was answered long ago
                 Arm(t, Instant.Never);
                 S.Sites.Remove(t.Id);
-                Say(t.Id.Coordinator, new Voted(t.Id, Vote.No));
+                Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 break;
         }
     }
@@ -70,7 +70,7 @@ internal sealed partial class ThreePhaseCore
             t.Ticket = Write(t);
         }
         Listen(t);
-        Say(from, new PreAcknowledged(t.Id, m.Attempt), t.Ticket);
+        Send(from, new PreAcknowledged(t.Id, m.Attempt), t.Ticket);
     }
 
     /// <summary>
@@ -88,8 +88,8 @@ internal sealed partial class ThreePhaseCore
         t = Unvoted(t);
         if (t is null)
         {
-            AskResource(ResourceAsk.Abort, m.Id); // before any question that may still come
-            Say(from, new StateReport(m.Id, m.Attempt, SiteState.Aborted));
+            SendToResource(ResourceAsk.Abort, m.Id); // before any question that may still come
+            Send(from, new StateReport(m.Id, m.Attempt, SiteState.Aborted));
             return;
         }
         if (!t.IsDecided)
@@ -107,7 +107,7 @@ internal sealed partial class ThreePhaseCore
             }
             if (!t.IsDecided) Listen(t);
         }
-        Say(from, new StateReport(m.Id, m.Attempt, t.State), t.Ticket);
+        Send(from, new StateReport(m.Id, m.Attempt, t.State), t.Ticket);
     }
 
     // ---- The outcome
@@ -117,14 +117,14 @@ internal sealed partial class ThreePhaseCore
         t = Unvoted(t);
         if (t is null)
         {
-            if (!m.Commits) AskResource(ResourceAsk.Abort, m.Id);
-            Say(from, new Acknowledged(m.Id));
+            if (!m.Commits) SendToResource(ResourceAsk.Abort, m.Id);
+            Send(from, new Acknowledged(m.Id));
             return;
         }
         if (!t.IsDecided) Decide(t, m.Commits, from);
         Invariant.That(!m.Commits || t.State == SiteState.Committed, "Agreement", $"{m.Id} aborted here, and committed at {from}"); // AC1
         if (m.Commits != (t.State == SiteState.Committed)) return; // who has forgotten a commit answers a late question with an abort
-        Say(from, new Acknowledged(m.Id), t.Ticket);
+        Send(from, new Acknowledged(m.Id), t.Ticket);
         Knows(t, from);
     }
 
@@ -148,16 +148,16 @@ internal sealed partial class ThreePhaseCore
         if (t.Proposal is { } asked && commits) _out.Answer(asked, AnswerKind.Done);
         else if (t.Proposal is { } refused) _out.Answer(refused, AnswerKind.Refused, reason: "it was aborted");
         if (t.OnlyRead) t.Done = true;
-        else if (!t.Done) AskResource(commits ? ResourceAsk.Commit : ResourceAsk.Abort, t.Id);
-        if (t.Lead is not null) Tell(t);
+        else if (!t.Done) SendToResource(commits ? ResourceAsk.Commit : ResourceAsk.Abort, t.Id);
+        if (t.Lead is not null) SendDecision(t);
         else Arm(t, _now + _options.RepeatMicros);
         t.Lead = null;
         ForgetIfKnown(t);
     }
 
-    private void Tell(Site t)
+    private void SendDecision(Site t)
     {
-        foreach (var p in t.Unaware) Say(p, new Decision(t.Id, t.State == SiteState.Committed));
+        foreach (var p in t.Unaware) Send(p, new Decision(t.Id, t.State == SiteState.Committed));
         Arm(t, _now + _options.RepeatMicros);
     }
 
@@ -180,7 +180,7 @@ internal sealed partial class ThreePhaseCore
     private void Inquire(Site t)
     {
         foreach (var p in t.Participants)
-            if (p != S.Self) Say(p, new Inquiry(t.Id, S.Run));
+            if (p != S.Self) Send(p, new Inquiry(t.Id, S.Run));
         Arm(t, _now + _options.RepeatMicros);
         TakeOverWithAll(t);
     }
@@ -191,11 +191,11 @@ internal sealed partial class ThreePhaseCore
         var id = m.Id;
         if (t is null)
         {
-            AskResource(ResourceAsk.Abort, id);
-            Say(from, new Decision(id, false));
+            SendToResource(ResourceAsk.Abort, id);
+            Send(from, new Decision(id, false));
         }
-        else if (t.IsDecided) Say(from, new Decision(id, t.State == SiteState.Committed), t.Ticket);
-        else if (t.Restarted) Say(from, new AlsoRestarted(id, m.Run));
+        else if (t.IsDecided) Send(from, new Decision(id, t.State == SiteState.Committed), t.Ticket);
+        else if (t.Restarted) Send(from, new AlsoRestarted(id, m.Run));
     }
 
     private void OnAlsoRestarted(ReplicaId from, Site t)

@@ -39,7 +39,7 @@ internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
     private protected override void OnDue(Due due)
     {
         var t = S.Sites[due.Id];
-        if (t.IsDecided) Tell(t);
+        if (t.IsDecided) SendDecision(t);
         else if (t.Lead is { } lead) LeadDue(t, lead);
         else if (t.Restarted) Inquire(t);
         else TakeOver(t, ofAll: false);

@@ -51,7 +51,7 @@ internal sealed class ThreePhaseGlobalInvariants(IThreePhaseWitness? witness) : 
         return copy;
     }
 
-    public override void Leaves(ReplicaId from, ProtocolMessage message)
+    public override void OnSend(ReplicaId from, ProtocolMessage message)
     {
         if (message is Voted { Vote: Vote.Yes } v)
             Invariant.That(Of(v.Id).Prepared.Contains(from), "VoteDurable", $"{from} says Yes to {v.Id}, and a crash would take it back");

@@ -19,14 +19,14 @@ internal sealed partial class TwoPhaseCore
             var t = new Coordinated { Id = id, Participants = members, Votes = new Vote[members.Length], Proposal = proposal };
             t.GiveUpAt = _now + _options.VoteMicros;
             S.Coordinated.Add(id, t);
-            AskForVotes(t);
+            RequestVotes(t);
         }
     }
 
-    private void AskForVotes(Coordinated t)
+    private void RequestVotes(Coordinated t)
     {
         for (int i = 0; i < t.Participants.Length; i++)
-            if (t.Votes[i] == Vote.None) Say(t.Participants[i], new Prepare(t.Id, t.Participants));
+            if (t.Votes[i] == Vote.None) Send(t.Participants[i], new Prepare(t.Id, t.Participants));
         Arm(t, Math.Min(t.GiveUpAt, _now + _options.RepeatMicros));
     }
 
@@ -77,12 +77,12 @@ internal sealed partial class TwoPhaseCore
     {
         t.Phase = CoordinatorPhase.Committed;
         _out.Answer(t.Proposal, AnswerKind.Done);
-        Tell(t);
+        SendCommit(t);
     }
 
-    private void Tell(Coordinated t)
+    private void SendCommit(Coordinated t)
     {
-        foreach (var p in t.Participants) Say(p, new Decision(t.Id, true));
+        foreach (var p in t.Participants) Send(p, new Decision(t.Id, true));
         Arm(t, _now + _options.RepeatMicros);
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class TwoPhaseCore
     private void Abort(Coordinated t, string reason)
     {
         _out.Answer(t.Proposal, AnswerKind.Refused, reason: reason);
-        foreach (var p in t.Participants) Say(p, new Decision(t.Id, false));
+        foreach (var p in t.Participants) Send(p, new Decision(t.Id, false));
         Drop(t);
     }
 
@@ -116,16 +116,16 @@ internal sealed partial class TwoPhaseCore
     {
         if (S.Coordinated.TryGetValue(id, out var t))
         {
-            if (t.Phase == CoordinatorPhase.Committed) Say(from, new Decision(id, true));
+            if (t.Phase == CoordinatorPhase.Committed) Send(from, new Decision(id, true));
         }
-        else if (!S.RecordsLost || id.Run == S.Run) Say(from, new Decision(id, false));
+        else if (!S.RecordsLost || id.Run == S.Run) Send(from, new Decision(id, false));
     }
 
     private void CoordinatorDue(Coordinated t)
     {
-        if (t.Phase == CoordinatorPhase.Committed) Tell(t);
+        if (t.Phase == CoordinatorPhase.Committed) SendCommit(t);
         else if (t.GiveUpAt <= _now) Abort(t, $"resource {t.Participants[Array.IndexOf(t.Votes, Vote.None)].Value} did not answer in time");
-        else AskForVotes(t);
+        else RequestVotes(t);
     }
 
     private void Drop(Coordinated t)

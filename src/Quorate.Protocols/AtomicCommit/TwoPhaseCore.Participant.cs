@@ -8,28 +8,28 @@ internal sealed partial class TwoPhaseCore
     {
         if (S.Joined.TryGetValue(m.Id, out var t))
         {
-            if (t.Phase == ParticipantPhase.Prepared) SayYes(t);
+            if (t.Phase == ParticipantPhase.Prepared) SendYes(t);
             return;
         }
         if (S.Outcomes.TryGetValue(m.Id, out var outcome))
         {
-            if (outcome != Outcome.Committed) Say(m.Id.Coordinator, new Voted(m.Id, outcome == Outcome.ReadOnly ? Vote.ReadOnly : Vote.No));
+            if (outcome != Outcome.Committed) Send(m.Id.Coordinator, new Voted(m.Id, outcome == Outcome.ReadOnly ? Vote.ReadOnly : Vote.No));
             return;
         }
         S.Joined.Add(m.Id, new Joined { Id = m.Id, Participants = m.Participants });
-        AskResource(ResourceAsk.Prepare, m.Id);
+        SendToResource(ResourceAsk.Prepare, m.Id);
     }
 
-    private void SayYes(Joined t)
+    private void SendYes(Joined t)
     {
         var after = t.Ticket;
         Mutants.Swap(Mutant.CommitYesBeforeDisk, ref after, Ticket.None);
-        Say(t.Id.Coordinator, new Voted(t.Id, Vote.Yes), after);
+        Send(t.Id.Coordinator, new Voted(t.Id, Vote.Yes), after);
     }
 
     // ---- The resource
 
-    private void AskResource(ResourceAsk ask, TransactionId id) => _out.Ask(ResourceWord.Of(ask, id));
+    private void SendToResource(ResourceAsk ask, TransactionId id) => _out.Ask(ResourceWord.Of(ask, id));
 
     private protected override void OnResource(ResourceWord word)
     {
@@ -38,25 +38,25 @@ internal sealed partial class TwoPhaseCore
         {
             case ResourceSays.Yes when t is { Phase: ParticipantPhase.Asked }:
                 Promise(t);
-                SayYes(t);
+                SendYes(t);
                 break;
             case ResourceSays.ReadOnly when t is { Phase: ParticipantPhase.Asked }:
                 End(t, Outcome.ReadOnly);
-                Say(t.Id.Coordinator, new Voted(t.Id, Vote.ReadOnly));
+                Send(t.Id.Coordinator, new Voted(t.Id, Vote.ReadOnly));
                 break;
             case ResourceSays.No when t is { Phase: ParticipantPhase.Asked }:
                 End(t, Outcome.Aborted);
-                Say(t.Id.Coordinator, new Voted(t.Id, Vote.No));
+                Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 break;
             case ResourceSays.NothingHere when t is { Phase: ParticipantPhase.Asked }: // rule 12: no proof that it aborted
                 End(t, Outcome.Unknown);
-                Say(t.Id.Coordinator, new Voted(t.Id, Vote.No));
+                Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 break;
             case ResourceSays.Done when t is { Phase: ParticipantPhase.Committed }:
                 End(t, Outcome.Committed);
                 break;
             case ResourceSays.Done when t is null:
-                Say(word.Id.Coordinator, new Acknowledged(word.Id));
+                Send(word.Id.Coordinator, new Acknowledged(word.Id));
                 break;
             case ResourceSays.Undone when t is { Phase: ParticipantPhase.Undoing }:
                 End(t, Outcome.Aborted);
@@ -101,8 +101,8 @@ internal sealed partial class TwoPhaseCore
         {
             bool known = S.Outcomes.TryGetValue(id, out var outcome);
             Invariant.That(outcome != Outcome.Aborted, "Agreement", $"{id} is to commit, and was undone here"); // AC1
-            if (known) Say(id.Coordinator, new Acknowledged(id), S.LastCommitted);
-            else AskResource(ResourceAsk.Commit, id); // forgotten once it was done; the resource says so
+            if (known) Send(id.Coordinator, new Acknowledged(id), S.LastCommitted);
+            else SendToResource(ResourceAsk.Commit, id); // forgotten once it was done; the resource says so
             return;
         }
         if (t.Phase == ParticipantPhase.Asked) return; // a late Prepare came before it: the coordinator repeats this if it must
@@ -114,11 +114,11 @@ internal sealed partial class TwoPhaseCore
             t.Phase = ParticipantPhase.Committed;
             t.Ticket = S.LastCommitted = Write(t);
             Arm(t, Instant.Never);
-            AskResource(ResourceAsk.Commit, id);
+            SendToResource(ResourceAsk.Commit, id);
         }
         var after = t.Ticket;
         Mutants.Swap(Mutant.CommitAcknowledgedBeforeDisk, ref after, Ticket.None);
-        Say(id.Coordinator, new Acknowledged(id), after);
+        Send(id.Coordinator, new Acknowledged(id), after);
     }
 
     /// <summary>
@@ -128,7 +128,7 @@ internal sealed partial class TwoPhaseCore
     {
         if (t is null)
         {
-            if (!S.Outcomes.ContainsKey(id)) AskResource(ResourceAsk.Abort, id); // its work may be there, and no Prepare came
+            if (!S.Outcomes.ContainsKey(id)) SendToResource(ResourceAsk.Abort, id); // its work may be there, and no Prepare came
             return;
         }
         bool takes = t.Phase is ParticipantPhase.Asked or ParticipantPhase.Prepared;
@@ -140,7 +140,7 @@ internal sealed partial class TwoPhaseCore
     {
         t.Phase = ParticipantPhase.Undoing;
         Arm(t, Instant.Never);
-        AskResource(ResourceAsk.Abort, t.Id);
+        SendToResource(ResourceAsk.Abort, t.Id);
     }
 
     private void End(Joined t, Outcome outcome)
@@ -178,11 +178,11 @@ internal sealed partial class TwoPhaseCore
     /// <summary>Rule 11. While nobody knows, or who does is silent, it waits: this is where two-phase commit blocks.</summary>
     private void Inquire(Joined t)
     {
-        Say(t.Id.Coordinator, new Inquiry(t.Id, S.Run));
+        Send(t.Id.Coordinator, new Inquiry(t.Id, S.Run));
         if (++t.Inquiries > _options.InquiriesAlone)
         {
             foreach (var p in t.Participants)
-                if (p != S.Self && p != t.Id.Coordinator) Say(p, new Inquiry(t.Id, S.Run));
+                if (p != S.Self && p != t.Id.Coordinator) Send(p, new Inquiry(t.Id, S.Run));
         }
         Arm(t, _now + _options.RepeatMicros);
     }
@@ -195,16 +195,16 @@ internal sealed partial class TwoPhaseCore
     {
         if (S.Joined.TryGetValue(id, out var t))
         {
-            if (t.Phase == ParticipantPhase.Committed) Say(from, new Decision(id, true));
-            else if (t.Phase == ParticipantPhase.Undoing) Say(from, new Decision(id, false));
+            if (t.Phase == ParticipantPhase.Committed) Send(from, new Decision(id, true));
+            else if (t.Phase == ParticipantPhase.Undoing) Send(from, new Decision(id, false));
         }
         else if (!S.Outcomes.TryGetValue(id, out var outcome))
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.CommitUnknownIsAborted)) Say(from, new Decision(id, false));
+            if (Mutants.On(Mutant.CommitUnknownIsAborted)) Send(from, new Decision(id, false));
 #endif
-            AskResource(ResourceAsk.Abort, id);
+            SendToResource(ResourceAsk.Abort, id);
         }
-        else if (outcome != Outcome.ReadOnly) Say(from, new Decision(id, outcome == Outcome.Committed));
+        else if (outcome != Outcome.ReadOnly) Send(from, new Decision(id, outcome == Outcome.Committed));
     }
 }

@@ -66,10 +66,10 @@ internal sealed partial class TwoPhaseCore
     {
         S.RecordsLost = recovered.RecordsLost;
         foreach (var record in recovered.Records) Recall(TwoPhaseRecord.Decode(record.Span));
-        foreach (var t in S.Coordinated.Values) Tell(t);
+        foreach (var t in S.Coordinated.Values) SendCommit(t);
         foreach (var t in S.Joined.Values)
         {
-            if (t.Phase == ParticipantPhase.Committed) AskResource(ResourceAsk.Commit, t.Id);
+            if (t.Phase == ParticipantPhase.Committed) SendToResource(ResourceAsk.Commit, t.Id);
 #if MUTANTS
             else if (Mutants.On(Mutant.CommitDoubtForgottenAtRestart)) Undo(t);
 #endif

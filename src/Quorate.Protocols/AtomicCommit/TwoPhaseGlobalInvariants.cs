@@ -18,7 +18,7 @@ internal sealed class TwoPhaseGlobalInvariants : AtomicCommitInvariants
         }
     }
 
-    public override void Leaves(ReplicaId from, ProtocolMessage message)
+    public override void OnSend(ReplicaId from, ProtocolMessage message)
     {
         switch (message)
         {

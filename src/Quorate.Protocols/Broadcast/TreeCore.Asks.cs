@@ -48,17 +48,17 @@ internal sealed partial class TreeCore
             flow.Gone |= from;
             flow.Floor = Math.Min(flow.Floor, range.First);
             if (from == flow.Source || S.Up.IsWithin(flow.Gone)) SkipTo(flow, flow.Floor);
-            else Ask(flow);
+            else SendGraft(flow);
         }
         else if (range.Last >= flow.Next && flow.Asks == 0) AskAgain(flow, from); // it sent as much as one request may bring
-        else if (range.Last < flow.Next && !(flow.Holders - flow.Asked).IsEmpty) Ask(flow);
+        else if (range.Last < flow.Next && !(flow.Holders - flow.Asked).IsEmpty) SendGraft(flow);
     }
 
     /// <summary>That one has more, and nothing of it is on its way.</summary>
     private void AskAgain(TreeFlow flow, ReplicaId whom)
     {
         if (flow.Hint.IsNone) flow.Hint = whom;
-        Ask(flow);
+        SendGraft(flow);
     }
 
     /// <summary>Asks for what is missing after that time, unless somebody will be asked anyway: it may be on its way.</summary>
@@ -67,7 +67,7 @@ internal sealed partial class TreeCore
         if (!flow.Lacks || flow.AskAt != Instant.Never) return;
         if (delayMicros == 0)
         {
-            Ask(flow);
+            SendGraft(flow);
             return;
         }
         flow.AskAt = S.Now + delayMicros;
@@ -87,7 +87,7 @@ internal sealed partial class TreeCore
     }
 
     /// <summary>One after the other (rule 5).</summary>
-    private void Ask(TreeFlow flow)
+    private void SendGraft(TreeFlow flow)
     {
         if (flow.Asks >= _options.MaxGrafts)
         {

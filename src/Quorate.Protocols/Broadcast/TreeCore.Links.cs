@@ -95,7 +95,7 @@ internal sealed partial class TreeCore
     }
 
     /// <summary>One message a member, however much there is to tell (rule 4).</summary>
-    private void Tell()
+    private void SendAnnouncements()
     {
         var owed = S.Owed;
         S.Owed = default;

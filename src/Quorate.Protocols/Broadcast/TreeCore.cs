@@ -75,9 +75,9 @@ internal sealed partial class TreeCore
     {
         Enter(now, into);
         Expire();
-        if (S.Now >= S.TellAt) Tell();
+        if (S.Now >= S.TellAt) SendAnnouncements();
         for (int i = S.Lacking.Count - 1; i >= 0; i--)
-            if (S.Now >= S.Lacking[i].AskAt) Ask(S.Lacking[i]);
+            if (S.Now >= S.Lacking[i].AskAt) SendGraft(S.Lacking[i]);
     }
 
     /// <summary>Monotone micros of the next deadline. Never: nothing is kept, missing or to be told.</summary>

@@ -63,7 +63,7 @@ internal sealed partial class CasPaxosCore
         int i = 0;
         if (step == CollectStep.Fence)
             foreach (var (id, age) in c.Ages) ages[i++] = (id, age);
-        if (step != CollectStep.Confirm) ToOthers(new CollectRequest(c.Key, S.Epoch.Number, c.Token, step, c.Confirmed, ages));
+        if (step != CollectStep.Confirm) SendToOthers(new CollectRequest(c.Key, S.Epoch.Number, c.Token, step, c.Confirmed, ages));
         switch (step)
         {
             case CollectStep.Confirm:

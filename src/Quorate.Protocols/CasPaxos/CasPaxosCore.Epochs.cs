@@ -54,12 +54,12 @@ internal sealed partial class CasPaxosCore
         return false;
     }
 
-    private void TellEpoch(ReplicaId to) => _out.Send(to, new EpochTold(S.Epoch));
+    private void SendEpoch(ReplicaId to) => _out.Send(to, new EpochTold(S.Epoch));
 
     /// <summary>Whoever knows a newer one than is told says so.</summary>
     private void OnTold(ReplicaId from, Epoch epoch)
     {
-        if (epoch.Number < S.Epoch.Number) TellEpoch(from);
+        if (epoch.Number < S.Epoch.Number) SendEpoch(from);
         else Enter(epoch);
     }
 
@@ -80,9 +80,9 @@ internal sealed partial class CasPaxosCore
         S.RoundsSpent = false;
         S.EpochTicket = Persist(Payload.Of(next.Configuration.Encode()), EntryKind.Configuration); // whatever is promised in it has a later ticket
         foreach (var m in left.Configuration.Members)
-            if (m.Id != S.Self && next.Configuration.Find(m.Id) is null) TellEpoch(m.Id);
+            if (m.Id != S.Self && next.Configuration.Find(m.Id) is null) SendEpoch(m.Id);
         foreach (var m in next.Configuration.Members)
-            if (m.Id != S.Self) TellEpoch(m.Id);
+            if (m.Id != S.Self) SendEpoch(m.Id);
         Stand();
         if (S.Collecting is not null) CollectFailed();
         if (S.Change is { } change)

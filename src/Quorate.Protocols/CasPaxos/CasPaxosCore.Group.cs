@@ -10,7 +10,7 @@ internal sealed partial class CasPaxosCore
     private void OnLinkUp(ReplicaId peer, ulong directory)
     {
         S.Linked[peer] = directory;
-        if (S.Epoch.Number > 0 || S.Aside is not null) TellEpoch(peer); // epoch 0 is the formed list, which everybody has
+        if (S.Epoch.Number > 0 || S.Aside is not null) SendEpoch(peer); // epoch 0 is the formed list, which everybody has
         if (!S.Votes || MayBeDecided() || SomebodyIsNew()) LookSoon(); // it may have come back with another directory, or be the one that was lacking for a majority
     }
 
@@ -32,7 +32,7 @@ internal sealed partial class CasPaxosCore
         if (S.Aside is not null)
         {
             foreach (var m in S.Epoch.Configuration.Members)
-                if (m.Id != S.Self) TellEpoch(m.Id); // whoever knows a newer one answers with it
+                if (m.Id != S.Self) SendEpoch(m.Id); // whoever knows a newer one answers with it
             LookLater();
             return;
         }
@@ -115,7 +115,7 @@ internal sealed partial class CasPaxosCore
         var change = S.Change = new GroupChange { Next = next, Proposal = proposal, GiveUpAt = S.LastNow + _options.PatienceMicros };
         bool rescans = !S.Votes || S.Voters > 1; // a lone voter's own vote is a majority
         Mutants.Swap(Mutant.RegisterRescanSkipped, ref rescans, false);
-        if (rescans) AskPage(change);
+        if (rescans) RequestPage(change);
         else Decide(change);
     }
 

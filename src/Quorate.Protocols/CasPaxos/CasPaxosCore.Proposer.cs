@@ -68,7 +68,7 @@ internal sealed partial class CasPaxosCore
             Promise(key, register, attempt.Ballot);
             AwaitOwn(key, attempt, register.Ticket);
         }
-        ToOthers(new RegisterPrepare(key, attempt.Ballot, S.Ages.Age), attempt.OwnTicket); // after the own promise: no ballot is used twice (paxos.md §2)
+        SendToOthers(new RegisterPrepare(key, attempt.Ballot, S.Ages.Age), attempt.OwnTicket); // after the own promise: no ballot is used twice (paxos.md §2)
     }
 
     /// <summary>
@@ -125,7 +125,7 @@ internal sealed partial class CasPaxosCore
             AwaitOwn(key, attempt, register.Ticket);
         }
         else if (S.Votes) attempt.Conflicts.Add(S.Self);
-        ToOthers(new RegisterAccept(key, attempt.Ballot, attempt.State, attempt.Next, S.Ages.Age));
+        SendToOthers(new RegisterAccept(key, attempt.Ballot, attempt.State, attempt.Next, S.Ages.Age));
         LoseIfHopeless(key, proposer, attempt);
     }
 

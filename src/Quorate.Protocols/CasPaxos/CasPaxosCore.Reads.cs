@@ -22,7 +22,7 @@ internal sealed partial class CasPaxosCore
         var round = proposer.Round = new ReadRound { Token = ++S.LastToken, Reads = proposer.Reads, Deadline = S.LastNow + _options.RoundTimeoutMicros };
         proposer.Reads = [];
         S.Timers.Add(new Due(round.Deadline, DueKind.Reads, key));
-        ToOthers(new RegisterQuery(key, S.Epoch.Number, round.Token));
+        SendToOthers(new RegisterQuery(key, S.Epoch.Number, round.Token));
         round.OwnMissing = S.Votes;
         if (S.Votes) ReportOwn(key, proposer);
     }

@@ -12,13 +12,13 @@ internal sealed partial class CasPaxosCore
 {
     // ---- The driver
 
-    private void AskPage(GroupChange change)
+    private void RequestPage(GroupChange change)
     {
         change.Token = ++S.LastToken;
         change.Pages.Clear();
         change.Reads = false;
         change.Deadline = S.LastNow + _options.RoundTimeoutMicros;
-        ToOthers(new RescanRequest(S.Epoch.Number, change.Token, change.After));
+        SendToOthers(new RescanRequest(S.Epoch.Number, change.Token, change.After));
         if (!S.Votes) return;
         change.OwnTicket = _out.LastTicket;
         if (change.OwnTicket <= S.Durable) OwnPage(change);
@@ -78,7 +78,7 @@ internal sealed partial class CasPaxosCore
         else if (change.Until is { } until)
         {
             change.After = until;
-            AskPage(change);
+            RequestPage(change);
         }
         else Decide(change);
     }
@@ -94,7 +94,7 @@ internal sealed partial class CasPaxosCore
     private void PageDue(GroupChange change)
     {
         if (change.GiveUpAt <= S.LastNow) EndChange(AnswerKind.Busy, "no majority answered in time");
-        else AskPage(change);
+        else RequestPage(change);
     }
 
     // ---- Who is asked

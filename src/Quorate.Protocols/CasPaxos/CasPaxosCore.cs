@@ -81,7 +81,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         }
         if (!IsOfThisEpoch(m))
         {
-            TellEpoch(from.Id);
+            SendEpoch(from.Id);
             return;
         }
         if (!TakesFrom(from)) return;
@@ -196,7 +196,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         }
     }
 
-    private void ToOthers(RegisterMessage message, Ticket after = default)
+    private void SendToOthers(RegisterMessage message, Ticket after = default)
     {
         foreach (var m in S.Epoch.Configuration.Members)
             if (m.Voter && m.Id != S.Self) _out.Send(m.Id, message, after);

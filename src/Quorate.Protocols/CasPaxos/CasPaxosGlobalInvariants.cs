@@ -104,7 +104,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     }
 
     /// <summary>A message leaves its replica: what it claims must survive a crash now.</summary>
-    public void Leaves(ReplicaId from, ulong directory, ProtocolMessage message)
+    public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
         switch (message)
         {
@@ -115,7 +115,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
             case RegisterVote m:
                 Invariant.That(witness.DurableAcceptor(from, m.Key) is { } v && v.Accepted >= m.Ballot, "VoteDurable", $"{from} votes in {m.Ballot} of {m.Key}, durable is {witness.DurableAcceptor(from, m.Key)?.Accepted}"); // bug 21
                 break;
-            case RegisterAccept m: AcceptLeaves(from, m.Key, m.Ballot, m.State); break;
+            case RegisterAccept m: OnAcceptSent(from, m.Key, m.Ballot, m.State); break;
         }
     }
 
@@ -192,7 +192,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         Fact(5, key, ballot.Number, from.Value, acceptor.Accepted.Number);
     }
 
-    private void AcceptLeaves(ReplicaId from, string key, Ballot ballot, in Payload bytes)
+    private void OnAcceptSent(ReplicaId from, string key, Ballot ballot, in Payload bytes)
     {
         Invariant.That(ballot.Owner == from, "BallotUnique", $"{from} proposes of {key} in {ballot}");
         Invariant.That(witness.DurableAcceptor(from, key) is { } own && own.Promised >= ballot, "BallotUnique", $"{from} proposes of {key} in {ballot}, above its durable promise: a restart could use it again"); // paxos.md §2

@@ -12,7 +12,7 @@ internal sealed partial class SwimCore
         foreach (var peer in S.Peers)
             if (peer.TakesPart && peer.Id != S.Self) _drawn.Add(peer.Id);
         bool alone = _drawn.Count == 0;
-        if (Draw(_drawn, 1) == 1) AskForTable(_drawn[0]);
+        if (Draw(_drawn, 1) == 1) RequestSync(_drawn[0]);
 
         // And one of those that are lost: after a partition nobody else would look for the other side. A seed that left may be back, and
         // whoever was apart meanwhile has nobody else to ask.
@@ -21,13 +21,13 @@ internal sealed partial class SwimCore
             if (peer.State == PeerState.Dead && (peer.Speaker == peer.Id || peer.Speaker.IsNone)) _drawn.Add(peer.Id);
         foreach (var seed in S.Seeds)
             if (seed != S.Self && S.Find(seed) is null or { State: PeerState.Left }) _drawn.Add(seed);
-        if (Draw(_drawn, 1) == 1) AskForTable(_drawn[0]);
+        if (Draw(_drawn, 1) == 1) RequestSync(_drawn[0]);
         long pause = alone ? _options.JoinMicros : _options.SyncMicros;
         S.SyncAt = S.Now + S.Chance.Between(pause * 3 / 4, pause * 5 / 4);
     }
 
     /// <summary>Whoever asks introduces itself: the other one may never have heard of it.</summary>
-    private void AskForTable(PeerId of) =>
+    private void RequestSync(PeerId of) =>
         Send(new SyncAsk(S.Self, of, PrintOfTable()) { Rumours = Riding(of, introduces: true) });
 
     /// <summary>Of who is there, and by which word. Ends are forgotten at different times, so they are not in it.</summary>

@@ -26,7 +26,7 @@ internal sealed partial class SwimCore
 #if MUTANTS
         if (S.Leaving) (S.Own.State, S.Here) = (PeerState.Alive, S.Here + (S.Own.IsHere ? 0 : 1));
 #endif
-        Speak(next, S.Waiting ?? S.Own.Properties!);
+        AnnounceSelf(next, S.Waiting ?? S.Own.Properties!);
         if (rumour.State != PeerState.Alive) Feel(1);
         _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Refuted, rumour.By, next));
     }

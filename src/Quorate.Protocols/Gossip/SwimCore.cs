@@ -49,11 +49,11 @@ internal sealed partial class SwimCore
         S.Own = new SwimPeer(S.Self) { State = PeerState.Alive, Speaker = S.Self };
         S.Peers.Add(S.Own);
         S.Here = 1;
-        Speak(new Incarnation(start, 0), birth.Properties);
+        AnnounceSelf(new Incarnation(start, 0), birth.Properties);
         S.ProbeAt = S.Now + S.Chance.Below(_options.ProbeMicros);
         S.SyncAt = S.Now + _options.JoinMicros;
         foreach (var seed in S.Seeds)
-            if (seed != S.Self) AskForTable(seed);
+            if (seed != S.Self) RequestSync(seed);
     }
 
     public void Receive(Instant now, SwimMessage message, SwimOutbox outbox)
@@ -106,7 +106,7 @@ internal sealed partial class SwimCore
     public void Meet(Instant now, PeerId id, SwimOutbox outbox)
     {
         Enter(now, outbox);
-        if (!S.Leaving) AskForTable(id);
+        if (!S.Leaving) RequestSync(id);
     }
 
     /// <summary>Updates this peer's properties.</summary>
@@ -115,7 +115,7 @@ internal sealed partial class SwimCore
         properties.Check();
         Enter(now, outbox);
         if (S.Leaving) return;
-        if (S.Own.Properties! with { Load = properties.Load } != properties) Speak(S.Own.Incarnation.Next, properties);
+        if (S.Own.Properties! with { Load = properties.Load } != properties) AnnounceSelf(S.Own.Incarnation.Next, properties);
         else
         {
             // Loads change all the time, and each change would go to everybody (rule 14).
@@ -145,7 +145,7 @@ internal sealed partial class SwimCore
         TendErrands();
         TendProbe();
         TendPeers();
-        if (S.Now >= S.LoadAt) Speak(S.Own.Incarnation.Next, S.Waiting!);
+        if (S.Now >= S.LoadAt) AnnounceSelf(S.Own.Incarnation.Next, S.Waiting!);
         if (S.Now >= S.GossipAt) SpreadRumours();
         if (S.Now >= S.SyncAt) Sync();
         if (S.Now >= S.LeaveBy) GiveLeavingUp();
@@ -181,7 +181,7 @@ internal sealed partial class SwimCore
     private void Send(SwimMessage message) => _out.Messages.Add(message);
 
     /// <summary>Announces this peer with a new incarnation. Only this method raises it (rule 1).</summary>
-    private void Speak(Incarnation incarnation, PeerProperties properties)
+    private void AnnounceSelf(Incarnation incarnation, PeerProperties properties)
     {
         S.Own.Incarnation = S.Own.Told = incarnation;
         S.Own.Properties = properties;

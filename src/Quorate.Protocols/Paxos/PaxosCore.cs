@@ -56,7 +56,7 @@ internal sealed class PaxosCore : IProtocolCore
         // Rule 1: the next ballot stands above the recovered promise, and none left before its own promise was durable (paxos.md §2).
         S.RoundSeen = S.Acceptor.Promised.Round;
         Mutants.Swap(Mutant.PaxosBallotReusedAfterRestart, ref S.RoundSeen, 0);
-        ToOthers(new Learn(), Ticket.None);
+        SendToOthers(new Learn(), Ticket.None);
     }
 
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
@@ -127,7 +127,7 @@ internal sealed class PaxosCore : IProtocolCore
             S.Acceptor.Promised = S.Ballot;
             ticket = S.OwnTicket = PersistRecord();
         }
-        ToOthers(new Prepare(S.Ballot), ticket);
+        SendToOthers(new Prepare(S.Ballot), ticket);
     }
 
     private void OnPromised(ReplicaId from, Promised m, Instant now)
@@ -142,7 +142,7 @@ internal sealed class PaxosCore : IProtocolCore
         S.Deadline = now.Micros + _options.RoundTimeoutMicros;
         S.OwnTicket = Ticket.None;
         if (S.Acceptor.MayAccept(S.Ballot)) S.OwnTicket = Vote(S.Ballot, S.Proposed);
-        ToOthers(new Accept(S.Ballot, S.Proposed), Ticket.None);
+        SendToOthers(new Accept(S.Ballot, S.Proposed), Ticket.None);
     }
 
     private void OnAccepted(ReplicaId from, Ballot ballot)
@@ -150,7 +150,7 @@ internal sealed class PaxosCore : IProtocolCore
         if (S.Phase != ProposerPhase.Accepting || ballot != S.Ballot) return;
         S.Votes.Add(from);
         if (S.Votes.Count < Quorum) return;
-        ToOthers(new Chosen(S.Ballot, S.Proposed), Ticket.None);
+        SendToOthers(new Chosen(S.Ballot, S.Proposed), Ticket.None);
         Learnt(S.Proposed);
     }
 
@@ -275,7 +275,7 @@ internal sealed class PaxosCore : IProtocolCore
 
     private int Quorum => Majorities.Of(S.Configuration.VoterCount);
 
-    private void ToOthers(PaxosMessage message, Ticket after)
+    private void SendToOthers(PaxosMessage message, Ticket after)
     {
         foreach (var m in S.Configuration.Members)
             if (m.Voter && m.Id != S.Self) _out.Send(m.Id, message, after);

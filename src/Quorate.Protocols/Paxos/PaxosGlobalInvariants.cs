@@ -24,18 +24,18 @@ internal sealed class PaxosGlobalInvariants(IPaxosWitness witness, int voters)
     public Payload? Chosen { get; private set; }
 
     /// <summary>A message leaves its replica.</summary>
-    public void Leaves(ReplicaId from, ProtocolMessage message)
+    public void OnSend(ReplicaId from, ProtocolMessage message)
     {
         switch (message)
         {
-            case Promised m: PromiseLeaves(from, m); break;
-            case Accept m: AcceptLeaves(from, m); break;
-            case Accepted m: VoteLeaves(from, m.Ballot); break;
+            case Promised m: OnPromiseSent(from, m); break;
+            case Accept m: OnAcceptSent(from, m); break;
+            case Accepted m: OnVoteSent(from, m.Ballot); break;
             case Chosen m: Invariant.That(Chosen is { } c && c.Checksum == m.Value.Checksum, "ChosenUnique", $"{from} tells of a value that was not chosen"); break;
         }
     }
 
-    private void PromiseLeaves(ReplicaId from, Promised m)
+    private void OnPromiseSent(ReplicaId from, Promised m)
     {
         Invariant.That(witness.DurableAcceptor(from).Promised >= m.Ballot, "PromiseDurable", $"{from} promises {m.Ballot}, durable is {witness.DurableAcceptor(from).Promised}"); // bug 1
         if (!_promised.TryGetValue(from, out var highest) || highest < m.Ballot) _promised[from] = m.Ballot;
@@ -43,7 +43,7 @@ internal sealed class PaxosGlobalInvariants(IPaxosWitness witness, int voters)
         tally.Add(from, m.Accepted, m.Value);
     }
 
-    private void AcceptLeaves(ReplicaId from, Accept m)
+    private void OnAcceptSent(ReplicaId from, Accept m)
     {
         Invariant.That(m.Ballot.Owner == from, "BallotUnique", $"{from} proposes in {m.Ballot}");
         if (_proposed.TryGetValue(m.Ballot, out var value)) Invariant.That(value.Checksum == m.Value.Checksum, "BallotUnique", $"two values in ballot {m.Ballot}"); // bug 2
@@ -53,7 +53,7 @@ internal sealed class PaxosGlobalInvariants(IPaxosWitness witness, int voters)
         if (Chosen is { } chosen && m.Ballot > _chosenIn) Invariant.That(chosen.Checksum == m.Value.Checksum, "ChosenStable", $"{from} proposes another value in {m.Ballot} than was chosen in {_chosenIn}"); // P2b
     }
 
-    private void VoteLeaves(ReplicaId from, Ballot ballot) =>
+    private void OnVoteSent(ReplicaId from, Ballot ballot) =>
         Invariant.That(witness.DurableAcceptor(from).Accepted >= ballot, "VoteDurable", $"{from} votes in {ballot}, durable is {witness.DurableAcceptor(from).Accepted}"); // bug 21
 
     /// <summary>An acceptor's record became durable: its vote is a fact from here on, whether anybody hears of it or not.</summary>

@@ -8,7 +8,7 @@ internal sealed partial class PbftCore
 {
     // ---- Batches that a certificate or a plan names
 
-    private void AskForBatches()
+    private void RequestBatches()
     {
         if (!S.Active || S.Opened is null) return;
         foreach (var slot in S.Slots)
@@ -86,7 +86,7 @@ internal sealed partial class PbftCore
         if (inVain) S.FetchedNothing = 0;
         if (S.StateLost || inVain || NextPeer(HasNext) is not { } peer)
         {
-            AskForState();
+            RequestState();
             return;
         }
         Rules.Reached(Rule.PbftDecisionsFetched);

@@ -21,7 +21,7 @@ internal sealed partial class PbftCore
         if (S.Checkpoints.TryGetValue(m.State.Slot, out var votes)) CountCheckpoints(m.State.Slot, votes);
         if (S.Ruling(m.State.Slot)?.IndexOf(S.Self) is null or < 0) return;
         Mutants.Swap(Mutant.PbftCheckpointBeforeDisk, ref ticket, Ticket.None);
-        SendToVoters(Say(new Checkpoint(m.State)), ticket);
+        SendToVoters(Unsigned(new Checkpoint(m.State)), ticket);
     }
 
     // ---- N12: everybody's

@@ -55,7 +55,7 @@ internal sealed partial class PbftCore
         Rules.Reached(Rule.PbftProposed);
         Rules.Reached(Rule.PbftFilledForMembership, batch.IsNull);
         S.Next++;
-        var order = Say(new PrePrepare(S.View, slot.Number, batch.Digest));
+        var order = Unsigned(new PrePrepare(S.View, slot.Number, batch.Digest));
         var ticket = S.ViewTicket; // D2': a primary that restarts leaves its view, and so never gives this slot to another batch
         Mutants.Swap(Mutant.PbftProposesBeforeDisk, ref ticket, Ticket.None);
         SendToVoters(new Assignment(order, batch), ticket);
@@ -194,7 +194,7 @@ internal sealed partial class PbftCore
             return;
         }
         Mutants.Swap(Mutant.PbftPreparesBeforeDisk, ref ticket, Ticket.None);
-        SendToVoters(Say(new Prepare(S.View, slot.Number, batch.Digest)), ticket);
+        SendToVoters(Unsigned(new Prepare(S.View, slot.Number, batch.Digest)), ticket);
     }
 
     private Ticket RecordBatch(PbftSlot slot, Signed<PrePrepare> order, Batch batch)
@@ -218,7 +218,7 @@ internal sealed partial class PbftCore
         if (!recorded) slot.Recorded = [.. slot.Recorded, batch.Digest];
         var ticket = Record(slot, new PreparedRecord(slot.Certificate, recorded ? null : batch));
         Mutants.Swap(Mutant.PbftCommitsBeforeDisk, ref ticket, Ticket.None);
-        SendToVoters(Say(new Commit(S.View, slot.Number, batch.Digest)), ticket);
+        SendToVoters(Unsigned(new Commit(S.View, slot.Number, batch.Digest)), ticket);
     }
 
     /// <summary>N9: a quorum of COMMITs says that f + 1 which do not lie hold the certificate durably; with the batch that is a decision, whatever this replica had accepted.</summary>

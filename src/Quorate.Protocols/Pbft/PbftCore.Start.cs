@@ -155,7 +155,7 @@ internal sealed partial class PbftCore
         if (unrecorded < OwnUnrecorded) S.ViewTicket = PersistView();
         if (S.Active) TakePlan();
         else if (S.Opened is { } opened) GoOnOpening(opened);
-        else SayViewChange();
+        else SendViewChange();
         S.Next = Math.Max(Math.Max(S.OpenedUpTo, S.Low), S.Log.Last) + 1;
         BeginTurn(Math.Max(S.OpenedUpTo, S.Low));
     }
@@ -176,12 +176,12 @@ internal sealed partial class PbftCore
     /// <summary>The NEW-VIEW was written down and not taken: a primary says it again and no other one, a backup takes it now.</summary>
     private void GoOnOpening(Signed<NewView> opened)
     {
-        SayViewChange();
+        SendViewChange();
         if (opened.By != S.Self) OnNewView(opened);
         else
         {
             S.OpensView = true;
-            SendToVoters(Say(opened.Statement));
+            SendToVoters(Unsigned(opened.Statement));
         }
     }
 }

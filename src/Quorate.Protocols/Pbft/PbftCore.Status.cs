@@ -19,9 +19,9 @@ internal sealed partial class PbftCore
         TryOpen();
         if (S.Active) ConsiderAll(); // stamps that lay ahead
         TryPropose();
-        AskForBatches();
+        RequestBatches();
         CatchUp();
-        SayStatus();
+        SendStatus();
     }
 
     /// <summary>
@@ -58,7 +58,7 @@ internal sealed partial class PbftCore
         return S.BeatDeadline != Instant.Never && judged >= S.BeatDeadline + _options.BeatMicros / 4;
     }
 
-    private void SayStatus()
+    private void SendStatus()
     {
         if (S.Place < 0 && S.Peers.Length == 0) return;
         S.Round++;
@@ -151,7 +151,7 @@ internal sealed partial class PbftCore
         if (S.Peer(new Signer(m.Peer, m.Directory)) is not { } peer) return;
         (peer.Said, peer.Helped) = (null, 0);
         if (peer.Who == S.Primary) ForwardAgain(); // what was on its way went with the old link
-        SayStatus();
+        SendStatus();
     }
 
     /// <summary>A hint: a primary whose link broke gets a quarter of the time (pbft.md §17 H11).</summary>
@@ -180,20 +180,20 @@ internal sealed partial class PbftCore
             return;
         }
         if (m.Stable < S.Low) _out.Send(peer.Who.Id, S.Stable!);
-        else SayCheckpointsAgain(peer, m);
+        else ResendCheckpoints(peer, m);
         if (m.View.Configuration != S.Ruler.Number || S.Place < 0) return;
-        if (m.View == S.View && m.Active && S.Active) SayVotesAgain(peer, m);
-        else if (m.View < S.View || !m.Active) HelpIntoView(peer, m);
+        if (m.View == S.View && m.Active && S.Active) ResendVotes(peer, m);
+        else if (m.View < S.View || !m.Active) ResendViewMessages(peer, m);
     }
 
-    private void SayCheckpointsAgain(PbftPeer peer, Status m)
+    private void ResendCheckpoints(PbftPeer peer, Status m)
     {
         foreach (var (slot, votes) in S.Checkpoints)
             if (slot > m.Stable && S.Ruling(slot)?.IndexOf(S.Self) is { } place and >= 0 && votes[place] is { } own) _out.Send(peer.Who.Id, own);
     }
 
     /// <summary>Resends the votes that a peer lacks, except those that may still be in flight.</summary>
-    private void SayVotesAgain(PbftPeer peer, Status m)
+    private void ResendVotes(PbftPeer peer, Status m)
     {
         uint mine = 1U << S.Place;
         for (int i = 0; i < Status.MaxSlots; i++)
@@ -210,7 +210,7 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>V11: a VIEW-CHANGE is said again until it is held; a NEW-VIEW until it is taken, by its primary, and by another one in turn, lest that is gone.</summary>
-    private void HelpIntoView(PbftPeer peer, Status m)
+    private void ResendViewMessages(PbftPeer peer, Status m)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.PbftViewChangeSaidOnce)) return;

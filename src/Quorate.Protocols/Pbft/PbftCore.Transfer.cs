@@ -33,7 +33,7 @@ internal sealed partial class PbftCore
 
     // ---- Taking
 
-    private void AskForState()
+    private void RequestState()
     {
         if (NextPeer(p => p.Said is { Snapshot: > 0 } s && (S.StateLost || s.Snapshot >= Missing)) is not { } peer) return;
         S.FetchUntil = S.CountedNow + FetchPatience / 4;
@@ -112,10 +112,10 @@ internal sealed partial class PbftCore
         }
         if (!t.LookedUp) return;
         if (Array.TrueForAll(t.Held, static h => h)) Install(t);
-        else AskForParts(t);
+        else RequestParts(t);
     }
 
-    private void AskForParts(StateTransfer t)
+    private void RequestParts(StateTransfer t)
     {
         Span<int> busy = stackalloc int[S.Peers.Length];
         for (int part = 0; part < t.Held.Length; part++)

@@ -30,7 +30,7 @@ internal sealed partial class PbftCore
         if (S.Complains) return;
         S.Complains = true;
         Rules.Reached(Rule.PbftComplained);
-        SayStatus();
+        SendStatus();
         CheckViewChange();
     }
 
@@ -62,8 +62,8 @@ internal sealed partial class PbftCore
         BeginView(view);
         (S.Active, S.Planned) = (false, planned);
         S.ViewTicket = PersistView();
-        SayViewChange();
-        SayStatus();
+        SendViewChange();
+        SendStatus();
         TryOpen();
         if (PassesOver()) Complain();
     }
@@ -105,13 +105,13 @@ internal sealed partial class PbftCore
 
     // ---- VIEW-CHANGE
 
-    private void SayViewChange()
+    private void SendViewChange()
     {
         var prepared = new List<PreparedCertificate>();
         foreach (var slot in S.Slots)
             if (slot is { Certificate: { } c } && slot.Number > S.Low) prepared.Add(c);
         prepared.Sort(static (a, b) => a.Slot.CompareTo(b.Slot));
-        SendToVoters(Say(new ViewChange(S.View, S.Stable, [.. prepared])), S.ViewTicket);
+        SendToVoters(Unsigned(new ViewChange(S.View, S.Stable, [.. prepared])), S.ViewTicket);
     }
 
     private void OnViewChange(Signed<ViewChange> m)
@@ -142,10 +142,10 @@ internal sealed partial class PbftCore
         if (changes.Count < enough) return;
         var plan = NewViewPlan.Of(changes);
         var orders = new Signed<PrePrepare>[plan.Chosen.Length];
-        for (int i = 0; i < orders.Length; i++) orders[i] = Say(new PrePrepare(S.View, plan.First + i, plan.Chosen[i]));
+        for (int i = 0; i < orders.Length; i++) orders[i] = Unsigned(new PrePrepare(S.View, plan.First + i, plan.Chosen[i]));
         S.OpensView = true;
         Rules.Reached(Rule.PbftOpenedView);
-        var view = Say(new NewView(S.View, [.. changes], orders));
+        var view = Unsigned(new NewView(S.View, [.. changes], orders));
         SendToVoters(view, RecordOpened(view)); // D8: after a restart this view still has this plan
     }
 
@@ -201,11 +201,11 @@ internal sealed partial class PbftCore
 #endif
         if (plan.Stable is not null) Adopt(plan.Stable);
         TakePlan();
-        AskForBatches();
+        RequestBatches();
         ForwardAgain();
         ConsiderAll();
         TryPropose();
-        SayStatus();
+        SendStatus();
     }
 
     /// <summary>Computed anew from the view changes that it shows; null when one of them does not hold, they are too few, or something else was said.</summary>

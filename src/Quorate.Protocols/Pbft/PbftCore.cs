@@ -189,7 +189,7 @@ internal sealed partial class PbftCore : IProtocolCore
             case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
             case PartsHeld m: OnPartsHeld(m); break;
             case LinkUp m: OnLinkUp(m); break;
-            case LateBeat: SayStatus(); break;
+            case LateBeat: SendStatus(); break;
             case LinkDown m: OnLinkDown(m.Peer); break;
             case LogSpace m: S.LowSpace = m.Low; break;
             case AcceptLoss m:
@@ -222,7 +222,7 @@ internal sealed partial class PbftCore : IProtocolCore
     }
 
     /// <summary>Wraps a local statement for the host to sign.</summary>
-    private Signed<T> Say<T>(T statement) where T : Statement => new(statement, new Seal(S.Self, default));
+    private Signed<T> Unsigned<T>(T statement) where T : Statement => new(statement, new Seal(S.Self, default));
 
     private Ticket Record(PbftRecord record)
     {

@@ -40,7 +40,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     /// <summary>The correct replicas that hold a prepared certificate for one view.</summary>
     private readonly record struct Holder(ulong View, Digest Digest, SortedSet<Signer> Correct);
 
-    private SortedDictionary<(Signer, StatementTag, ulong, long), Digest> _said = [];
+    private SortedDictionary<(Signer, StatementTag, ulong, long), Digest> _sent = [];
     private SortedDictionary<(ulong, long), Digest> _prepared = [];
     private SortedDictionary<long, List<Holder>> _holders = [];
     private SortedDictionary<long, (ulong View, Digest Digest)> _committed = [];
@@ -50,7 +50,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     /// <summary>For worlds that branch.</summary>
     public PbftGlobalInvariants Copy()
     {
-        var copy = new PbftGlobalInvariants(witness, recordsVotes) { _said = new(_said), _prepared = new(_prepared), _holders = [], _committed = new(_committed), _decided = new(_decided), _states = new(_states) };
+        var copy = new PbftGlobalInvariants(witness, recordsVotes) { _sent = new(_sent), _prepared = new(_prepared), _holders = [], _committed = new(_committed), _decided = new(_decided), _states = new(_states) };
         foreach (var (slot, holders) in _holders) copy._holders.Add(slot, [.. holders.Select(h => h with { Correct = [.. h.Correct] })]);
         return copy;
     }
@@ -58,7 +58,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     /// <summary>What of the history can still break a promise: what was said, who holds which certificate, what was decided.</summary>
     public void AddTo(ref Fingerprint print)
     {
-        foreach (var ((signer, tag, view, slot), digest) in _said)
+        foreach (var ((signer, tag, view, slot), digest) in _sent)
         {
             print.Add(((ulong)signer.Id.Value << 8) | (ulong)tag);
             print.Add(view);
@@ -85,7 +85,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     public int Prepared => _prepared.Count;
 
     /// <summary>A replica that does not lie lets a message go: what it says must survive a crash now (D1 to D8), and contradict nothing that it ever said.</summary>
-    public void Leaves(Signer from, ProtocolMessage message)
+    public void OnSend(Signer from, ProtocolMessage message)
     {
         switch (message)
         {
@@ -146,7 +146,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     private void Say(Signer from, SlotStatement statement, bool recorded)
     {
         var key = (from, statement.Tag, statement.View.Packed, statement.Slot);
-        if (_said.TryAdd(key, statement.Digest) is false) Invariant.That(_said[key] == statement.Digest, "NoContradictoryVotes", $"{from} says {statement.Tag} for {_said[key]} and {statement.Digest} in slot {statement.Slot}, view {statement.View}"); // D2, D3
+        if (_sent.TryAdd(key, statement.Digest) is false) Invariant.That(_sent[key] == statement.Digest, "NoContradictoryVotes", $"{from} says {statement.Tag} for {_sent[key]} and {statement.Digest} in slot {statement.Slot}, view {statement.View}"); // D2, D3
         RequireView(from, statement.View);
         var assigned = new PbftFact(PbftFactKind.Assigned, statement.View.Packed, statement.Slot, statement.Digest);
         if (recorded) Require(from, assigned, "PrepareSentOnlyIfPrePrepareDurable"); // D3

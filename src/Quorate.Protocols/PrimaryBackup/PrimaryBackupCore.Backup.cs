@@ -37,7 +37,7 @@ internal sealed partial class PrimaryBackupCore
         Mutants.Swap(Mutant.OldTermTaken, ref present, present || (term < S.Term && !S.Leads));
         if (!present)
         {
-            if (term < S.Term) TellRow(from.Id);
+            if (term < S.Term) SendView(from.Id);
             else _out.Send(from.Id, Say(AppendVerdict.OtherTerm, 0));
             return false;
         }

@@ -107,7 +107,7 @@ internal sealed partial class PrimaryBackupCore
     {
         if (!S.Leads || S.Peer(m.Peer) is not { } p) return;
         StopReplicating(m.Peer);
-        TellRow(m.Peer);
+        SendView(m.Peer);
         SendBeacon(p);
     }
 
@@ -124,7 +124,7 @@ internal sealed partial class PrimaryBackupCore
     private void OnAppendReply(Sender from, AppendReply m)
     {
         if (!S.Leads || HeardFrom(from, m) is not { } p) return;
-        if (m.Verdict == AppendVerdict.OtherTerm && m.Term < S.Term) TellRow(p.Id);
+        if (m.Verdict == AppendVerdict.OtherTerm && m.Term < S.Term) SendView(p.Id);
         if (m.Term != S.Term) return;
         if (!from.Old) TakeEcho(p, m.Round);
         switch (m.Verdict)

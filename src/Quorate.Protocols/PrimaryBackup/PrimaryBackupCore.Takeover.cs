@@ -42,7 +42,7 @@ internal sealed partial class PrimaryBackupCore
         AppendEntry(new Entry(EntryKind.TermOpened, tellsLoss ? LossTold() : Payload.Of([raises])));
         PersistBatch(S.TermStart, S.Term);
         StartRound();
-        foreach (var p in S.Peers) TellRow(p.Id);
+        foreach (var p in S.Peers) SendView(p.Id);
         Broadcast();
     }
 
@@ -56,7 +56,7 @@ internal sealed partial class PrimaryBackupCore
         return Payload.Of(w.Written.ToArray());
     }
 
-    private void TellRow(ReplicaId peer)
+    private void SendView(ReplicaId peer)
     {
         Rules.Reached(Rule.BackupRowTold);
         _out.Send(peer, new ViewNews(S.View.Encode()));

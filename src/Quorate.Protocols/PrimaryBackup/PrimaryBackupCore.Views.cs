@@ -5,7 +5,7 @@ internal sealed partial class PrimaryBackupCore
 {
     // ---- Words to the management group
 
-    private void Ask(ViewRequest request) => _out.Ask(request.Encode());
+    private void SendRequest(ViewRequest request) => _out.Ask(request.Encode());
 
     private ViewRequest Word(ViewRequestKind kind, ulong term, bool well) =>
         new(kind, S.Self) { Term = term, Version = S.View.Version, Well = well, LastTerm = S.Log.LastTerm, Last = S.Log.Last };
@@ -16,7 +16,7 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void AskToRegister()
     {
-        Ask(Word(ViewRequestKind.Register, S.Term, S.Well));
+        SendRequest(Word(ViewRequestKind.Register, S.Term, S.Well));
         S.ReportDeadline = S.CountedNow + _options.AskAgainMicros;
     }
 
@@ -33,17 +33,17 @@ internal sealed partial class PrimaryBackupCore
         S.ReportDeadline = S.CountedNow + _options.ReportMicros;
         if (S.NeedsState) return; // it could not take over: nobody is to count on it
         bool hears = S.Leads ? !OwnDiskHangs : (!S.View.Primary.IsNone && S.CountedNow - S.HeardPrimary < _options.SilenceMicros);
-        Ask(Word(ViewRequestKind.Report, S.View.Term, hears));
+        SendRequest(Word(ViewRequestKind.Report, S.View.Term, hears));
     }
 
     /// <summary>The same words again: the version in them lets them take effect once (§3.3).</summary>
-    private void AskAgain()
+    private void ResendRequest()
     {
         S.AskDeadline = Instant.Never;
         if (S.Asked is null) return;
         Rules.Reached(Rule.BackupAskedAgain, S.AskedBefore);
         S.AskedBefore = true;
-        Ask(S.Asked);
+        SendRequest(S.Asked);
         S.AskDeadline = S.CountedNow + _options.AskAgainMicros;
     }
 
@@ -51,7 +51,7 @@ internal sealed partial class PrimaryBackupCore
     {
         S.Asked = request;
         S.AskedBefore = false;
-        AskAgain();
+        ResendRequest();
     }
 
     // ---- The answer is always a row

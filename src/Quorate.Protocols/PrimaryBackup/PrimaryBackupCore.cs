@@ -128,7 +128,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     {
         Enter(now, outbox);
         if (S.CountedNow >= S.ReportDeadline) Report();
-        if (S.CountedNow >= S.AskDeadline) AskAgain();
+        if (S.CountedNow >= S.AskDeadline) ResendRequest();
         if (!S.Leads) return;
         if (S.CountedNow >= S.HandoverDeadline) GiveHandoverUp("the target did not catch up in time");
         AdvanceCommit(); // the previous primary's lease may have expired

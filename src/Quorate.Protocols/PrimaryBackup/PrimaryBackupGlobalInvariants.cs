@@ -165,7 +165,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     // ---- Messages and leases
 
     /// <summary>PB13: what an acknowledgement claims survives a crash at this instant, and is the primary's.</summary>
-    public void Leaves(ReplicaId from, ulong directory, ProtocolMessage message)
+    public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
         if (message is not AppendReply { Verdict: AppendVerdict.Holds, Match: > 0 } m) return;
         var log = witness.DurableLog(from, directory);

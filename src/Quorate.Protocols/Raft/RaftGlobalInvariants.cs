@@ -206,7 +206,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     }
 
     /// <summary>A message leaves its replica: what it claims must survive a crash now.</summary>
-    public void Leaves(ReplicaId from, ulong directory, ReplicaId to, ProtocolMessage message)
+    public void OnSend(ReplicaId from, ulong directory, ReplicaId to, ProtocolMessage message)
     {
         switch (message)
         {

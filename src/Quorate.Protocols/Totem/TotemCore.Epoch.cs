@@ -26,7 +26,7 @@ internal sealed partial class TotemCore
     /// <summary>
     /// P3: sends the log report once the log and the ring number are durable, so that no other ring with this number can count this member.
     /// </summary>
-    private void SayWord()
+    private void SendLogReport()
     {
         if (S.WordSaid || S.Epoch != 0 || Ring.State.Phase != RingPhase.Operational || Ring.State.Settled.Id.IsNone) return;
         bool durable = S.Durable >= S.WordGate;

@@ -26,10 +26,10 @@ internal sealed partial class TotemCore
     {
         S.Source = source;
         if (S.Staged is null) S.FetchPrev = Math.Max(S.WholeTo, S.BaseLost ? 0 : S.Log.BeginIndex);
-        Ask();
+        SendFetch();
     }
 
-    private void Ask()
+    private void SendFetch()
     {
         long prev = S.Staged?.Last ?? S.FetchPrev;
         (S.Staged ?? S.Log).TryTermOf(prev, out ulong prevTerm);
@@ -83,7 +83,7 @@ internal sealed partial class TotemCore
         }
         if (m.Matches) TakeSupply(m);
         else StepBack(m);
-        if (IsOnEpoch ? LacksSomething && !DiskLags : Ring.State.Phase == RingPhase.Gather) Ask();
+        if (IsOnEpoch ? LacksSomething && !DiskLags : Ring.State.Phase == RingPhase.Gather) SendFetch();
         else StopFetching();
     }
 

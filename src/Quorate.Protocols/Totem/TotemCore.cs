@@ -204,7 +204,7 @@ internal sealed partial class TotemCore : IProtocolCore
             if (Ring.State.Phase != RingPhase.Operational) LoseRing();
             PlaceAhead();
             PersistBatch();
-            SayWord();
+            SendLogReport();
             TellHeld();
             Decide();
             TellRing();

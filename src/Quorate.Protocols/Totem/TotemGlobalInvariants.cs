@@ -143,7 +143,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     }
 
     /// <summary>A message leaves its replica: what it claims must survive a crash now.</summary>
-    public void Leaves(ReplicaId from, ulong directory, ProtocolMessage message)
+    public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
         switch (message)
         {

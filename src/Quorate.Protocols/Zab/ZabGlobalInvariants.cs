@@ -221,7 +221,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     // ---- Saying
 
     /// <summary>A message leaves its member: what it claims must survive a crash now.</summary>
-    public void Leaves(ReplicaId from, ulong directory, ReplicaId to, ProtocolMessage message)
+    public void OnSend(ReplicaId from, ulong directory, ReplicaId to, ProtocolMessage message)
     {
         switch (message)
         {

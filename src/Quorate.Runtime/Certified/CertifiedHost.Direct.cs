@@ -78,10 +78,10 @@ internal sealed partial class CertifiedHost
 #if MUTANTS
         if (Mutants.Lies) result = Liar.Twist(result);
 #endif
-        to.Say(new Reply(sequence, Digest.Of(result), inFull || SaysWhole(sequence, result) ? result : null, client, configuration));
+        to.Send(new Reply(sequence, Digest.Of(result), inFull || SendsFullResult(sequence, result) ? result : null, client, configuration));
     }
 
-    private bool SaysWhole(long number, byte[] result)
+    private bool SendsFullResult(long number, byte[] result)
     {
         var voters = _core.State.Ruler.Voters;
         return result.Length <= ShortResult || voters.Length == 0 || voters[(int)((ulong)number % (ulong)voters.Length)] == Self;
@@ -100,6 +100,6 @@ internal sealed partial class CertifiedHost
         if (Mutants.Lies) result = Liar.Twist(result);
 #endif
         bytes += result.Length;
-        return new Reply(read.Number, Digest.Of(result), SaysWhole(read.Number, result) ? result : null, read.Client, configuration);
+        return new Reply(read.Number, Digest.Of(result), SendsFullResult(read.Number, result) ? result : null, read.Client, configuration);
     }
 }

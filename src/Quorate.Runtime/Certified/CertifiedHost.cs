@@ -22,13 +22,13 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private readonly Sender _self;
     private readonly SessionHost _sessions;
     private readonly KeyedGroup _group;
-    private readonly Queue<ProtocolMessage> _ownWords = new(); // that need no signature
+    private readonly Queue<ProtocolMessage> _messagesToSelf = new(); // that need no signature
     private readonly int[] _unverified = new int[256]; // by member: messages awaiting verification
     private readonly int[] _undecided = new int[256];          // and how many decisions are in that
     private readonly (long Since, long Bytes)[] _brought = new (long, long)[256];
     private readonly ByteWriter _commands = new(1024); // that no envelope holds yet
     private readonly Queue<long> _sealed = new();      // own envelopes that are not applied: since when
-    private readonly ConditionalWeakTable<ProtocolMessage, SaidWork> _saying = []; // for as long as the core or a held send knows the message
+    private readonly ConditionalWeakTable<ProtocolMessage, SignWork> _signing = []; // for as long as the core or a held send knows the message
 
     /// <summary>The maximum number of this member's envelopes in flight, and the time after which one no longer counts.</summary>
     private const int MaxSealed = 4;
@@ -49,7 +49,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     }
 
     public override long NextWake =>
-        _ownWords.Count + _news.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0 : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros) : base.NextWake;
+        _messagesToSelf.Count + _news.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0 : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros) : base.NextWake;
 
     /// <summary>Signatures are made and verified beside the main loop: each turn may have some.</summary>
     public override bool HasPendingWork => true;
@@ -171,7 +171,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
             message = work.Signed!;
         }
         if (to != _self.Id) return SendNowOrLater(to, message);
-        _ownWords.Enqueue(message);
+        _messagesToSelf.Enqueue(message);
         return false;
     }
 
@@ -199,11 +199,11 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (!Claims.IsSealed(message)) Signing(message);
     }
 
-    private SaidWork Signing(ProtocolMessage message)
+    private SignWork Signing(ProtocolMessage message)
     {
-        if (_saying.TryGetValue(message, out var work)) return work;
-        work = new SaidWork(message, _domain);
-        _saying.Add(message, work);
+        if (_signing.TryGetValue(message, out var work)) return work;
+        work = new SignWork(message, _domain);
+        _signing.Add(message, work);
         _door.Submit(work);
         return work;
     }
@@ -256,9 +256,9 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private bool TakeFinished(Instant now)
     {
         Enter(now);
-        bool sent = SendLarge(), any = _news.Count + _ownWords.Count > 0;
+        bool sent = SendLarge(), any = _news.Count + _messagesToSelf.Count > 0;
         while (_news.TryDequeue(out var news)) Receive(Sender.Host, news);
-        while (_ownWords.TryDequeue(out var own))
+        while (_messagesToSelf.TryDequeue(out var own))
         {
             if (own is StateList list) LookUp(list);
             else Receive(_self, own);
@@ -273,9 +273,9 @@ internal sealed partial class CertifiedHost : ReplicaHost
                     if (heard.Message is Decisions decisions) _undecided[heard.From.Id.Value] -= decisions.Entries.Length;
                     if (heard.IsValid) Receive(heard.From, heard.Message);
                     break;
-                case SaidWork said:
+                case SignWork said:
                     said.IsTaken = true;
-                    foreach (var to in said.To) sent |= Leave(to, said.Signed!);
+                    foreach (var to in said.To) sent |= Dispatch(to, said.Signed!);
                     break;
                 case AskedWork asked: OnAsked(asked); break;
                 case EnvelopeWork own:
@@ -287,7 +287,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         return any;
     }
 
-    private bool Leave(ReplicaId to, ProtocolMessage signed)
+    private bool Dispatch(ReplicaId to, ProtocolMessage signed)
     {
         if (to != _self.Id) return SendNowOrLater(to, signed);
         Receive(_self, signed);

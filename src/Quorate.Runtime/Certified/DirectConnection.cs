@@ -55,7 +55,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
             {
                 case ClientRequest { Envelope.Kind: EnvelopeKind.Direct } request: came.Add(request); return true;
                 case ClientRead read:
-                    Say(host.Read(read, out int looked));
+                    Send(host.Read(read, out int looked));
                     _looked += looked;
                     return true;
                 default: return false;
@@ -87,7 +87,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
         if (!_gone) connection.Reading = _unverified < MaxUnverified;
     }
 
-    public void Say(Reply reply)
+    public void Send(Reply reply)
     {
         if (_gone) return;
         int start = ClientLink.Begin(connection.Output);

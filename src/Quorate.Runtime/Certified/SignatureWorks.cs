@@ -41,10 +41,10 @@ internal sealed class AskedWork(DirectConnection from, List<ClientRequest> reque
 }
 
 /// <summary>Signs a message of the local core once for all of its receivers.</summary>
-internal sealed class SaidWork(ProtocolMessage said, Digest domain) : SignatureWork
+internal sealed class SignWork(ProtocolMessage said, Digest domain) : SignatureWork
 {
     /// <summary>As the core said it.</summary>
-    public ProtocolMessage Said { get; } = said;
+    public ProtocolMessage Message { get; } = said;
 
     /// <summary>Gets the receivers. Only the event loop uses this list, and it may grow during signing.</summary>
     public List<ReplicaId> To { get; } = [];
@@ -54,9 +54,9 @@ internal sealed class SaidWork(ProtocolMessage said, Digest domain) : SignatureW
     /// Gets or sets a value indicating whether the result has returned to the event loop, so that later receivers get it immediately.
     /// </summary>
     public bool IsTaken { get; set; }
-    public override bool IsSmall => Said is not Signed<NewView>;
+    public override bool IsSmall => Message is not Signed<NewView>;
 
-    public override void Run(IKeys keys) => Signed = Claims.Sign(Said, domain, digest => keys.Sign(digest));
+    public override void Run(IKeys keys) => Signed = Claims.Sign(Message, domain, digest => keys.Sign(digest));
 }
 
 /// <summary>Signs the commands of one turn as a single envelope (pbft.md §17 H2).</summary>

@@ -53,7 +53,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
     private bool Make(ConfiguredGroup group)
     {
         eventLog.Log(LogEvent.Setting, 1, $"groups: creating {group.Name}, which is listed in the settings");
-        client.Say(GroupOperation.Create, w =>
+        client.Enqueue(GroupOperation.Create, w =>
         {
             w.Text(group.Name);
             w.Text(group.Protocol ?? GroupRow.UsualProtocol);

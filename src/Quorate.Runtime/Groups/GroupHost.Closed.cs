@@ -63,10 +63,10 @@ internal sealed partial class GroupHost
             $"group {assignment.Group}, partition {assignment.Partition}: {why}. The partition is closed at this member; other "
                 + $"partitions keep serving{next}");
         if (bulkhead is not null) _doors.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.Whole);
-        TellClosed();
+        AnnounceClosed();
     }
 
-    private void TellClosed() => _member.Facts.Say(_closed.Values.Select(static c => (c.Number, c.Brief)));
+    private void AnnounceClosed() => _member.Facts.Announce(_closed.Values.Select(static c => (c.Number, c.Brief)));
 
     /// <summary>Closes a partition whose records are unreadable. Each entry is assumed to have raised the epoch by one.</summary>
     private void CloseUnread(ReplicaAssignment assignment, string why, Bulkhead? bulkhead)

@@ -72,7 +72,7 @@ internal sealed partial class GroupHost
         {
             case GroupState.Offered when isFounder && assignment is null: Write(store, AssignmentOf(group, p, AssignmentState.Offered)); break;
             case GroupState.Offered when isFounder && !said && assignment is { State: AssignmentState.Offered } && IsWritten(p.Number):
-                Say(now, GroupOperation.Ready, p.Number, directory);
+                Report(now, GroupOperation.Ready, p.Number, directory);
                 break;
             case GroupState.Listed when hasLeft || (assignment is null && joins):
                 if (assignment is { State: not AssignmentState.Over }) End(assignment, "it has moved to another member");
@@ -83,14 +83,14 @@ internal sealed partial class GroupHost
                 Begin(now, assignment, store);
                 break;
             case GroupState.Listed when assignment is { State: AssignmentState.Begun } && !isNamed:
-                Say(now, GroupOperation.Stray, p.Number, directory);
+                Report(now, GroupOperation.Stray, p.Number, directory);
                 break;
             case GroupState.Listed when assignment is { State: AssignmentState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number) && !isFounder:
                 Begin(now, assignment, store);
                 break;
             case GroupState.Leaving when assignment is { State: not AssignmentState.Over }: End(assignment, WhyLeaving(group)); break;
             case GroupState.Leaving when isNamed && !said && (assignment is null || IsWritten(p.Number)):
-                Say(now, GroupOperation.Over, p.Number, directory, assignment?.Epoch ?? 0);
+                Report(now, GroupOperation.Over, p.Number, directory, assignment?.Epoch ?? 0);
                 break;
         }
     }
@@ -142,11 +142,11 @@ internal sealed partial class GroupHost
         return isWritten;
     }
 
-    private void Say(Instant now, GroupOperation operation, int partition, ulong directory, uint epoch = 0)
+    private void Report(Instant now, GroupOperation operation, int partition, ulong directory, uint epoch = 0)
     {
         _reconcileAt = Math.Min(_reconcileAt, now.Micros + AgainMicros);
         if (_client.IsPending(_reports.GetValueOrDefault(partition))) return;
-        _reports[partition] = _client.Say(operation, w =>
+        _reports[partition] = _client.Enqueue(operation, w =>
         {
             w.Int32(partition);
             w.Byte(_member.Options.Self.Value);
@@ -168,7 +168,7 @@ internal sealed partial class GroupHost
         else if (_closed.Remove(assignment.Partition, out var closed))
         {
             epoch = closed.Epoch;
-            TellClosed();
+            AnnounceClosed();
         }
         Write(_levels.StoreOf(assignment.Partition), assignment with { State = AssignmentState.Over, Epoch = epoch });
         _kept.Add(assignment.Partition);

@@ -55,7 +55,7 @@ internal sealed partial class GroupHost
                 $"group {group}, partition {partition}: it is no longer in the group catalog. Its data is kept at this member, but only "
                     + "clients that already know the partition can reach it");
         _unlisted = unlisted;
-        _member.Facts.SayUnlisted(unlisted);
+        _member.Facts.AnnounceUnlisted(unlisted);
     }
 
     private bool IsUnlisted(ReplicaAssignment assignment) => assignment.State == AssignmentState.Begun && !_catalogue.IsGone(assignment.Partition)

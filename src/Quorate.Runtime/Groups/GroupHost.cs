@@ -86,7 +86,7 @@ internal sealed partial class GroupHost
         || _catalogue.Groups.Any(g => g.Partitions.Any(p => p.Number == partition && p.StateIn(g) == GroupState.Leaving));
 
     /// <summary>Requests that replicas be moved until all members hold about the same number.</summary>
-    public void Balance() => _client.Say(GroupOperation.Balance, static w => w.Bool(true));
+    public void Balance() => _client.Enqueue(GroupOperation.Balance, static w => w.Bool(true));
 
     public GroupPlanner Planner => _planner;
 
@@ -143,7 +143,7 @@ internal sealed partial class GroupHost
         _levels.Poll(now);
         CloseBroken(); // partitions that failed while input was read
         Reconcile(now);
-        TellOfDirectory();
+        AnnounceDirectoryFormat();
         Primaries.Tell(now, _all);
         if (_copies.MayBegin)
         {
@@ -169,14 +169,14 @@ internal sealed partial class GroupHost
     /// <summary>
     /// Announces that the directory's format includes groups. The first group waits for this (<see cref="GroupPlanner"/>).
     /// </summary>
-    private void TellOfDirectory()
+    private void AnnounceDirectoryFormat()
     {
         if (IsBound) return;
         bool isBound = _member.Store.Identity.KnowsGroups;
         Mutants.Swap(Mutant.FormatRaisedByHolders, ref isBound, true);
         if (!isBound) return;
         IsBound = true;
-        _member.Facts.Say(MemberFeatures.DirectoryOfGroups);
+        _member.Facts.Announce(MemberFeatures.DirectoryOfGroups);
     }
 
     /// <summary>Gets a value indicating whether releases without groups now refuse this directory.</summary>

@@ -92,7 +92,7 @@ internal sealed class GroupPlanner(
                 member.Groups!.Find(row.Number)?.Guarded((Planner: this, now, group, row), static (p, look) =>
                 {
                     look.Planner._spread.Check(look.now, p, look.row);
-                    look.Planner.NameEpoch(p, look.group, look.row);
+                    look.Planner.ReportEpoch(p, look.group, look.row);
                     if (look.group.Protocol == GroupRow.PrimaryBackup) look.Planner._mover.HandOver(look.now, p, look.row);
                     else look.Planner._mover.Poll(look.now, p, look.row);
                 });
@@ -119,7 +119,7 @@ internal sealed class GroupPlanner(
         var planner = new MovePlanner(catalogue.Groups, Members(id => AwayFor(now, id)));
         if (planner.Next() is { } move)
         {
-            client.Say(GroupOperation.Move, w =>
+            client.Enqueue(GroupOperation.Move, w =>
             {
                 w.Int32(move.Partition.Number);
                 w.Int64(catalogue.Groups.First(g => g.Partitions.Contains(move.Partition)).Version);
@@ -133,7 +133,7 @@ internal sealed class GroupPlanner(
             if (group.State is not (GroupState.Listed or GroupState.Leaving)) continue;
             string trouble = TroubleOf(now, group, planner);
             if (trouble == group.Trouble) continue;
-            client.Say(GroupOperation.Explain, w =>
+            client.Enqueue(GroupOperation.Explain, w =>
             {
                 w.Text(group.Name);
                 w.Int64(group.Version);
@@ -141,7 +141,7 @@ internal sealed class GroupPlanner(
             });
             return;
         }
-        if (planner.IsEven && catalogue.Groups.Any(static g => g.Balances)) client.Say(GroupOperation.Balance, static w => w.Bool(false));
+        if (planner.IsEven && catalogue.Groups.Any(static g => g.Balances)) client.Enqueue(GroupOperation.Balance, static w => w.Bool(false));
         else ForgetWhoLeft();
     }
 
@@ -182,7 +182,7 @@ internal sealed class GroupPlanner(
             foreach (byte drained in group.Drained)
             {
                 if (member.Sessions.Configuration.Find(new ReplicaId(drained)) is not null) continue;
-                client.Say(GroupOperation.Drain, w =>
+                client.Enqueue(GroupOperation.Drain, w =>
                 {
                     w.Byte(drained);
                     w.Bool(false);
@@ -198,7 +198,7 @@ internal sealed class GroupPlanner(
         GroupState.Offered => IsStuck(now, group.Name, group, group.Partitions) && Offer(now, group),
         GroupState.Listed => group.Partitions.Any(p => Renew(now, group, p)),
         GroupState.Leaving => IsLeft(group) ? LastsFor(now, group, "left", HoldAfterDeletion) && Forget(group)
-            : group.Partitions.Any(p => SpeakForRemoved(group, p)) || (group.IsForced && Abandon(now, group)),
+            : group.Partitions.Any(p => ReportForRemoved(group, p)) || (group.IsForced && Abandon(now, group)),
         _ => false,
     };
 
@@ -223,7 +223,7 @@ internal sealed class GroupPlanner(
     {
         var stuck = group.Partitions.FirstOrDefault(p => !IsLeft(group, p) && !DeadEnds.CanEnd(group, p));
         if (!LastsFor(now, group, stuck is null ? "ends" : $"stuck {stuck.Number}", SettleMicros) || stuck is null) return false;
-        client.Say(GroupOperation.Abandon, w =>
+        client.Enqueue(GroupOperation.Abandon, w =>
         {
             w.Int32(stuck.Number);
             w.Int64(group.Version);
@@ -234,12 +234,12 @@ internal sealed class GroupPlanner(
     /// <summary>
     /// Reports the end of a volatile replica on behalf of a member that was removed and is not running, since its data is gone.
     /// </summary>
-    private bool SpeakForRemoved(GroupRow group, GroupPartition p)
+    private bool ReportForRemoved(GroupRow group, GroupPartition p)
     {
         if (!group.IsForgetful || IsLeft(group, p)) return false;
         var removed = LossWatch.MembersOf(p).FirstOrDefault(id => !p.HasSaidOver(id) && losses.IsGivenUp(group, id));
         if (removed.IsNone) return false;
-        client.Say(GroupOperation.Over, w =>
+        client.Enqueue(GroupOperation.Over, w =>
         {
             w.Int32(p.Number);
             w.Byte(removed.Value);
@@ -274,7 +274,7 @@ internal sealed class GroupPlanner(
         var (plan, trouble) = why is not null ? new PlacementPlan([], why)
             : Placement.Of(group, members, IsHere, catalogue.Groups, catalogue.Next, new Sites(LabelsOf), mayStartSmall);
         if (plan.Length == 0 && trouble == group.Trouble) return false;
-        client.Say(GroupOperation.Offer, w =>
+        client.Enqueue(GroupOperation.Offer, w =>
         {
             w.Text(group.Name);
             w.Int64(group.Version);
@@ -293,7 +293,7 @@ internal sealed class GroupPlanner(
     private bool Renew(Instant now, GroupRow group, GroupPartition p)
     {
         if (p.State == GroupState.Listed) return false;
-        if (p.State == GroupState.Leaving && SpeakForRemoved(group, p)) return true;
+        if (p.State == GroupState.Leaving && ReportForRemoved(group, p)) return true;
         string which = $"{group.Name}/{p.Number}";
         bool isDue = p.State == GroupState.Offered ? IsStuck(now, which, group, [p]) : HasWaitedAfterLoss(now, group, p);
         if (!isDue) return false;
@@ -305,7 +305,7 @@ internal sealed class GroupPlanner(
             catalogue.Next, new Sites(LabelsOf));
         losses.Lacks[p.Number] = plan.Missing;
         if (plan.Partitions.Length == 0) return false;
-        client.Say(GroupOperation.Renew, w =>
+        client.Enqueue(GroupOperation.Renew, w =>
         {
             w.Int32(p.Number);
             w.Int64(group.Version);
@@ -382,7 +382,7 @@ internal sealed class GroupPlanner(
 
     private bool Forget(GroupRow group)
     {
-        client.Say(GroupOperation.Forget, w =>
+        client.Enqueue(GroupOperation.Forget, w =>
         {
             w.Text(group.Name);
             w.Int64(group.Version);
@@ -394,11 +394,11 @@ internal sealed class GroupPlanner(
     /// Reserves more epochs in the catalog before a partition reaches its limit, so that a successor can start above them if all replicas
     /// are lost (partitions.md §4.6 to §4.8).
     /// </summary>
-    private void NameEpoch(Partition partition, GroupRow group, GroupPartition row)
+    private void ReportEpoch(Partition partition, GroupRow group, GroupPartition row)
     {
         uint epoch = partition.Sessions.Table.Epoch;
         if (!partition.Sessions.Leading || client.IsBusy || epoch + group.EpochsAhead / 2 <= group.LastEpochOf(row)) return;
-        client.Say(GroupOperation.Epoch, w =>
+        client.Enqueue(GroupOperation.Epoch, w =>
         {
             w.Int32(row.Number);
             w.UInt32(epoch);

@@ -61,7 +61,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     private void Check(Instant now, IReadOnlyList<Partition> here)
     {
         _next = now.Micros + CheckIntervalMicros;
-        if (levels.HasForgetful) Say(now, here);
+        if (levels.HasForgetful) Report(now, here);
         if (!member.Sessions.Leading)
         {
             _heard.Clear();
@@ -101,8 +101,8 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
             if (p.State == GroupState.Offered || (p.State == GroupState.Leaving && Lacks.GetValueOrDefault(p.Number) is { Length: > 0 }))
                 return head + (Lacks.GetValueOrDefault(p.Number) is { Length: > 0 } lacks ? $"later: {lacks}" : "now");
             if (p.State == GroupState.Leaving) return head + "when no client can believe any more in what it held there";
-            if (!group.IsForgetful || !MembersOf(p).Any(id => Says(p, id))) continue;
-            if (group.Protocol == GroupRow.PrimaryBackup && MembersOf(p).Any(id => !Says(p, id) && IsHere(id))) continue;
+            if (!group.IsForgetful || !MembersOf(p).Any(id => HasReported(p, id))) continue;
+            if (group.Protocol == GroupRow.PrimaryBackup && MembersOf(p).Any(id => !HasReported(p, id) && IsHere(id))) continue;
             var missing = MembersOf(p).Where(id => !IsHere(id) && !IsGivenUp(group, id)).ToList();
             string away = string.Join(" or ", missing.Select(static id => $"member {id.Value}"));
             if (away.Length > 0) return head + $"unless {away} still has it: start {(missing.Count == 1 ? "it" : "them")}, or remove from "
@@ -111,7 +111,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         return "";
     }
 
-    private void Say(Instant now, IReadOnlyList<Partition> here)
+    private void Report(Instant now, IReadOnlyList<Partition> here)
     {
         var lost = new List<int>();
         foreach (var partition in here)
@@ -148,14 +148,14 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     private void CheckForLoss(Instant now, GroupRow group, GroupPartition p)
     {
         bool isBacked = group.Protocol == GroupRow.PrimaryBackup;
-        bool allSay = MembersOf(p).Any(id => Says(p, id)) && MembersOf(p).All(id => Says(p, id) || IsGivenUp(group, id));
+        bool allSay = MembersOf(p).Any(id => HasReported(p, id)) && MembersOf(p).All(id => HasReported(p, id) || IsGivenUp(group, id));
         if (isBacked) allSay &= MembersOf(p).Any(id => IsGivenUp(group, id)); // a new one has nothing, either
         bool isLost = p.State == GroupState.Listed && (allSay || (isBacked && IsEmpty(p)));
         if (!isLost) _lostSince.Remove(p.Number);
         else if (!_lostSince.TryGetValue(p.Number, out long since)) _lostSince[p.Number] = now.Micros;
         else if (now.Micros - since >= SureMicros && !client.IsBusy)
         {
-            client.Say(GroupOperation.Lost, w =>
+            client.Enqueue(GroupOperation.Lost, w =>
             {
                 w.Int32(p.Number);
                 w.Int64(group.Version);
@@ -168,7 +168,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
 
     private bool IsHere(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
 
-    private bool Says(GroupPartition p, ReplicaId id) => _heard.ContainsKey((p.Number, id.Value));
+    private bool HasReported(GroupPartition p, ReplicaId id) => _heard.ContainsKey((p.Number, id.Value));
 
     public static IEnumerable<ReplicaId> MembersOf(GroupPartition p) =>
         p.Present.Members.Append(p.Coming).Append(p.Going).OfType<ConfiguredMember>().Select(static m => m.Id).Distinct();

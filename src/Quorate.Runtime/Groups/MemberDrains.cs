@@ -56,7 +56,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
     /// <summary>Starts or cancels the drain of a member without any check.</summary>
     /// <returns>The number of the command.</returns>
     public long Drain(ReplicaId id, bool drains, Action<AnswerCode>? heard = null, Action? lost = null) =>
-        client.Say(GroupOperation.Drain, w =>
+        client.Enqueue(GroupOperation.Drain, w =>
         {
             w.Byte(id.Value);
             w.Bool(drains);

@@ -65,16 +65,16 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     /// <param name="heard">Receives the answer.</param>
     /// <param name="lost">Is called instead if the session breaks while the command is in flight.</param>
     /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
-    public long Say(GroupOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null, Action? lost = null) =>
-        Say(PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)operation, arguments, heard, lost);
+    public long Enqueue(GroupOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null, Action? lost = null) =>
+        Enqueue(PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)operation, arguments, heard, lost);
 
     /// <summary>Queues an operation on a transaction that spans partitions.</summary>
     /// <param name="operation">The operation.</param>
     /// <param name="arguments">Writes its arguments.</param>
     /// <param name="heard">Receives the answer. It is not called if the command is lost.</param>
     /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
-    public long Say(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null) =>
-        Say(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments, heard, null);
+    public long Enqueue(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null) =>
+        Enqueue(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments, heard, null);
 
     public void Poll(Instant now)
     {
@@ -92,7 +92,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
         }
     }
 
-    private long Say(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard, Action? lost)
+    private long Enqueue(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard, Action? lost)
     {
         var w = new ByteWriter(256);
         w.Byte((byte)kind);

@@ -20,8 +20,8 @@ internal sealed class PartitionMover(Member member, OwnClient client)
         public MoveSequencer Sequencer { get; } = new(term, last);
 
         /// <summary>Gets or sets the number of this term's barrier command.</summary>
-        public long Word { get; set; }
-        public long SpeaksAt { get; set; }
+        public long BarrierCommand { get; set; }
+        public long NextReportAt { get; set; }
         public long HandsOverAt { get; set; }
     }
 
@@ -34,7 +34,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
         var present = sessions.Configuration; // applied, and therefore committed
         bool isCommitted = sessions.ConfigurationIndex == standing.ConfigurationIndex;
         var leader = LeaderOf(partition);
-        leader.Sequencer.IsFresh = leader.Word > 0 && client.Answered >= leader.Word;
+        leader.Sequencer.IsFresh = leader.BarrierCommand > 0 && client.Answered >= leader.BarrierCommand;
         var (step, who) =
             leader.Sequencer.Next(row, present, standing.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
         switch (step)
@@ -45,10 +45,10 @@ internal sealed class PartitionMover(Member member, OwnClient client)
             case MoveStep.Promote: partition.Membership.Change(MembershipChange.Promote, who!.Id, "", static _ => { }); break;
             case MoveStep.Remove: partition.Membership.Change(MembershipChange.Remove, who!.Id, "", static _ => { }); break;
             case MoveStep.HandOver: HandOver(now, partition, leader); break;
-            case MoveStep.Ask or MoveStep.Tell when now.Micros >= leader.SpeaksAt && !client.IsBusy:
-                leader.SpeaksAt = now.Micros + (step == MoveStep.Ask ? AgainMicros / 4 : AgainMicros);
-                long word = Tell(row, step == MoveStep.Tell, standing.ConfigurationIndex, present);
-                if (step == MoveStep.Ask) leader.Word = word;
+            case MoveStep.Ask or MoveStep.Tell when now.Micros >= leader.NextReportAt && !client.IsBusy:
+                leader.NextReportAt = now.Micros + (step == MoveStep.Ask ? AgainMicros / 4 : AgainMicros);
+                long word = Report(row, step == MoveStep.Tell, standing.ConfigurationIndex, present);
+                if (step == MoveStep.Ask) leader.BarrierCommand = word;
                 break;
         }
     }
@@ -85,7 +85,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
         partition.Host!.Ask(ProposalKind.Configuration, next, default, static (_, _) => { });
 
     /// <summary>Reports the configuration to the catalog. A barrier command names no move and has no effect.</summary>
-    private long Tell(GroupPartition row, bool counts, long index, ClusterConfiguration present) => client.Say(GroupOperation.Moved, w =>
+    private long Report(GroupPartition row, bool counts, long index, ClusterConfiguration present) => client.Enqueue(GroupOperation.Moved, w =>
     {
         w.Int32(row.Number);
         w.Int32(counts ? row.Moves : -1);

@@ -39,7 +39,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         else if (!IsPending(partition, question.Span))
         {
             byte[] bytes = question.Span.ToArray();
-            _asked[partition] = (Say(partition, bytes), bytes);
+            _asked[partition] = (Send(partition, bytes), bytes);
         }
     }
 
@@ -148,7 +148,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         if (WatchOf(now, partition).Next(now.Micros, row) is not { } proposed) return;
         if (_proposed.TryGetValue(partition, out var last) && (client.IsPending(last.Command) || now.Micros - last.At < PatienceMicros))
             return;
-        _proposed[partition] = (Say(partition, proposed.Encode().Span.ToArray()), now.Micros);
+        _proposed[partition] = (Send(partition, proposed.Encode().Span.ToArray()), now.Micros);
     }
 
     private ViewWatch WatchOf(Instant now, int partition)
@@ -175,7 +175,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         if (member.Sessions.Leading) WatchOf(now, partition).Hear(now.Micros, request);
     }
 
-    private long Say(int partition, byte[] request) => client.Say(GroupOperation.View, w =>
+    private long Send(int partition, byte[] request) => client.Enqueue(GroupOperation.View, w =>
     {
         w.Int32(partition);
         w.Sized(request);

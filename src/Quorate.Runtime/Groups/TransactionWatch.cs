@@ -91,7 +91,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
         foreach (var (id, partition) in _decided)
         {
             if (id == last || listed.Contains(partition)) continue;
-            SayFinished(id, partition);
+            ReportFinished(id, partition);
             last = id;
         }
     }
@@ -117,7 +117,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
         foreach (var (id, number) in _decided)
         {
             if (number != partition.Number) continue;
-            if (!machine.IsPrepared(id)) SayFinished(id, number);
+            if (!machine.IsPrepared(id)) ReportFinished(id, number);
             else if (!isBusy) Resolve(partition, id, happens: true);
         }
         if (_prepared.Count == 0) return;
@@ -132,13 +132,13 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
 #if MUTANTS
         if (Mutants.On(Mutant.GivenUpUnasked) && !_decided.Contains(new Decided(id, partition.Number))) Resolve(partition, id, false);
 #endif
-        return root.Say(TransactionOperation.Ask, id.Write, code =>
+        return root.Enqueue(TransactionOperation.Ask, id.Write, code =>
         {
             if (code is AnswerCode.Done or AnswerCode.No) Resolve(partition, id, code == AnswerCode.Done);
         });
     }
 
-    private void SayFinished(TransactionId id, int partition) => _lastFinished = root.Say(TransactionOperation.Finished, w =>
+    private void ReportFinished(TransactionId id, int partition) => _lastFinished = root.Enqueue(TransactionOperation.Finished, w =>
     {
         id.Write(w);
         w.Int32(partition);
@@ -152,7 +152,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
     }
 
     private void Resolve(Partition partition, TransactionId id, bool happens) =>
-        LedOf(partition).Client.Say(TransactionOperation.Resolve, w =>
+        LedOf(partition).Client.Enqueue(TransactionOperation.Resolve, w =>
         {
             id.Write(w);
             w.Bool(happens);

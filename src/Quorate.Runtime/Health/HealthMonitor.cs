@@ -60,11 +60,11 @@ internal sealed class HealthMonitor
         }
         if (Report.Has(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared))
         {
-            _member.Facts.SayAgainWhereDropped();
+            _member.Facts.ResendDropped();
             return;
         }
         Report = MemberReport.Of(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared);
-        _member.Facts.Say(Report);
+        _member.Facts.Announce(Report);
     }
 
     /// <summary>A closed group waits for nothing, but it is no copy that others may count on.</summary>

@@ -25,7 +25,7 @@ internal sealed class CopyWatch
     private const long PatienceMicros = 300_000;
 
     /// <summary>The interval at which a growing journal position is announced.</summary>
-    private const long TellMicros = 1_000_000;
+    private const long AnnounceIntervalMicros = 1_000_000;
 
     /// <summary>The interval at which a peer's journal position is persisted.</summary>
     private const long SaveMicros = 10_000_000;
@@ -44,9 +44,9 @@ internal sealed class CopyWatch
     private readonly IEventLog _eventLog;
     private readonly ulong _life, _born;
     private readonly Peer[] _peers = new Peer[256];
-    private long _began = Instant.Never, _nextTell, _olderSince = Instant.Never, _now;
-    private ulong _told;
-    private bool _news, _staleLogged, _adviceLogged, _beginsAnew, _votes;
+    private long _began = Instant.Never, _nextAnnounce, _olderSince = Instant.Never, _now;
+    private ulong _announced;
+    private bool _changed, _staleLogged, _adviceLogged, _beginsAnew, _votes;
 
     private enum Word : byte { None, Known, Older }
 
@@ -73,7 +73,7 @@ internal sealed class CopyWatch
     {
         (_sessions, _store, _seed, _facts, _eventLog, _life) = (sessions, store, seed, facts, eventLog, life);
         _self = store.Identity.Self;
-        _born = _told = store.Written;
+        _born = _announced = store.Written;
     }
 
     /// <summary>
@@ -86,10 +86,10 @@ internal sealed class CopyWatch
     public bool MayBegin { get; private set; }
 
     public long NextWake =>
-        _news ? 0
-        : _olderSince != Instant.Never ? _now + TellMicros / 4
+        _changed ? 0
+        : _olderSince != Instant.Never ? _now + AnnounceIntervalMicros / 4
         : !MayBegin ? (_began == Instant.Never ? 0 : _began + PatienceMicros)
-        : _store.Written != _told ? _nextTell : Instant.Never;
+        : _store.Written != _announced ? _nextAnnounce : Instant.Never;
 
     /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
     public bool IsOlder(ReplicaId peer) => _votes && _peers[peer.Value].IsOlder;
@@ -134,8 +134,8 @@ internal sealed class CopyWatch
         Know(configuration);
         bool begun = MayBegin, older = _olderSince != Instant.Never;
         if (CheckSelf(now, configuration) && !MayBegin) MayBegin = HasAsked(now, configuration);
-        _news |= begun != MayBegin || older != (_olderSince != Instant.Never);
-        Tell(now, configuration);
+        _changed |= begun != MayBegin || older != (_olderSince != Instant.Never);
+        Announce(now, configuration);
         if (_beginsAnew) return GiveDirectoryUp();
         if (!host.Held || !MayBegin) return null;
         host.Held = false;
@@ -143,18 +143,18 @@ internal sealed class CopyWatch
         return null;
     }
 
-    private void Tell(Instant now, ClusterConfiguration configuration)
+    private void Announce(Instant now, ClusterConfiguration configuration)
     {
-        if (_store.Written != _told && now.Micros >= _nextTell) _news = true;
-        if (_news)
+        if (_store.Written != _announced && now.Micros >= _nextAnnounce) _changed = true;
+        if (_changed)
         {
-            _news = false;
-            _told = _store.Written;
-            _nextTell = now.Micros + TellMicros;
-            _facts.Say();
+            _changed = false;
+            _announced = _store.Written;
+            _nextAnnounce = now.Micros + AnnounceIntervalMicros;
+            _facts.Announce();
         }
         foreach (var m in configuration.Members)
-            if (_peers[m.Id.Value].Owed is var owed && owed != 0 && _store.Identity.Seen.Saved >= owed) _facts.Say(m.Id);
+            if (_peers[m.Id.Value].Owed is var owed && owed != 0 && _store.Identity.Seen.Saved >= owed) _facts.Announce(m.Id);
     }
 
     /// <summary>
@@ -191,7 +191,7 @@ internal sealed class CopyWatch
         (p.IsOlder, p.Life) = (older, life);
         if (older)
         {
-            if (isNew) _facts.Say(from.Id); // only once, or two stale members would answer each other forever
+            if (isNew) _facts.Announce(from.Id); // only once, or two stale members would answer each other forever
             return;
         }
         bool save = !sameLife || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);

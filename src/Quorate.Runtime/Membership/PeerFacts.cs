@@ -143,67 +143,67 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     public bool IsLinked(ReplicaId peer) => mesh.IsUp(peer);
 
-    public void Say(bool lowSpace)
+    public void Announce(bool lowSpace)
     {
         _own = _own with { LowSpace = lowSpace };
-        Say();
+        Announce();
     }
 
-    public void Say(MemoryLevel memory)
+    public void Announce(MemoryLevel memory)
     {
         _own = _own with { Memory = memory };
-        Say();
+        Announce();
     }
 
-    public void Say(ulong feature)
+    public void Announce(ulong feature)
     {
         _own = _own with { Features = _own.Features | feature };
-        Say();
+        Announce();
     }
 
     /// <summary>Partitions that are closed here, as others may show them.</summary>
-    public void Say(IEnumerable<(int Partition, string Why)> closed)
+    public void Announce(IEnumerable<(int Partition, string Why)> closed)
     {
         _own = _own with { Closed = [.. closed] };
-        Say();
+        Announce();
     }
 
     /// <summary>Partitions that are held here, and that the catalog does not know.</summary>
-    public void SayUnlisted(IEnumerable<(int Partition, string Group)> unlisted)
+    public void AnnounceUnlisted(IEnumerable<(int Partition, string Group)> unlisted)
     {
         _own = _own with { Unlisted = [.. unlisted] };
-        Say();
+        Announce();
     }
 
     /// <summary>Announces the state of this member's replicas.</summary>
-    public void Say(MemberReport report)
+    public void Announce(MemberReport report)
     {
         _own = _own with { Report = report };
-        Say();
+        Announce();
     }
 
     /// <summary>Sends the facts again to the members whose link was full at the last attempt.</summary>
-    public void SayAgainWhereDropped()
+    public void ResendDropped()
     {
         for (byte id = 1; id < 255; id++)
-            if (_dropped[id]) Say(new ReplicaId(id));
+            if (_dropped[id]) Announce(new ReplicaId(id));
     }
 
     /// <summary>Sends the facts to all linked peers.</summary>
-    public void Say()
+    public void Announce()
     {
         for (byte id = 1; id < 255; id++)
-            if (mesh.IsUp(new ReplicaId(id))) Say(new ReplicaId(id));
+            if (mesh.IsUp(new ReplicaId(id))) Announce(new ReplicaId(id));
     }
 
     public void OnLinkUp(ReplicaId peer)
     {
         Changes++;
         _said[peer.Value] = false;
-        Say(peer);
+        Announce(peer);
     }
 
-    public void Say(ReplicaId peer)
+    public void Announce(ReplicaId peer)
     {
         var w = mesh.Begin(peer, FrameKind.Facts);
         _dropped[peer.Value] = w is null && mesh.IsUp(peer);

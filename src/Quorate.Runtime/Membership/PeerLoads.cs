@@ -47,14 +47,14 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     }
 
     /// <summary>Sends the load to all linked peers.</summary>
-    public void Tell(in MeasuredLoad measured)
+    public void Send(in MeasuredLoad measured)
     {
         _loads[sessions.Self.Value] = new PeerLoad(measured, sessions.ConnectionCount, sessions.AppliedIndex, 0, false);
         for (byte id = 1; id < 255; id++)
-            if (id != sessions.Self.Value && mesh.IsUp(new ReplicaId(id))) Tell(new ReplicaId(id), measured);
+            if (id != sessions.Self.Value && mesh.IsUp(new ReplicaId(id))) Send(new ReplicaId(id), measured);
     }
 
-    private void Tell(ReplicaId peer, in MeasuredLoad measured)
+    private void Send(ReplicaId peer, in MeasuredLoad measured)
     {
         if (mesh.Begin(peer, FrameKind.Load) is not { } w) return;
         w.Int32(Numbers);

@@ -28,7 +28,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
     private readonly SwimOutbox _out = new();
     private readonly SortedDictionary<PeerId, (long Version, PeerLine Line)> _lines = [];
     private Instant _now;
-    private Incarnation _told;
+    private Incarnation _publishedIncarnation;
     private long _forgotten;
     private byte _load;
 
@@ -75,7 +75,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
     }
 
     /// <summary>Sets this member's load, rounded to 10 percent because every change is gossiped.</summary>
-    public void Carry(int percent)
+    public void SetLoad(int percent)
     {
         if (!HasBegun) return;
         byte load = (byte)((percent + 5) / 10 * 10);
@@ -190,8 +190,8 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
             if (!TrySend(message)) _core.Unsent(_now, message.To, _out);
         }
         if (checks) _core.CheckInvariants();
-        if (_core.Incarnation != _told) Note(_core.State.Own);
-        _told = _core.Incarnation;
+        if (_core.Incarnation != _publishedIncarnation) Note(_core.State.Own);
+        _publishedIncarnation = _core.Incarnation;
         foreach (var news in _out.Events)
             if (_core.State.Find(news.Id) is { } peer) Note(peer);
         bool hasNews = _out.Events.Count > 0;

@@ -29,7 +29,7 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog
         if (sessions.LowSpace != _own)
         {
             _own = sessions.LowSpace;
-            facts.Say(_own);
+            facts.Announce(_own);
         }
         foreach (var m in sessions.Configuration.Members)
             if (m.Id != sessions.Self && IsFull(m.Id) != _full[m.Id.Value]) NoteOther(m);

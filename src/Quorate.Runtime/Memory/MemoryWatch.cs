@@ -114,7 +114,7 @@ internal sealed class MemoryWatch(Member member)
         var before = Level;
         if (!_gauge.Update(use)) return;
         Log(before);
-        member.Facts.Say(Level);
+        member.Facts.Announce(Level);
     }
 
     private MemoryUse Measure()

@@ -89,7 +89,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     public bool IsIdle => Asked != 0 && _queue.Count == 0;
 
     /// <summary>Gets or sets a value indicating whether it is flushed at the end of the turn.</summary>
-    public bool HasNews { get; set; }
+    public bool NeedsFlush { get; set; }
 
     public bool HasQueue => _queue.Count > 0;
 
@@ -131,7 +131,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
 
     /// <summary>Sends the queued messages if the client has a pending query.</summary>
     /// <param name="messenger">Knows which questions still wait for their replies.</param>
-    public void TryTell(Messenger messenger)
+    public void TryFlush(Messenger messenger)
     {
         while (_queue.TryPeek(out var late) && !messenger.IsWanted(late)) Take();
         if (Asked == 0 || _queue.Count == 0 || !client.Line.TryGetRoom()) return;

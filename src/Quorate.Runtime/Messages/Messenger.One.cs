@@ -139,7 +139,7 @@ internal sealed partial class Messenger
     {
         if (_topics.Find(key)?.NextHere(to) is not { } listener)
         {
-            Say(from, number, MessageEnd.Nobody, default);
+            SendResult(from, number, MessageEnd.Nobody, default);
             return;
         }
         ulong ticket = 0;
@@ -150,7 +150,7 @@ internal sealed partial class Messenger
             _ends.Add((until, ticket));
         }
         Add(listener, new QueuedMessage(value, time, ticket));
-        if (ticket == 0) Say(from, number, MessageEnd.Taken, default);
+        if (ticket == 0) SendResult(from, number, MessageEnd.Taken, default);
     }
 
     /// <summary>A question that was taken here is over.</summary>
@@ -159,10 +159,10 @@ internal sealed partial class Messenger
         if (!_asked.Remove(ticket, out var asked)) return;
         _ends.Remove((asked.Until, ticket));
         asked.By.Tickets.Remove(ticket);
-        Say(asked.From, asked.Number, end, value);
+        SendResult(asked.From, asked.Number, end, value);
     }
 
-    private void Say(ReplicaId to, ulong number, MessageEnd end, ReadOnlySpan<byte> value)
+    private void SendResult(ReplicaId to, ulong number, MessageEnd end, ReadOnlySpan<byte> value)
     {
         if (to == _self) Hear(number, end, value);
         else _reports.Enqueue(new Report(to, number, end, value.ToArray()));

@@ -29,7 +29,7 @@ internal sealed partial class Messenger
         get
         {
             long wake = _beginning.TryPeek(out var first) ? first.Until : Instant.Never;
-            return _others.Exists(static o => o.OwesAll || o.Known > 0) ? Math.Min(wake, _now.Micros + RetryMicros) : wake;
+            return _others.Exists(static o => o.NeedsAllTopics || o.Known > 0) ? Math.Min(wake, _now.Micros + RetryMicros) : wake;
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed partial class Messenger
             return;
         }
         listener.Ask(question, wanted.MaxMessages);
-        Tell(listener);
+        Flush(listener);
     }
 
     /// <summary>A client does not listen any more.</summary>
@@ -104,7 +104,7 @@ internal sealed partial class Messenger
     /// <summary>Determines whether another member has, or may have, a listener.</summary>
     private bool IsWantedElsewhere(Topic? topic)
     {
-        bool isWanted = topic is { HasOthers: true } || _others.Exists(static o => !o.HasTold) || _routes.HasFar;
+        bool isWanted = topic is { HasOthers: true } || _others.Exists(static o => !o.HasAnnounced) || _routes.HasFar;
         Mutants.Swap(Mutant.MessageToNobody, ref isWanted, true);
         return isWanted;
     }
@@ -132,28 +132,28 @@ internal sealed partial class Messenger
 
     private void Changed(Topic topic)
     {
-        if (topic.IsNews) return;
-        topic.IsNews = true;
+        if (topic.IsChanged) return;
+        topic.IsChanged = true;
         _changed.Add(topic);
     }
 
-    private void TellTopics()
+    private void AnnounceTopics()
     {
         if (_changed.Count > 0)
         {
             _change++;
             foreach (var other in _others)
-                if (!other.OwesAll) other.OwesAll = !TryTell(other.Id, _changed, isAll: false);
+                if (!other.NeedsAllTopics) other.NeedsAllTopics = !TrySendTopics(other.Id, _changed, isAll: false);
             foreach (var topic in _changed)
             {
-                (topic.Told, topic.IsNews) = (topic.Here.Count, false);
+                (topic.AnnouncedCount, topic.IsChanged) = (topic.Here.Count, false);
                 _topics.Tidy(topic);
             }
             _changed.Clear();
         }
         foreach (var other in _others)
         {
-            if (other.OwesAll) other.OwesAll = !TryTell(other.Id, _topics.All, isAll: true);
+            if (other.NeedsAllTopics) other.NeedsAllTopics = !TrySendTopics(other.Id, _topics.All, isAll: true);
             if (other.Known > 0) Confirm(other);
         }
         while (_beginning.TryPeek(out var first) && (first.Until <= _now.Micros || AllKnow(first.Change)))
@@ -180,7 +180,7 @@ internal sealed partial class Messenger
     }
 
     /// <summary>Sends topics to a peer. Returns false if the link could not take all of them.</summary>
-    private bool TryTell(ReplicaId to, IReadOnlyList<Topic> topics, bool isAll)
+    private bool TrySendTopics(ReplicaId to, IReadOnlyList<Topic> topics, bool isAll)
     {
         int next = 0;
         do
@@ -224,7 +224,7 @@ internal sealed partial class Messenger
         }
         if (r.Failed || !r.AtEnd) return false;
         if (change == 0) return true; // more of it follows
-        if (_others.Find(o => o.Id == from) is { } other) (other.HasTold, other.Known) = (true, change);
+        if (_others.Find(o => o.Id == from) is { } other) (other.HasAnnounced, other.Known) = (true, change);
         return true;
     }
 

@@ -28,7 +28,7 @@ internal sealed partial class Messenger
     private readonly ReplicaId _self;
     private readonly bool _checks;
     private readonly Queue<Leaving> _leaving = new();
-    private readonly List<Listener> _news = [];
+    private readonly List<Listener> _toFlush = [];
     private Instant _now;
     private long _queued, _written;
 
@@ -93,18 +93,18 @@ internal sealed partial class Messenger
             else PassOn(next);
         }
         EndLate();
-        TellTopics();
+        AnnounceTopics();
         SendReports();
         GoOnSpreading();
         if (_checks) _tree.CheckInvariants();
-        for (int i = 0; i < _news.Count; i++) Tell(_news[i]); // flushing one listener may add others
-        _news.Clear();
+        for (int i = 0; i < _toFlush.Count; i++) Flush(_toFlush[i]); // flushing one listener may add others
+        _toFlush.Clear();
     }
 
     /// <summary>Resumes delivery to a client that can take output again.</summary>
     public void GoOn(MessageClient client)
     {
-        foreach (var listener in client.Listeners.Values) Tell(listener);
+        foreach (var listener in client.Listeners.Values) Flush(listener);
     }
 
     /// <summary>Removes a client that has disconnected.</summary>
@@ -177,9 +177,9 @@ internal sealed partial class Messenger
         _written += bytes;
         // One message for each of thousands of listeners that take none would exceed any budget.
         if (_queued > 2 * budget && listener.Asked == 0) DropOldest(listener);
-        if (listener.HasNews) return;
-        listener.HasNews = true;
-        _news.Add(listener);
+        if (listener.NeedsFlush) return;
+        listener.NeedsFlush = true;
+        _toFlush.Add(listener);
     }
 
     private void DropOldest(Listener listener)
@@ -190,12 +190,12 @@ internal sealed partial class Messenger
         if (lost.Ticket != 0) EndAsked(lost.Ticket, MessageEnd.Crowded, default);
     }
 
-    private void Tell(Listener listener)
+    private void Flush(Listener listener)
     {
-        listener.HasNews = false;
+        listener.NeedsFlush = false;
         if (listener.IsGone) return;
         long before = listener.Bytes;
-        listener.TryTell(this);
+        listener.TryFlush(this);
         _queued -= before - listener.Bytes;
     }
 

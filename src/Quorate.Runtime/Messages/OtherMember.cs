@@ -6,10 +6,10 @@ internal sealed class OtherMember(ReplicaId id)
     public ReplicaId Id => id;
 
     /// <summary>Gets or sets a value indicating whether the peer has announced its topics.</summary>
-    public bool HasTold { get; set; }
+    public bool HasAnnounced { get; set; }
 
     /// <summary>Gets or sets a value indicating whether the peer needs all topics instead of changes.</summary>
-    public bool OwesAll { get; set; } = true;
+    public bool NeedsAllTopics { get; set; } = true;
 
     /// <summary>Gets or sets the peer's latest change that this member has yet to confirm, or 0.</summary>
     public long Known { get; set; }

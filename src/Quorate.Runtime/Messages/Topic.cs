@@ -19,12 +19,12 @@ internal sealed class Topic(TopicKey key)
     public int Place { get; set; }
 
     /// <summary>How many the other members know of.</summary>
-    public int Told { get; set; }
+    public int AnnouncedCount { get; set; }
 
     /// <summary>Gets or sets a value indicating whether a change has yet to be announced.</summary>
-    public bool IsNews { get; set; }
+    public bool IsChanged { get; set; }
 
-    public bool IsEmpty => Here.Count == 0 && _others.Count == 0 && Told == 0 && !IsNews;
+    public bool IsEmpty => Here.Count == 0 && _others.Count == 0 && AnnouncedCount == 0 && !IsChanged;
 
     /// <summary>At any other member.</summary>
     public bool HasOthers => _others.Count > 0;

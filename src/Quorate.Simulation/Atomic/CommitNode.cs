@@ -153,7 +153,7 @@ internal sealed class CommitNode
 
     private void Send(ReplicaId to, ProtocolMessage message)
     {
-        _world.Global.Leaves(Self, message);
+        _world.Global.OnSend(Self, message);
         var bytes = new ByteWriter(64);
         _world.Protocol.Codec.Encode(message, null!, bytes);
         _world.Transmit(this, to, bytes.Written.ToArray(), message);

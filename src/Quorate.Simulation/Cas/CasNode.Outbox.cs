@@ -28,7 +28,7 @@ internal sealed partial class CasNode
                     _held.Add((verb.To, verb.Message!, verb.Ticket, _heldOrder++));
                     break;
                 case VerbKind.Send:
-                    _world.Global.Leaves(Self, Directory, verb.Message!);
+                    _world.Global.OnSend(Self, Directory, verb.Message!);
                     Send(verb.To, verb.Message!);
                     break;
                 case VerbKind.Deliver:

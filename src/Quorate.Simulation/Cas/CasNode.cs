@@ -283,7 +283,7 @@ internal sealed partial class CasNode : SimMachine
         foreach (var held in released)
         {
             Shadow.OnDurable(held.After);
-            _world.Global.Leaves(Self, Directory, held.Message);
+            _world.Global.OnSend(Self, Directory, held.Message);
         }
         Shadow.OnDurable(durable);
         foreach (var held in released) Send(held.To, held.Message);

@@ -56,7 +56,7 @@ internal sealed partial class ExploredBackup
                 case EventKind.Recorded: all.Ruled(View.Decode(e.Entry.Payload.Span)!); break;
                 case EventKind.Leads: all.Opened(StateOf(node)!); break;
                 case EventKind.Left:
-                    all.Leaves(step.Left[left].From, step.Left[left].From.Value, step.Left[left].Message);
+                    all.OnSend(step.Left[left].From, step.Left[left].From.Value, step.Left[left].Message);
                     left++;
                     break;
             }

@@ -156,7 +156,7 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
                     all.Entered(EpochOf(step.After));
                     break;
                 case EventKind.Left:
-                    all.Leaves(step.After.Id, step.After.Id.Value, step.Left[left++].Message);
+                    all.OnSend(step.After.Id, step.After.Id.Value, step.Left[left++].Message);
                     break;
                 case EventKind.Told:
                     told = Math.Max(told, e.Index);

@@ -101,7 +101,7 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
             switch (e.Kind)
             {
                 case EventKind.Recorded: all.Recorded(by, e.Entry.Payload); break;
-                case EventKind.Left: all.Leaves(by, step.Left[left++].Message); break;
+                case EventKind.Left: all.OnSend(by, step.Left[left++].Message); break;
                 case EventKind.Entered:
                     all.Asked(new CommitRequest(id, [.. _formed.Configuration.Members.Select(m => m.Id)]));
                     all.Voted(by, id, (ResourceSays)e.Index);

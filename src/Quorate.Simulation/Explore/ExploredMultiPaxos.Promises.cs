@@ -52,7 +52,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
                 case EventKind.Leads: all.Stands(StateOf(node)); break;
                 case EventKind.Delivered: all.Delivered(node.Id, e.Index, e.Entry.Kind, e.Entry.Payload.Checksum); break;
                 case EventKind.Installed: all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0)); break;
-                case EventKind.Left: all.Leaves(node.Id, node.Id.Value, step.Left[left++].Message); break;
+                case EventKind.Left: all.OnSend(node.Id, node.Id.Value, step.Left[left++].Message); break;
                 default: break;
             }
         }

@@ -75,7 +75,7 @@ internal sealed partial class ExploredPbft
 
     private static void Leaves(PbftHistory history, Signer self, ProtocolMessage message)
     {
-        history.All.Leaves(self, message);
+        history.All.OnSend(self, message);
         if (message is Signed<Prepare> p && p.By == self)
         {
             var key = (p.Statement.View.Packed, p.Statement.Digest);

@@ -47,7 +47,7 @@ internal sealed partial class ExploredRaft
             else if (e.Kind == EventKind.Left)
             {
                 var f = step.Left[left++];
-                all.Leaves(f.From, f.From.Value, f.To, f.Message);
+                all.OnSend(f.From, f.From.Value, f.To, f.Message);
             }
             else if (e.Kind == EventKind.Leads && !all.HasLed(StateOf(node).Term, node.Id))
             {

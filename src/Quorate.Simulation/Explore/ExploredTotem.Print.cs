@@ -35,7 +35,7 @@ internal sealed partial class ExploredTotem
         print.Add(ring.FruitlessRounds);
         print.Add(ring.Aside);
         print.Add(ring.Mark);
-        ring.HeardSaid.AddTo(ref print);
+        ring.HeardSent.AddTo(ref print);
         foreach (var p in ring.Peers)
         {
             print.Add(p.GreetingNumber);

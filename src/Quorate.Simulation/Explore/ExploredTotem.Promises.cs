@@ -45,7 +45,7 @@ internal sealed partial class ExploredTotem
                 case EventKind.Committed: all.Committed(StateOf(node), e.Index); break;
                 case EventKind.Delivered: all.Delivered(node.Id, e.Index, e.Term, e.Entry.Kind, e.Entry.Payload.Checksum); break;
                 case EventKind.Installed: all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0)); break;
-                case EventKind.Left: all.Leaves(node.Id, node.Id.Value, step.Left[left++].Message); break;
+                case EventKind.Left: all.OnSend(node.Id, node.Id.Value, step.Left[left++].Message); break;
                 default: break;
             }
         }

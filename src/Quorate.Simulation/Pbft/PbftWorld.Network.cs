@@ -12,7 +12,7 @@ internal sealed partial class PbftWorld
     public void Leave(PbftNode node, ReplicaId to, ProtocolMessage message)
     {
         var signed = node.Sign(message);
-        GhostOf(node)?.Leaves(node.Self, signed);
+        GhostOf(node)?.OnSend(node.Self, signed);
         if (to == node.Id)
         {
             HandBack(node, signed);

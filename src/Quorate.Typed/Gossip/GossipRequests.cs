@@ -72,7 +72,7 @@ internal static class GossipRequests
         if (bytes > core.Limits.EntryBytes && bytes > core.State.Find(request.Key).Length)
             return Invalid($"the entry would have {bytes} bytes with the values that this writer has not seen, and the limit is "
                 + $"{core.Limits.EntryBytes}: read it, and merge them");
-        core.Tell(core.State.Write(request.Key, value, request.Stamp, over));
+        core.Broadcast(core.State.Write(request.Key, value, request.Stamp, over));
         return null;
     }
 
@@ -81,7 +81,7 @@ internal static class GossipRequests
         var over = ReadReplaced(ref r);
         if (r.Failed) return null;
         if (ValidateReplaced(core.State, over) is { } refusal) return refusal;
-        core.Tell(core.State.Remove(request.Key, over));
+        core.Broadcast(core.State.Remove(request.Key, over));
         return null;
     }
 
@@ -93,7 +93,7 @@ internal static class GossipRequests
         if (!core.State.CanAdd(request.Key, amount))
             return Invalid($"cannot add {amount} to the gossip counter: its value, or the sum of the additions at this member, would leave "
                 + "the range of a 64-bit integer. Nothing was added");
-        if (amount != 0) core.Tell(core.State.Add(request.Key, amount, request.Stamp));
+        if (amount != 0) core.Broadcast(core.State.Add(request.Key, amount, request.Stamp));
         answer.Int64(GossipCounters.Value(core.State.Find(request.Key)));
         return null;
     }

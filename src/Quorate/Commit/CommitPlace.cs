@@ -103,7 +103,7 @@ internal sealed class CommitPlace : IDisposable
                 case VerbKind.Persist: _log.Gather(verb, _outbox.EntriesOf(verb)); break;
                 case VerbKind.Send when verb.Ticket > _durable: _held.Add(new HeldWord(verb.Ticket, verb.To, verb.Message!)); break;
                 case VerbKind.Send: _turn.Send(Number, verb.To, verb.Message!); break;
-                case VerbKind.Ask: Resource.Ask(ResourceWord.Decode(verb.Result.Span)); break;
+                case VerbKind.Ask: Resource.Enqueue(ResourceWord.Decode(verb.Result.Span)); break;
                 case VerbKind.Answer: _turn.Answer(verb.Proposal, verb.Answer, verb.Text); break;
             }
         }

@@ -20,7 +20,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     /// <summary>The outstanding calls of one transaction.</summary>
     private readonly record struct Line(Task Last, int Words);
 
-    public void Ask(ResourceWord word)
+    public void Enqueue(ResourceWord word)
     {
         var line = _lines.GetValueOrDefault(word.Id, new Line(Task.CompletedTask, 0));
         _lines[word.Id] = new Line(Task.Run(() => AnswerAsync(line.Last, word)), line.Words + 1);

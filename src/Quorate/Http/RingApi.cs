@@ -32,10 +32,10 @@ internal sealed class RingApi(RingGroup ring)
     public IReadOnlyList<HttpRoute> Routes =>
     [
         new("/ring", context => Reply.AnswerAsync(context, 503, () =>
-            HttpMethods.IsGet(context.Request.Method) ? TellAsync(context) : SendAsync(context))),
+            HttpMethods.IsGet(context.Request.Method) ? StreamAsync(context) : SendAsync(context))),
     ];
 
-    private async Task TellAsync(HttpContext context)
+    private async Task StreamAsync(HttpContext context)
     {
         context.Response.ContentType = "application/x-ndjson";
         context.Response.Headers[Data.MapWatch.ProxyBuffering] = "no";

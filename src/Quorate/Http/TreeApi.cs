@@ -27,8 +27,8 @@ internal sealed class TreeApi(QuorateMember member)
             await HttpAudit.TrackAsync(context, accepting).ConfigureAwait(false);
             await MemberHttp.StatusAsync(context, member).ConfigureAwait(false);
         }),
-        OfThisMember("approve", context => SayAsync(context, ApproveAsync(context))),
-        OfThisMember("keys", context => SayAsync(context, member.KeysAsync(context.RequestAborted))),
+        OfThisMember("approve", context => SendTextAsync(context, ApproveAsync(context))),
+        OfThisMember("keys", context => SendTextAsync(context, member.KeysAsync(context.RequestAborted))),
         new("/api/members", context => Reply.AnswerAsync(context, 503, () => ListAsync(context))),
     ];
 
@@ -60,7 +60,7 @@ internal sealed class TreeApi(QuorateMember member)
             }
         }));
 
-    private static async Task SayAsync(HttpContext context, Task<string> said)
+    private static async Task SendTextAsync(HttpContext context, Task<string> said)
     {
         await HttpAudit.TrackAsync(context, said).ConfigureAwait(false);
         await Reply.TextAsync(context, 200, (await said.ConfigureAwait(false)).TrimEnd() + "\n").ConfigureAwait(false);

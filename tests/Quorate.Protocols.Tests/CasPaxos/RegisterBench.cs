@@ -17,7 +17,7 @@ internal sealed class RegisterBench : ICasPaxosWitness
         options ??= new CasPaxosOptions { OneRoundTrip = false };
         Bench = new CoreBench(members + standBy, () => new CasPaxosCore(options), new CasPaxosCodec(), seed, members)
         {
-            Leaves = (from, _, message) => _ghost!.Leaves(new ReplicaId(from), Bench!.PresentDirectoryOf(from), message),
+            Leaves = (from, _, message) => _ghost!.OnSend(new ReplicaId(from), Bench!.PresentDirectoryOf(from), message),
             Recorded = Recorded,
             Stepped = Stepped,
         };

@@ -22,7 +22,7 @@ internal sealed class MultiPaxosStage : LogStage<MultiPaxosNode>, IMultiPaxosThe
 
     protected override long NextWake(MultiPaxosNode node) => node.Core.NextWake;
 
-    protected override void Leaves(MultiPaxosNode from, ReplicaId to, ProtocolMessage message) => Ghost.Leaves(from.Id, from.Directory, message);
+    protected override void Leaves(MultiPaxosNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, message);
 
     protected override ClusterConfiguration Form(ConfiguredMember[] members) => new(members, rule: _rule);
 

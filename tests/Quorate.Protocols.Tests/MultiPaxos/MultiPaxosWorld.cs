@@ -75,7 +75,7 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
             for (int j = 0; j < Nodes.Length; j++) Cut[i, j] = i != hub && j != hub;
     }
 
-    protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) => Ghost.Leaves(from.Id, from.Directory, message);
+    protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, message);
 
     protected override string WordsOf(ProtocolMessage message) => MultiPaxosStage.Words(message);
 

@@ -15,7 +15,7 @@ internal sealed class PaxosWorld : IPaxosWitness
         _ghost = new PaxosGlobalInvariants(this, members);
         Bench = new CoreBench(members, () => new PaxosCore(options ?? new PaxosOptions()), new PaxosCodec(), seed)
         {
-            Leaves = (from, _, message) => _ghost.Leaves(new ReplicaId(from), message),
+            Leaves = (from, _, message) => _ghost.OnSend(new ReplicaId(from), message),
             Recorded = Recorded,
         };
         Bench.StartAll();

@@ -65,7 +65,7 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
 
     protected override ProtocolMessage Seal(PbftNode from, ProtocolMessage message) => from.Sign(message);
 
-    protected override void Leaves(PbftNode from, ReplicaId to, ProtocolMessage message) => GhostOf(from)?.Leaves(from.Self, message);
+    protected override void Leaves(PbftNode from, ReplicaId to, ProtocolMessage message) => GhostOf(from)?.OnSend(from.Self, message);
 
     /// <summary>What a replica says to all, itself included, stands there once.</summary>
     protected override string? LineOf(PbftNode from, ReplicaId to, ProtocolMessage message)

@@ -296,7 +296,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
 
     void ILogTheatre.Leave(LogNode from, ReplicaId to, ProtocolMessage message)
     {
-        All.Leaves(from.Id, from.Directory, message);
+        All.OnSend(from.Id, from.Directory, message);
         var bytes = new ByteWriter();
         if (_codec.Encode(message, from.Memory, bytes) != EntryRead.Here) return;
         _flying.Add(new Sent(from.Id.Value, to.Value, message, bytes.Written.ToArray()));

@@ -20,7 +20,7 @@ internal sealed class RaftStage : LogStage<RaftNode>, IRaftTheatre, IRaftWitness
 
     protected override long NextWake(RaftNode node) => node.Core.NextWake;
 
-    protected override void Leaves(RaftNode from, ReplicaId to, ProtocolMessage message) => Ghost.Leaves(from.Id, from.Directory, to, message);
+    protected override void Leaves(RaftNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, to, message);
 
     protected override string? Find(string what, string[] words) => what switch
     {

@@ -72,7 +72,7 @@ internal sealed class RaftWorld : LogWorld<RaftNode>, IRaftTheatre, IRaftWitness
         return new LogView(s.Role == Role.Leader, s.Term, s.Commit == s.Log.Last, s.Snapshot.Index, s.MayServeUntil, s.SoleVoter);
     }
 
-    protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) => Ghost.Leaves(from.Id, from.Directory, to, message);
+    protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, to, message);
 
     protected override void Stepped(int n, RaftNode node)
     {

@@ -207,7 +207,7 @@ internal class PrimaryWorld : TotemWorld<TotemNode>, ITotemTheatre, ITotemWitnes
         foreach (var (epoch, at) in _opened) TotemGlobalInvariants.Permitted(node.Id, s.Epoch, sentAt, epoch, at);
     }
 
-    protected override void Leaves(TotemNode from, ReplicaId to, ProtocolMessage message) => Ghost.Leaves(from.Id, from.Directory, message);
+    protected override void Leaves(TotemNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, message);
 
     protected override string Tell(ProtocolMessage message) => TotemWords.Tell(message);
 

@@ -104,7 +104,7 @@ internal sealed class RingWorld : TotemWorld<RingNode>
 
     protected override void Leaves(RingNode from, ReplicaId to, ProtocolMessage message)
     {
-        if (message is Regular m) Ghost.Left(from.Id, m);
+        if (message is Regular m) Ghost.OnSend(from.Id, m);
     }
 
     protected override string Tell(ProtocolMessage message) => TotemWords.Tell(message);

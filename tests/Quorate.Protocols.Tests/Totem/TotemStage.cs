@@ -25,7 +25,7 @@ internal sealed class TotemStage : LogStage<TotemNode>, ITotemTheatre, ITotemWit
 
     protected override long FirstPauseMicros => 0;
 
-    protected override void Leaves(TotemNode from, ReplicaId to, ProtocolMessage message) => Ghost.Leaves(from.Id, from.Directory, message);
+    protected override void Leaves(TotemNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, message);
 
     protected override bool DoMore(string[] words)
     {

@@ -29,7 +29,7 @@ internal sealed class ZabStage : LogStage<ZabNode>, IZabTheatre, IZabWitness
 
     protected override long FirstPauseMicros => 0;
 
-    protected override void Leaves(ZabNode from, ReplicaId to, ProtocolMessage message) => Ghost.Leaves(from.Id, from.Directory, to, message);
+    protected override void Leaves(ZabNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, to, message);
 
     protected override ClusterConfiguration Form(ConfiguredMember[] members) =>
         _zones.Length == 0 ? base.Form(members) : new ClusterConfiguration(members.Select(m => m with { Zone = _zones[m.Id.Value - 1] }), rule: new QuorumRule(QuorumKind.Zones));

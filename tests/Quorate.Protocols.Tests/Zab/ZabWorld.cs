@@ -113,7 +113,7 @@ internal sealed partial class ZabWorld : LogWorld<ZabNode>, IZabTheatre, IZabWit
         return _lastArrival[from, to] = Math.Max(at, _lastArrival[from, to]);
     }
 
-    protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) => Ghost.Leaves(from.Id, from.Directory, to, message);
+    protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, to, message);
 
     protected override string WordsOf(ProtocolMessage message) => ZabWords.Tell(message);
 

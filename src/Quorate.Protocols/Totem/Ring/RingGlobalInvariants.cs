@@ -46,7 +46,7 @@ internal sealed class RingGlobalInvariants
     public static ulong NumberOf(ReadOnlySpan<byte> payload) => BinaryPrimitives.ReadUInt64LittleEndian(payload);
 
     /// <summary>A message leaves a member.</summary>
-    public void Left(ReplicaId from, Regular m)
+    public void OnSend(ReplicaId from, Regular m)
     {
         if (m.Content != RingContent.Entries) return;
         var print = new Fingerprint();

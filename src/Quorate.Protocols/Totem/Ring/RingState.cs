@@ -84,7 +84,7 @@ internal sealed class RingState
     public long GatherSince;
     public int FruitlessRounds;
     public long GreetingNumber;
-    public MemberSet HeardSaid;
+    public MemberSet HeardSent;
 
     /// <summary>This member takes no seat for now; it is still heard of.</summary>
     public bool Aside;

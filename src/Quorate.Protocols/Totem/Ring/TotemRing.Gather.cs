@@ -28,7 +28,7 @@ internal sealed partial class TotemRing
         S.FruitlessRounds = 0;
         S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
         foreach (var p in S.Peers) p.JoinedIn = false;
-        SayJoin();
+        SendJoin();
         Agree();
     }
 
@@ -53,7 +53,7 @@ internal sealed partial class TotemRing
 
     // ---- Saying
 
-    private void SayJoin()
+    private void SendJoin()
     {
         var heard = Heard();
         var join = new Join
@@ -71,7 +71,7 @@ internal sealed partial class TotemRing
             Claim = S.Claim,
             Aside = S.Aside,
         };
-        S.HeardSaid = heard;
+        S.HeardSent = heard;
         foreach (var p in S.Peers) _out.Send(p.Id, join);
         S.JoinDeadline = S.CountedNow + (MayForm(S.Proposed - S.Failed) ? _options.JoinMicros : TakesPart ? _options.WanderMicros : _options.ProbeMicros);
     }
@@ -97,7 +97,7 @@ internal sealed partial class TotemRing
                 }
         }
         if (S.CountedNow - S.GatherSince >= _options.SilenceMicros) LeaveTheSilentOut();
-        SayJoin();
+        SendJoin();
         Agree();
     }
 
@@ -173,7 +173,7 @@ internal sealed partial class TotemRing
             S.Failed |= (join.Failed - Heard()) & S.Proposed;
         }
         if (proposed != S.Proposed || failed != S.Failed) S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
-        if (proposed != S.Proposed || failed != S.Failed || !Heard().IsWithin(S.HeardSaid)) SayJoin();
+        if (proposed != S.Proposed || failed != S.Failed || !Heard().IsWithin(S.HeardSent)) SendJoin();
         Agree();
     }
 
@@ -181,10 +181,10 @@ internal sealed partial class TotemRing
     {
         if (from.Old || Hear(from, probe.Run) is not { } peer || probe.Number <= peer.GreetingNumber) return;
         peer.GreetingNumber = probe.Number;
-        bool known = Mutual().Has(peer.Id) && S.HeardSaid.Has(peer.Id);
+        bool known = Mutual().Has(peer.Id) && S.HeardSent.Has(peer.Id);
         peer.Greeting = probe;
         S.HighestNumber = Math.Max(S.HighestNumber, probe.Ring.Number);
-        if (S.Phase == RingPhase.Gather && !known) SayJoin(); // so that its ring hears at once that both hear each other
+        if (S.Phase == RingPhase.Gather && !known) SendJoin(); // so that its ring hears at once that both hear each other
         if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(peer.Id)) Knocks(peer, probe);
         if (S.Phase == RingPhase.Gather && probe.Feeds) _events.Add(new RingEvent(RingEventKind.Offer, probe.Ring, Peer: peer.Id));
     }
@@ -232,7 +232,7 @@ internal sealed partial class TotemRing
         if (!MayForm(best)) BeginAnew();
         foreach (var p in S.Peers) p.JoinedIn &= Hears(p);
         S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
-        SayJoin();
+        SendJoin();
         Agree();
     }
 

@@ -28,7 +28,7 @@ internal sealed partial class TotemRing
         Resend(ring);
         if (S.Phase == RingPhase.Recovery)
         {
-            TellOldMessages(ring);
+            ResendOldMessages(ring);
             AdvanceRecovery(ring);
         }
         if (S.Phase == RingPhase.Operational) Order(ring);

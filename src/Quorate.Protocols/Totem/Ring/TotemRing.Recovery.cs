@@ -120,7 +120,7 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>R2, R5: in this state the ring orders old messages and nothing else.</summary>
-    private void TellOldMessages(RingOrder ring)
+    private void ResendOldMessages(RingOrder ring)
     {
         int max = Allowance(ring) - ring.Ordered, told = 0;
         for (; told < max && told < ring.Exchange.Count; told++)

@@ -204,7 +204,7 @@ internal sealed partial class TotemRing
     {
         if (Hear(new Sender(m.Peer, m.Directory), m.Run, linked: true) is not { } peer) return;
         peer.Down = false;
-        if (S.Phase == RingPhase.Gather) SayJoin();
+        if (S.Phase == RingPhase.Gather) SendJoin();
         else if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(m.Peer)) Answer(m.Peer, feeds: false);
         if (S.RetransmitDeadline != Instant.Never) Retransmit(); // what it should have got may be lost with the old link
     }
@@ -217,7 +217,7 @@ internal sealed partial class TotemRing
         peer.DownAt = S.CountedNow;
         if (S.Phase == RingPhase.Gather)
         {
-            SayJoin();
+            SendJoin();
             return;
         }
         if (S.Turning is not { } ring || !ring.Members.Has(id)) return;

@@ -37,7 +37,7 @@ internal sealed class FastLeaderElection : IElection
         _decideAt = Instant.Never;
         _pause = _options.RepeatMicros;
         Rules.Reached(Rule.ZabLooked);
-        Tell(now, outbox);
+        Broadcast(now, outbox);
         return Count(now);
     }
 
@@ -58,7 +58,7 @@ internal sealed class FastLeaderElection : IElection
         if (now >= _decideAt) return Decide(_proposal);
         if (now < _repeatAt) return Vote.None;
         _pause = Math.Min(2 * _pause, _options.MaxRepeatMicros);
-        Tell(now, outbox);
+        Broadcast(now, outbox);
         return Vote.None;
     }
 
@@ -108,7 +108,7 @@ internal sealed class FastLeaderElection : IElection
         if (changed)
         {
             _decideAt = Instant.Never;
-            Tell(now, outbox);
+            Broadcast(now, outbox);
         }
         return Count(now);
     }
@@ -152,7 +152,7 @@ internal sealed class FastLeaderElection : IElection
         return vote;
     }
 
-    private void Tell(long now, Outbox outbox)
+    private void Broadcast(long now, Outbox outbox)
     {
         _proposed.Take(_electorate!.Self, _electorate.Directory, Own);
         _repeatAt = now + _pause;

@@ -243,11 +243,11 @@ internal sealed class RecordingFile(RecordingDisk disk, string path, IDiskFile f
         disk.Log(DiskCall.Write, null)?.UInt32(checksum);
     }
 
-    public void Sync() => Say(DiskCall.Sync, f => f.Sync());
+    public void Sync() => DoAndLog(DiskCall.Sync, f => f.Sync());
 
-    public void Allocate(long length) => Say(DiskCall.Allocate, f => f.Allocate(length));
+    public void Allocate(long length) => DoAndLog(DiskCall.Allocate, f => f.Allocate(length));
 
-    public void Truncate(long length) => Say(DiskCall.Truncate, f => f.Truncate(length));
+    public void Truncate(long length) => DoAndLog(DiskCall.Truncate, f => f.Truncate(length));
 
     public void Dispose() => file.Dispose();
 
@@ -308,7 +308,7 @@ internal sealed class RecordingFile(RecordingDisk disk, string path, IDiskFile f
         }
     }
 
-    private void Say(DiskCall call, Action<IDiskFile> what)
+    private void DoAndLog(DiskCall call, Action<IDiskFile> what)
     {
         Do(call, f =>
         {

@@ -154,7 +154,7 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
 
     // ---- What all of them did
 
-    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.Leaves(node.Self, node.Directory, message);
+    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, message);
 
     public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, entry.Index, entry.Kind, checksum);
 

@@ -105,7 +105,7 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         }
     }
 
-    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.Leaves(node.Self, node.Directory, to, message);
+    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, to, message);
 
     public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, Of(node).Term, entry.Index, entry.Term, entry.Kind, checksum);
 

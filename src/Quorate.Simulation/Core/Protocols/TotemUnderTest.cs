@@ -108,7 +108,7 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
         }
     }
 
-    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.Leaves(node.Self, node.Directory, message);
+    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, message);
 
     public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, entry.Index, entry.Term, entry.Kind, checksum);
 

@@ -113,7 +113,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         }
     }
 
-    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.Leaves(node.Self, node.Directory, to, message);
+    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, to, message);
 
     /// <summary>Nothing takes a zxid here: registers know none.</summary>
     public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, Of(node).Accepted, entry.Index, entry.Term, entry.Kind, checksum, counts: false);

@@ -27,7 +27,7 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
         string? who = query["holder"].ToString() is { Length: > 0 } named ? named : null;
         var wanted = new LeasedLock(member.GroupOf(context).Of(NameOf(context)), NameOf(context));
         if (await wanted.TryAcquireAsync(who, wait, lease, context.RequestAborted).ConfigureAwait(false) is { } fence)
-            await TellAsync(context, fence, lease).ConfigureAwait(false);
+            await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
         else await Reply.RefuseAsync(context, 409, "the lock is held by another client").ConfigureAwait(false);
     }
 
@@ -37,7 +37,7 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
         var group = member.GroupOf(context);
         if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
         {
-            await ShowAsync(context, await group.GetLock(name).GetHolderAsync().ConfigureAwait(false)).ConfigureAwait(false);
+            await SendHolderAsync(context, await group.GetLock(name).GetHolderAsync().ConfigureAwait(false)).ConfigureAwait(false);
             return;
         }
         long fence = FenceOf(context);
@@ -46,11 +46,11 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
         var lease = renews ? LeaseOf(context) : default;
         bool done = await (renews ? held.RenewAsync(fence, lease) : held.ReleaseAsync(fence)).ConfigureAwait(false);
         if (!done) await Reply.RefuseAsync(context, 404, "the lock is not held by this fence: its lease has ended").ConfigureAwait(false);
-        else if (renews) await TellAsync(context, fence, lease).ConfigureAwait(false);
+        else if (renews) await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
         else context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private static Task ShowAsync(HttpContext context, Holder? holder)
+    private static Task SendHolderAsync(HttpContext context, Holder? holder)
     {
         if (holder is null) return Reply.RefuseAsync(context, 404, "the lock is not held");
         return MapApi.SendAsync(context, json =>
@@ -61,7 +61,7 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
         });
     }
 
-    private static Task TellAsync(HttpContext context, long fence, TimeSpan lease) => MapApi.SendAsync(context, json =>
+    private static Task SendLeaseAsync(HttpContext context, long fence, TimeSpan lease) => MapApi.SendAsync(context, json =>
     {
         json.WriteString("fence", EntryJson.VersionOf(fence));
         json.WriteNumber("seconds", lease.TotalSeconds);

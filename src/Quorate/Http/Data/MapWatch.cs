@@ -21,17 +21,17 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
     /// <summary>The keep-alive interval. Without it, a silently broken connection would never be detected.</summary>
     private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(15);
 
-    public Task AnswerAsync(HttpContext context) => answers.RunAsync(context, TellAsync, AskToRetryAsync);
+    public Task AnswerAsync(HttpContext context) => answers.RunAsync(context, StreamAsync, SendRetryAsync);
 
     /// <summary>An EventSource gives up for good after any status but 200. After a stream that ends it connects again.</summary>
-    private static Task AskToRetryAsync(HttpContext context, string reason)
+    private static Task SendRetryAsync(HttpContext context, string reason)
     {
         context.Response.Headers.CacheControl = "no-store";
         string error = Encoding.UTF8.GetString(EntryJson.Line(json => json.WriteString("error", reason)));
         return Reply.TextAsync(context, 200, $"retry: 1000\nevent: unavailable\ndata: {error}\n\n", ContentType);
     }
 
-    private async Task TellAsync(HttpContext context)
+    private async Task StreamAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
         string prefix = context.Request.Query["prefix"].ToString();
@@ -51,7 +51,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         using var rows = FollowedRows.Begin(map.Rows.Client, PrimitiveKind.Map, map.Rows.NameBytes, range, either.Token);
         try
         {
-            await TellAsync(context, map, rows, either.Token).ConfigureAwait(false);
+            await StreamAsync(context, map, rows, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -59,7 +59,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         }
     }
 
-    private static async Task TellAsync(HttpContext context, TextMap map, FollowedRows rows, CancellationToken stop)
+    private static async Task StreamAsync(HttpContext context, TextMap map, FollowedRows rows, CancellationToken stop)
     {
         var heard = rows.TakeAsync(stop).AsTask();
         while (true)
