@@ -12,7 +12,7 @@ internal enum TurnPart : byte
     Members,
 
     /// <summary>Running queries from operators.</summary>
-    Questions,
+    Queries,
 
     /// <summary>Proposing and deciding.</summary>
     Protocol,

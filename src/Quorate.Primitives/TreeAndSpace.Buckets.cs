@@ -37,7 +37,7 @@ internal sealed partial class TreeAndSpace : IBucketedMachine, IDirectMachine
 
     public void BeginNobodys(ByteWriter request) => tree.BeginNobodys(request);
 
-    public void Answer(in PublicKey asker, ReadOnlySpan<byte> question, ByteWriter answer) => tree.Answer(asker, question, answer);
+    public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer) => tree.Answer(asker, query, answer);
 
-    public long ChangedBy(ReadOnlySpan<byte> question) => tree.ChangedBy(question);
+    public long ChangedBy(ReadOnlySpan<byte> query) => tree.ChangedBy(query);
 }

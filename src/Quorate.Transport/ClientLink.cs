@@ -59,14 +59,14 @@ internal sealed class ClientLink : IDisposable
     }
 
     /// <summary>Parses the member's response: its claimed identity, and the card that its key must have signed.</summary>
-    public static CardQuestion? Answerer(ReadOnlySpan<byte> answer)
+    public static CardQuery? Answerer(ReadOnlySpan<byte> answer)
     {
         var r = new ByteReader(answer);
         var id = new ReplicaId(r.Byte());
         ulong directory = r.UInt64();
         r.Int64();
         byte[] card = r.Sized().ToArray();
-        return r.Ok && r.Remaining == ProofBytes ? new CardQuestion(id, directory, card) : null;
+        return r.Ok && r.Remaining == ProofBytes ? new CardQuery(id, directory, card) : null;
     }
 
     /// <summary>Verifies that the member holds the key of its card.</summary>
@@ -80,7 +80,7 @@ internal sealed class ClientLink : IDisposable
     // ---- The member's end
 
     /// <summary>Parses the client's hello into a card to verify, or returns null if it is malformed.</summary>
-    public CardQuestion? Greeted(ReadOnlySpan<byte> greeting, Action<CardQuestion> answered)
+    public CardQuery? Greeted(ReadOnlySpan<byte> greeting, Action<CardQuery> answered)
     {
         if (greeting.Length < PublicKey.Bytes) return null;
         var key = PublicKey.Of(greeting[..PublicKey.Bytes]);
@@ -88,7 +88,7 @@ internal sealed class ClientLink : IDisposable
         r.Int64();
         byte[] card = r.Sized().ToArray();
         _hello = greeting.ToArray();
-        return r.Ok && r.AtEnd && !key.IsNone ? new CardQuestion(default, key.Number, card) { Key = key, Answered = answered } : null;
+        return r.Ok && r.AtEnd && !key.IsNone ? new CardQuery(default, key.Number, card) { Key = key, Answered = answered } : null;
     }
 
     /// <summary>Sends the member's identity and proof.</summary>

@@ -12,16 +12,16 @@ internal interface ILinkKeys
     /// <summary>
     /// Starts verifying a card and deriving the shared secret. This costs as much as two signatures, so it runs outside the event loop.
     /// </summary>
-    void Ask(CardQuestion question);
+    void BeginVerify(CardQuery query);
 
-    bool TryComplete(out CardQuestion answered);
+    bool TryComplete(out CardQuery answered);
 }
 
 /// <summary>A request to verify a card, and to derive the secret shared with its holder.</summary>
 /// <param name="id">The claimed member.</param>
 /// <param name="directory">The claimed directory id.</param>
 /// <param name="card">The card as received.</param>
-internal sealed class CardQuestion(ReplicaId id, ulong directory, byte[] card)
+internal sealed class CardQuery(ReplicaId id, ulong directory, byte[] card)
 {
     public ReplicaId Id { get; } = id;
     public ulong Directory { get; } = directory;
@@ -31,7 +31,7 @@ internal sealed class CardQuestion(ReplicaId id, ulong directory, byte[] card)
     public PublicKey Key { get; init; }
 
     /// <summary>Gets the completion callback, if the request is not for a link between members.</summary>
-    public Action<CardQuestion>? Answered { get; init; }
+    public Action<CardQuery>? Answered { get; init; }
 
     /// <summary>Gets or sets the shared secret. It is null if the signature is invalid or the member is unknown.</summary>
     public byte[]? Secret { get; set; }

@@ -157,7 +157,7 @@ internal sealed partial class Mesh
         else
         {
             link.Hello = body.ToArray();
-            Ask(_keys, link.Theirs, card, link);
+            VerifyCard(_keys, link.Theirs, card, link);
         }
     }
 

@@ -36,20 +36,20 @@ internal sealed partial class Mesh
     }
 
     /// <summary>Verifies a card. A known card is accepted at once, so a broken link recovers within a round trip.</summary>
-    private void Ask(ILinkKeys keys, in Greeting theirs, ReadOnlySpan<byte> card, object link)
+    private void VerifyCard(ILinkKeys keys, in Greeting theirs, ReadOnlySpan<byte> card, object link)
     {
-        if (_byId[theirs.Id.Value]?.Card is { } known && known.Directory == theirs.Directory && known.Card.Span.SequenceEqual(card)) Answered(keys, known, link);
-        else keys.Ask(new CardQuestion(theirs.Id, theirs.Directory, card.ToArray()) { Link = link });
+        if (_byId[theirs.Id.Value]?.Card is { } known && known.Directory == theirs.Directory && known.Card.Span.SequenceEqual(card)) OnCardVerified(keys, known, link);
+        else keys.BeginVerify(new CardQuery(theirs.Id, theirs.Directory, card.ToArray()) { Link = link });
     }
 
     private void TakeCards(ILinkKeys keys)
     {
         while (keys.TryComplete(out var answered))
             if (answered.Answered is { } told) told(answered);
-            else Answered(keys, answered, answered.Link!);
+            else OnCardVerified(keys, answered, answered.Link!);
     }
 
-    private void Answered(ILinkKeys keys, CardQuestion card, object link)
+    private void OnCardVerified(ILinkKeys keys, CardQuery card, object link)
     {
         string? wrong = card.Secret is null ? $"its key is not that of {NameOf(card.Id)} in this group"
             : _handler.Admits(card.Id, card.Directory) ? null : $"{NameOf(card.Id)} has another data directory in this group";
@@ -63,7 +63,7 @@ internal sealed partial class Mesh
     }
 
     /// <summary>Sends the response that authenticates this member. The dialer's first valid frame then authenticates the dialer.</summary>
-    private void AnswerSealed(ILinkKeys keys, IncomingLink link, CardQuestion card)
+    private void AnswerSealed(ILinkKeys keys, IncomingLink link, CardQuery card)
     {
         Known(card.Id).Card = card;
         var output = link.Connection.Output;
@@ -83,11 +83,11 @@ internal sealed partial class Mesh
         else if (IsExpected(link.Peer, theirs))
         {
             link.Answer = body.ToArray();
-            Ask(_keys, theirs, card, link);
+            VerifyCard(_keys, theirs, card, link);
         }
     }
 
-    private void StandSealed(OutgoingLink link, CardQuestion card)
+    private void StandSealed(OutgoingLink link, CardQuery card)
     {
         var answer = link.Answer.AsSpan();
         ReadSealed(answer, out var greeting, out _);

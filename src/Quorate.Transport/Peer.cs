@@ -16,7 +16,7 @@ internal sealed class Peer(ReplicaId id)
     public string Http = "";
 
     /// <summary>The peer's last verified card and its secret, in a group with keys.</summary>
-    public CardQuestion? Card;
+    public CardQuery? Card;
 
     public OutgoingLink? Out;
     public IncomingLink? In;

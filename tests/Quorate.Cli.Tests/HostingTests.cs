@@ -47,7 +47,7 @@ public class HostingTests
         var member = host.Services.GetRequiredService<QuorateMember>();
         await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
         using var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value);
-        var asked = member.AskAsync<int>(_ => throw new InvalidOperationException("told to break"));
+        var asked = member.QueryAsync<int>(_ => throw new InvalidOperationException("told to break"));
         Assert.Equal("told to break", Assert.IsType<InvalidOperationException>(await member.Ended.WaitAsync(TimeSpan.FromSeconds(30))).Message);
         Assert.False(member.IsLive);
         Assert.False(member.IsServing);

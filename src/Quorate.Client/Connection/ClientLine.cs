@@ -60,7 +60,7 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
         using var telling = Telemetry.Begin(_holders, name, client);
         try
         {
-            return await client.WithTimeoutAsync(Subject, AskHoldersAsync, cancellationToken).ConfigureAwait(false);
+            return await client.WithTimeoutAsync(Subject, QueryHoldersAsync, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failed)
         {
@@ -70,8 +70,8 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
     }
 
     /// <summary>Gets the holders without the operation timeout.</summary>
-    public Task<IReadOnlyList<Holder>> AskHoldersAsync(CancellationToken cancellationToken) =>
-        new HoldersQuestion(client, kind, name) { IsPatient = cancellationToken.CanBeCanceled }.AskAsync(cancellationToken);
+    public Task<IReadOnlyList<Holder>> QueryHoldersAsync(CancellationToken cancellationToken) =>
+        new HoldersQuery(client, kind, name) { IsPatient = cancellationToken.CanBeCanceled }.AskAsync(cancellationToken);
 
     private async Task<Grant?> EnterAsync(long until, bool isShared, bool isPatient, CancellationToken cancellationToken)
     {

@@ -27,7 +27,7 @@ internal sealed class OutageGuard(PartitionClient client)
     private void OnProbeEnded() => Volatile.Write(ref _isProbing, 0);
 
     /// <summary>A linearizable read of the empty key, which is answered only when the partition has a quorum.</summary>
-    private sealed class Probe(OutageGuard guard, DataRows rows) : Question(rows.Kind, rows.NameBytes, (byte)DataOperation.Get)
+    private sealed class Probe(OutageGuard guard, DataRows rows) : Query(rows.Kind, rows.NameBytes, (byte)DataOperation.Get)
     {
         protected internal override void Write(ByteWriter into)
         {

@@ -45,7 +45,7 @@ internal abstract class Greeting : Call
 }
 
 /// <summary>A read request.</summary>
-internal abstract class Question(PrimitiveKind kind, byte[] name, byte operation) : Call
+internal abstract class Query(PrimitiveKind kind, byte[] name, byte operation) : Call
 {
     public PrimitiveKind Kind { get; protected set; } = kind;
     public byte[] Name { get; protected set; } = name;
@@ -61,12 +61,12 @@ internal abstract class Question(PrimitiveKind kind, byte[] name, byte operation
     /// Gets whether the member must first apply the newest version that the client has seen. Queries that do not wait for that stay in the
     /// order in which they were sent.
     /// </summary>
-    protected internal virtual bool IsOfLog => true;
+    protected internal virtual bool WaitsForSeenVersion => true;
 
-    /// <summary>Gets whether the query must not be repeated. It then ends with <see cref="OnBroken"/> if its connection is lost.</summary>
-    protected internal virtual bool IsOnce => false;
+    /// <summary>Gets whether the query must not be repeated. It then ends with <see cref="OnConnectionLost"/> if its connection is lost.</summary>
+    protected internal virtual bool IsUnrepeatable => false;
 
-    protected internal virtual void OnBroken(string reason) { }
+    protected internal virtual void OnConnectionLost(string reason) { }
 
     /// <summary>Gets or sets whether a member may have received the query.</summary>
     internal bool IsSent { get; set; }
@@ -74,7 +74,7 @@ internal abstract class Question(PrimitiveKind kind, byte[] name, byte operation
     internal long Id { get; set; }
 
     /// <summary>Gets or sets the node in the list of pending queries.</summary>
-    internal LinkedListNode<Question>? Asked { get; set; }
+    internal LinkedListNode<Query>? PendingNode { get; set; }
 
     /// <summary>Writes the arguments, which follow the operation code.</summary>
     protected internal virtual void Write(ByteWriter into) { }

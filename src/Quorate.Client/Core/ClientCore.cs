@@ -16,7 +16,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     private readonly MemberSession _session;
     private readonly CallTimeouts _timeouts;
     private readonly PendingReads _reads = new();
-    private readonly AddressQuestion? _addresses;
+    private readonly AddressQuery? _addresses;
     private long _backoffUntil;
     private int _busyRefusals;
 
@@ -35,7 +35,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         Connects = new ConnectCalls(_channel, _timeouts);
         Presence = new PresenceReporter(_channel, _reads, settings);
         _session = new MemberSession(this, _channel, _dialer, Commands, settings, log);
-        if (settings.WatchesAddresses) _addresses = new AddressQuestion(Queries, _session);
+        if (settings.WatchesAddresses) _addresses = new AddressQuery(Queries, _session);
     }
 
     public CommandWindow Commands { get; }
@@ -262,7 +262,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             case Command command: Commands.Fail(command, reason); break;
             case Place waiter: Waiters.Fail(waiter, reason); break;
             case Registration registration: Registrations.Fail(registration, reason); break;
-            case Question query: Queries.Fail(query, reason); break;
+            case Query query: Queries.Fail(query, reason); break;
             case Follow follow: Follows.Fail(follow, reason); break;
             default: Connects.Fail((Greeting)call, reason); break;
         }

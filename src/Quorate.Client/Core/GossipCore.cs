@@ -57,7 +57,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
     public void BeginTurn(Instant now) => _now = now.Micros;
 
-    public void Ask(GossipCall call)
+    public void Submit(GossipCall call)
     {
         (call.Id, call.Until) = (++_id, call.IsPatient ? Instant.Never : _now + settings.SessionTimeoutMicros);
         if (IsClosed) call.OnUnavailable("");

@@ -15,7 +15,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         get
         {
             long next = Instant.Never;
-            foreach (var route in _routes) next = Math.Min(next, Math.Min(route.AskAt, route.NextEnd));
+            foreach (var route in _routes) next = Math.Min(next, Math.Min(route.NextQueryAt, route.NextEnd));
             return next;
         }
     }
@@ -44,7 +44,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
 
     private void SendQuery(GroupRoute route)
     {
-        route.AskAt = Instant.Never;
+        route.NextQueryAt = Instant.Never;
         queries.Submit(new RouteQuery(this, route) { IsPatient = true });
     }
 
@@ -56,7 +56,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         {
             var route = _routes[i];
             route.EndLate(channel.Now, connectionError);
-            if (route.AskAt > channel.Now) continue;
+            if (route.NextQueryAt > channel.Now) continue;
             if (route.HasCalls) SendQuery(route);
             else _routes.RemoveAt(i); // no call waits for it
         }
@@ -74,7 +74,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         if (!_routes.Contains(route)) return;
         if (code == AnswerCode.Busy)
         {
-            route.AskAt = channel.Now + ClientLimits.RoutePauseMicros;
+            route.NextQueryAt = channel.Now + ClientLimits.RoutePauseMicros;
             return;
         }
         if (code != AnswerCode.Done)
@@ -92,7 +92,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         else
         {
             route.Trouble = group.Trouble;
-            route.AskAt = channel.Now + ClientLimits.RoutePauseMicros;
+            route.NextQueryAt = channel.Now + ClientLimits.RoutePauseMicros;
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
 
     /// <summary>Reads a group's row in the catalog.</summary>
     private sealed class RouteQuery(GroupResolver resolver, GroupRoute route)
-        : Question(PrimitiveKind.Groups, Encoding.UTF8.GetBytes(GroupRow.CatalogueName), (byte)GroupOperation.Read)
+        : Query(PrimitiveKind.Groups, Encoding.UTF8.GetBytes(GroupRow.CatalogueName), (byte)GroupOperation.Read)
     {
         protected internal override void Write(ByteWriter into) => into.Text(route.Name);
 

@@ -66,7 +66,7 @@ internal sealed class GroupRoute(string name)
     public bool HasCalls => _waiting.Count > 0;
 
     /// <summary>Gets or sets the time of the next query, or <see cref="Instant.Never"/> while one is pending.</summary>
-    internal long AskAt { get; set; } = Instant.Never;
+    internal long NextQueryAt { get; set; } = Instant.Never;
 
     /// <summary>Gets or sets what the creation of the group waits for, or null if the root has not reported it as being created.</summary>
     internal string? Trouble { get; set; }

@@ -5,11 +5,11 @@ namespace Quorate.Client.Core;
 /// <summary>Tracks the queries that have no reply yet, and sends them again after a reconnect.</summary>
 internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts, PendingReads reads)
 {
-    private readonly Dictionary<long, Question> _byId = [];
-    private readonly LinkedList<Question> _inOrder = new();
+    private readonly Dictionary<long, Query> _byId = [];
+    private readonly LinkedList<Query> _inOrder = new();
 
-    /// <summary>Submits a query. It ends with <see cref="Question.OnReply"/> or <see cref="Call.OnUnavailable"/>.</summary>
-    public void Submit(Question query)
+    /// <summary>Submits a query. It ends with <see cref="Query.OnReply"/> or <see cref="Call.OnUnavailable"/>.</summary>
+    public void Submit(Query query)
     {
         if (channel.IsClosed)
         {
@@ -18,16 +18,16 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         }
         (query.Id, query.IsSent) = (reads.EnqueueNew(), false);
         _byId.Add(query.Id, query);
-        _inOrder.AddLast(query.Asked ??= new LinkedListNode<Question>(query));
+        _inOrder.AddLast(query.PendingNode ??= new LinkedListNode<Query>(query));
         timeouts.Start(query);
     }
 
     /// <summary>Ends a query without a callback.</summary>
-    public void Cancel(Question query)
+    public void Cancel(Query query)
     {
         if (!_byId.TryGetValue(query.Id, out var known) || known != query) return; // it may belong to another partition
         _byId.Remove(query.Id);
-        _inOrder.Remove(query.Asked!);
+        _inOrder.Remove(query.PendingNode!);
         timeouts.Stop(query);
     }
 
@@ -48,7 +48,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     public bool TryComplete(long id, AnswerCode code, ref ByteReader rest)
     {
         if (!_byId.Remove(id, out var query)) return false;
-        _inOrder.Remove(query.Asked!);
+        _inOrder.Remove(query.PendingNode!);
         timeouts.Stop(query);
         query.OnReply(code, ref rest);
         return true;
@@ -60,7 +60,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         return TryComplete(id, code, ref rest);
     }
 
-    public void Fail(Question query, string reason)
+    public void Fail(Query query, string reason)
     {
         Cancel(query);
         query.OnUnavailable(reason);
@@ -77,19 +77,19 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
 #if MUTANTS
         if (Mutants.On(Mutant.MessageSaidTwice)) return;
 #endif
-        Question[] broken = [.. _inOrder.Where(static q => q.IsOnce && q.IsSent)];
+        Query[] broken = [.. _inOrder.Where(static q => q.IsUnrepeatable && q.IsSent)];
         foreach (var query in broken)
         {
             Cancel(query);
-            query.OnBroken(reason);
+            query.OnConnectionLost(reason);
         }
     }
 
-    private void Write(Question query)
+    private void Write(Query query)
     {
         var w = channel.Begin(ClientFrame.Ask, out int frame);
         w.Int64(query.Id);
-        w.Int64(query.IsOfLog ? channel.Zxid : 0);
+        w.Int64(query.WaitsForSeenVersion ? channel.Zxid : 0);
         w.Bool(query.IsLinearizable);
         w.Byte((byte)query.Kind);
         w.Sized(query.Name);

@@ -69,7 +69,7 @@ internal sealed partial class ConnectedClient
     {
         ArgumentNullException.ThrowIfNull(transactionId);
         var name = TransactionName.Parse(transactionId);
-        var asking = Own.Of(Name).WithTimeoutAsync("", token => Transactions.AskAsync(name, generation: 0, token), cancellationToken);
+        var asking = Own.Of(Name).WithTimeoutAsync("", token => Transactions.QueryOutcomeAsync(name, generation: 0, token), cancellationToken);
         return await asking.ConfigureAwait(false) switch
         {
             true => TransactionOutcome.Happened,

@@ -49,7 +49,7 @@ internal sealed class GossipLine : ILoopClient
             throw new InvalidOperationException($"The request has {bytes} bytes. A gossip value must be smaller than 1 MiB.");
         var timeout = isWatching ? null : _client.OperationTimeout;
         var call = new Request(this, kind, arguments) { IsPatient = isWatching ? cancellationToken.CanBeCanceled : timeout is not null };
-        Post(() => _core.Ask(call));
+        Post(() => _core.Submit(call));
         using var deadline = Deadline.After(timeout);
         using var expiring = deadline?.Token.UnsafeRegister(_ => Post(() => call.Expire(timeout!.Value)), null);
         using var canceling = cancellationToken.UnsafeRegister((_, token) => Post(() => call.Cancel(token)), null);

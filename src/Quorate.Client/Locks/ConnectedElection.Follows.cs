@@ -29,7 +29,7 @@ internal sealed partial class ConnectedElection
             foreach (var leader in leaders) yield return leader;
             leaders.Clear();
             if (!mustAsk) continue;
-            var asked = await line.AskHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
+            var asked = await line.QueryHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
             if (sight.Learn(asked)) yield return asked;
         }
     }

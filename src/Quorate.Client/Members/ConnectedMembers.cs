@@ -62,7 +62,7 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
     }
 
     private async Task<PeerNews> AskAsync(ulong table, long version, CancellationToken cancellationToken) =>
-        await new PeersQuestion(client, table, version) { IsPatient = cancellationToken.CanBeCanceled }
+        await new PeersQuery(client, table, version) { IsPatient = cancellationToken.CanBeCanceled }
             .AskAsync(cancellationToken).ConfigureAwait(false);
 
     private static QuoratePeer View(PeerLine line) => new(
@@ -83,8 +83,8 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
 internal sealed record PeerNews(ulong Table, long Version, bool IsWhole, IReadOnlyList<PeerLine> Lines);
 
 /// <summary>A long poll that is answered when the membership table is newer than the given version.</summary>
-internal sealed class PeersQuestion(ConnectedClient client, ulong table, long version)
-    : Question(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Watch)
+internal sealed class PeersQuery(ConnectedClient client, ulong table, long version)
+    : Query(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Watch)
 {
     private readonly TaskCompletionSource<PeerNews> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -94,7 +94,7 @@ internal sealed class PeersQuestion(ConnectedClient client, ulong table, long ve
         IsLinearizable = false;
         if (!client.Thread.TryPost(Ask)) _answer.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(
-            static (asked, cancelled) => ((PeersQuestion)asked!).Cancel(cancelled), this);
+            static (asked, cancelled) => ((PeersQuery)asked!).Cancel(cancelled), this);
         return await _answer.Task.ConfigureAwait(false);
     }
 

@@ -37,12 +37,12 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(max, TimeSpan.Zero, nameof(patience));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(max, TimeSpan.FromDays(1), nameof(patience));
         ulong whom = NumberOf(to);
-        byte[] question = Arguments(topic, request, w =>
+        byte[] query = Arguments(topic, request, w =>
         {
             w.UInt64(whom);
             w.Int32((int)Math.Ceiling(max.TotalMilliseconds));
         });
-        byte[] answer = await new MessageCall(client, topic, MessageOperation.Ask, question)
+        byte[] answer = await new MessageCall(client, topic, MessageOperation.Ask, query)
             .RunAsync(client.Messaging.Questions, max + client.OperationTimeout, cancellationToken).ConfigureAwait(false);
         if (FailureOf(answer, topic, to, "handler", max) is { } failure) throw failure;
         return client.Values.Read<TReply>(answer.AsSpan(1), RowsOf(topic)).Value;

@@ -6,7 +6,7 @@ namespace Quorate.Client;
 
 /// <summary>A messaging request and its response. It is never sent twice.</summary>
 internal class MessageCall(ConnectedClient client, string topic, MessageOperation operation, byte[] arguments)
-    : Question(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)operation)
+    : Query(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)operation)
 {
     private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -17,9 +17,9 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     /// <summary>Gets or sets the window that the call counts against, if any.</summary>
     public MessageWindow? Window { get; set; }
 
-    protected internal override bool IsOfLog => false;
+    protected internal override bool WaitsForSeenVersion => false;
 
-    protected internal override bool IsOnce => true;
+    protected internal override bool IsUnrepeatable => true;
 
     /// <summary>Runs the call, and ends it after the timeout. While a member serves, the message may be on its way by then.</summary>
     public Task<byte[]> RunAsync(MessageWindow window, TimeSpan? timeout, CancellationToken cancellationToken) => Deadline.RunAsync(
@@ -60,7 +60,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
         Window?.Unavailable(this, reason);
     }
 
-    protected internal override void OnBroken(string reason)
+    protected internal override void OnConnectionLost(string reason)
     {
         Fail(new QuorateOutcomeUnknownException(
             $"The connection broke before the member answered: {reason}. The message to \"{topic}\" may or may not be delivered."));

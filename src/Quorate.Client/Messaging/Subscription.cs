@@ -39,7 +39,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     public void Dispose()
     {
         _call?.Cancel(new CancellationToken(true));
-        client.Thread.TryPost(at => at.Core.Queries.Submit(new Farewell(topic, _number)));
+        client.Thread.TryPost(at => at.Core.Queries.Submit(new UnsubscribeQuery(topic, _number)));
     }
 
     private Task<byte[]> Poll(bool begins, CancellationToken cancellationToken)
@@ -62,21 +62,21 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     private sealed class TakeCall(ConnectedClient client, string topic, byte[] arguments)
         : MessageCall(client, topic, MessageOperation.Take, arguments)
     {
-        protected internal override bool IsOnce => false;
+        protected internal override bool IsUnrepeatable => false;
     }
 
     /// <summary>Ends a subscription without waiting for the answer. A member that misses it sees the connection close.</summary>
-    private sealed class Farewell : Question
+    private sealed class UnsubscribeQuery : Query
     {
         private readonly ulong _number;
 
-        public Farewell(string topic, ulong number)
+        public UnsubscribeQuery(string topic, ulong number)
             : base(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)MessageOperation.Leave) =>
             (_number, IsLinearizable) = (number, false);
 
-        protected internal override bool IsOfLog => false;
+        protected internal override bool WaitsForSeenVersion => false;
 
-        protected internal override bool IsOnce => true;
+        protected internal override bool IsUnrepeatable => true;
 
         protected internal override void Write(ByteWriter into) => into.UInt64(_number);
 
@@ -95,7 +95,7 @@ internal sealed class Messaging
     public MessageWindow Words { get; } = new(MessageLimits.AheadBytes, int.MaxValue);
 
     /// <summary>Gets the window for requests, which stay open until their replies arrive.</summary>
-    public MessageWindow Questions { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQuestions);
+    public MessageWindow Questions { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQueries);
 
     /// <summary>Allocates a subscription number.</summary>
     public ulong NextNumber() => (ulong)Interlocked.Increment(ref _number);

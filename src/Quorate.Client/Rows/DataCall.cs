@@ -13,7 +13,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private const int KeptBytes = 4 * 1024;
     private readonly PartitionClient _client;
     private readonly WriteCommand _write;
-    private readonly ReadQuestion _read;
+    private readonly ReadQuery _read;
     private readonly Action<ClientThread> _sendCommand, _sendQuery;
     private ManualResetValueTaskSourceCore<bool> _answer;
     private Exception? _failure;
@@ -32,7 +32,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     public DataCall(PartitionClient client, DataRows rows)
     {
         (_client, _rows) = (client, rows);
-        (_write, _read) = (new WriteCommand(this), new ReadQuestion(this));
+        (_write, _read) = (new WriteCommand(this), new ReadQuery(this));
         _sendCommand = SendCommand;
         _sendQuery = SendQuery;
     }
@@ -280,9 +280,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     }
 
     /// <summary>The query that a data call sends for a read.</summary>
-    private sealed class ReadQuestion(DataCall call) : Question(default, [], 0)
+    private sealed class ReadQuery(DataCall call) : Query(default, [], 0)
     {
-        public ReadQuestion Aim(DataRows rows, DataOperation operation)
+        public ReadQuery Aim(DataRows rows, DataOperation operation)
         {
             (Kind, Name, Operation) = (rows.Kind, rows.NameBytes, (byte)operation);
             IsLinearizable = rows.Reads == ReadConsistency.Linearizable;

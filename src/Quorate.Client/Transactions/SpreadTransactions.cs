@@ -168,7 +168,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         }
         catch (QuorateOutcomeUnknownException)
         {
-            code = await AskLostAsync(name, generation).ConfigureAwait(false);
+            code = await QueryLostOutcomeAsync(name, generation).ConfigureAwait(false);
         }
         catch
         {
@@ -203,13 +203,13 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     /// <summary>
     /// Queries the outcome after the session was lost during the decision. No other session can decide, so the answer is final.
     /// </summary>
-    private async Task<AnswerCode> AskLostAsync(TransactionName name, int generation)
+    private async Task<AnswerCode> QueryLostOutcomeAsync(TransactionName name, int generation)
     {
         lock (_gate) _session = null;
         using var known = new CancellationTokenSource(s_known);
         try
         {
-            return await AskAsync(name, generation, known.Token).ConfigureAwait(false) is not { } happens ? throw Unknown(name)
+            return await QueryOutcomeAsync(name, generation, known.Token).ConfigureAwait(false) is not { } happens ? throw Unknown(name)
                 : happens ? AnswerCode.Done : AnswerCode.Busy;
         }
         catch (Exception silent)
@@ -229,7 +229,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     /// <summary>
     /// Returns whether the transaction committed, or null if that is no longer recorded. It aborts an undecided transaction.
     /// </summary>
-    public async Task<bool?> AskAsync(TransactionName name, int generation, CancellationToken cancellationToken)
+    public async Task<bool?> QueryOutcomeAsync(TransactionName name, int generation, CancellationToken cancellationToken)
     {
         while (true)
         {

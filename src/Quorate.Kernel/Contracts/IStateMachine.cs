@@ -131,13 +131,13 @@ internal interface IDirectMachine
     void BeginNobodys(ByteWriter request);
 
     /// <summary>Answers a query. Every replica gives the same answer at the same position.</summary>
-    void Answer(in PublicKey asker, ReadOnlySpan<byte> question, ByteWriter answer);
+    void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer);
 
     /// <summary>
     /// Gets the zxid of the last transaction that may have changed the answer. If two answers have the same zxid, the answer did not change
     /// between them. Returns 0 if that is unknown or the answer depends on the client.
     /// </summary>
-    long ChangedBy(ReadOnlySpan<byte> question);
+    long ChangedBy(ReadOnlySpan<byte> query);
 }
 
 /// <summary>

@@ -261,10 +261,10 @@ internal sealed class Outbox
     /// Sends a protocol-specific request to the management group (primary-backup.md §3.3). The response arrives as <see cref="Told"/>, or
     /// may be lost, so the core must retry.
     /// </summary>
-    public void Ask(in Payload question)
+    public void Ask(in Payload query)
     {
         ref var v = ref Add(VerbKind.Ask);
-        v.Result = question;
+        v.Result = query;
     }
 
     /// <summary>

@@ -61,14 +61,14 @@ internal sealed partial class RowSpace
     public RulesLevel Level => Rows.LevelIn(_rows);
 
     /// <summary>Answers a read. What it shows are the rows as applied here.</summary>
-    /// <param name="question">Kind, name, operation and arguments, as <see cref="ClientFrame.Ask"/> has them.</param>
+    /// <param name="query">Kind, name, operation and arguments, as <see cref="ClientFrame.Ask"/> has them.</param>
     /// <param name="answer">
     /// Takes the <see cref="AnswerCode"/> and what belongs to it. Behind Locked it is the whole key of a row: <see cref="LockOf"/>.
     /// </param>
     /// <param name="since">For a read that has waited for a lock, the version that was applied when it first ran.</param>
-    public void Ask(ReadOnlySpan<byte> question, ByteWriter answer, long since = long.MaxValue)
+    public void Query(ReadOnlySpan<byte> query, ByteWriter answer, long since = long.MaxValue)
     {
-        var r = new ByteReader(question);
+        var r = new ByteReader(query);
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
         byte operation = r.Byte();

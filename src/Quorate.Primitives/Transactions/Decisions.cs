@@ -150,7 +150,7 @@ internal sealed class Decisions(TransactionParts parts)
     /// Returns a transaction's outcome, which must never change, so an undecided transaction is aborted. A missing decision means that none
     /// was made, unless decisions as recent as this one were already forgotten.
     /// </summary>
-    public static AnswerCode Ask(ref ByteReader r, Rows rows, ByteWriter answer)
+    public static AnswerCode QueryOutcome(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         var id = TransactionId.Read(ref r);
         long since = r.AtEnd ? long.MaxValue : r.Int64();

@@ -55,7 +55,7 @@ internal sealed class Transaction : IPrimitive
             case TransactionOperation.Begin: return Decisions.Begin(rows, answer);
             case TransactionOperation.Decide: return _decisions.Decide(ref arguments, rows, answer);
             case TransactionOperation.Settle: return Decisions.Settle(ref arguments, rows);
-            case TransactionOperation.Ask: return Decisions.Ask(ref arguments, rows, answer);
+            case TransactionOperation.Ask: return Decisions.QueryOutcome(ref arguments, rows, answer);
             case TransactionOperation.Finished: return Decisions.Finish(ref arguments, rows);
             case TransactionOperation.Reserve: return rows.Reservations!.Reserve(ref arguments, rows, answer);
             case TransactionOperation.Release: return rows.Reservations!.Release(ref arguments, rows);

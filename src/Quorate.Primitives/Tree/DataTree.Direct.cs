@@ -10,9 +10,9 @@ internal sealed partial class DataTree : IDirectMachine
     /// <summary>Returns the identity of a direct client: the scheme <c>key</c> and the text of its key.</summary>
     private static byte[] IdentityOf(in PublicKey key) => Identities.Encode([("key", key.ToString())]);
 
-    public void Answer(in PublicKey asker, ReadOnlySpan<byte> question, ByteWriter answer)
+    public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer)
     {
-        int node = Find(question);
+        int node = Find(query);
         int error = node == 0 ? TreeError.NoNode : Allows(Access(node), TreePerms.Read, IdentityOf(asker), Word.OwnKey) ? TreeError.Ok : TreeError.NoAuth;
         answer.Int32(error);
         if (error != TreeError.Ok) return;
@@ -26,12 +26,12 @@ internal sealed partial class DataTree : IDirectMachine
     /// Returns the zxid of the last change to a query's result, or 0 if unknown. A stat does not reflect permissions; a missing node
     /// changes only with the children of its nearest ancestor.
     /// </summary>
-    public long ChangedBy(ReadOnlySpan<byte> question)
+    public long ChangedBy(ReadOnlySpan<byte> query)
     {
-        int node = Find(question);
+        int node = Find(query);
         if (node != 0 && _rows[node].Shown == Shown.Usage) return 0; // it changes without a transaction of its own
         if (node != 0) return Allows(Access(node), TreePerms.Read, []) ? Math.Max(Stat(node).Mzxid, Stat(node).Pzxid) : 0;
-        return TreePaths.TryHash(question, out _) ? Stat(NearestAbove(question)).Pzxid : 0;
+        return TreePaths.TryHash(query, out _) ? Stat(NearestAbove(query)).Pzxid : 0;
     }
 
     /// <summary>Finds the nearest existing ancestor in one pass from the root, because a path can have a million components.</summary>

@@ -15,12 +15,12 @@ internal sealed class ClientRequest(Envelope envelope, bool inFull) : PbftMessag
 /// </summary>
 /// <param name="client">Whose question it is, where several share a link.</param>
 /// <param name="number">Below 0, so that no answer is taken for one to an operation.</param>
-/// <param name="question">The operation that would be ordered in its place.</param>
-internal sealed class ClientRead(ulong client, long number, ReadOnlyMemory<byte> question) : PbftMessage
+/// <param name="query">The operation that would be ordered in its place.</param>
+internal sealed class ClientRead(ulong client, long number, ReadOnlyMemory<byte> query) : PbftMessage
 {
     public ulong Client { get; } = client;
     public long Number { get; } = number;
-    public ReadOnlyMemory<byte> Question { get; } = question;
+    public ReadOnlyMemory<byte> Query { get; } = query;
 }
 
 /// <summary>

@@ -104,7 +104,7 @@ internal sealed class PbftCodec : IProtocolCodec
                 into.Byte((byte)Kind.ClientRead);
                 into.UInt64(m.Client);
                 into.Int64(m.Number);
-                into.Bytes(m.Question.Span);
+                into.Bytes(m.Query.Span);
                 break;
             default: throw new ArgumentException($"{message.GetType().Name} is not one of PBFT's messages", nameof(message));
         }

@@ -82,7 +82,7 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
             Kind.TimeoutNow => new TimeoutNow(r.UInt64()),
             Kind.ReadIndex => new ReadIndex(r.UInt64(), r.Int64()),
             Kind.ReadIndexReply => new ReadIndexReply(r.UInt64(), r.Int64(), r.Int64(), r.Bool()),
-            Kind.LossQuestion => ReadQuestion(ref r),
+            Kind.LossQuestion => ReadQuery(ref r),
             Kind.LossAnswer => ReadLossAnswer(ref r),
             _ => null,
         };
@@ -178,7 +178,7 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         return new InstallSnapshot(term, offered.Configuration, body with { Snapshot = offered.Snapshot });
     }
 
-    private static LossQuestion? ReadQuestion(ref ByteReader r)
+    private static LossQuestion? ReadQuery(ref ByteReader r)
     {
         ulong term = r.UInt64(), run = r.UInt64();
         return MessageFields.ReadDamaged(ref r) is { } entries ? new LossQuestion(term, run, entries) : null;

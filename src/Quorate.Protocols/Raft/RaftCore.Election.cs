@@ -73,7 +73,7 @@ internal sealed partial class RaftCore
             BecomePreCandidate();
             return;
         }
-        if (S.Mark.Count > 0 && !S.Retiring) AskAboutLoss(); // no leader brings it past
+        if (S.Mark.Count > 0 && !S.Retiring) SendLossQueries(); // no leader brings it past
         ArmElection();
     }
 

@@ -25,29 +25,29 @@ internal sealed partial class RaftCore
     // ---- Asking
 
     /// <summary>Its own term does not rise by asking, and who hears a leader does not answer: a replica that is cut off disturbs nobody.</summary>
-    private void AskAboutLoss()
+    private void SendLossQueries()
     {
         BecomeFollower(ReplicaId.None, "it asks about its mark");
         var entries = S.Mark.FindAll(d => !IsLostBase(d));
         if (entries.Count > Limits.MaxLossEntries) entries.RemoveRange(0, entries.Count - Limits.MaxLossEntries);
         if (entries.Count == 0) return;
-        var question = new LossQuestion(S.LossTerm, S.Run, [.. entries]);
+        var query = new LossQuestion(S.LossTerm, S.Run, [.. entries]);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in ConfigurationsFrom(entries[0].Index))
         {
-            Ask(at.Configuration.Members);
-            Ask(at.Configuration.Outgoing);
+            SendLossQuery(at.Configuration.Members);
+            SendLossQuery(at.Configuration.Outgoing);
         }
         Rules.Reached(Rule.AskedAboutItsMark);
         _out.Log("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
 
-        void Ask(ConfiguredMember[] members)
+        void SendLossQuery(ConfiguredMember[] members)
         {
             foreach (var m in members)
             {
                 if (!m.Voter || asked.Contains(m.Id)) continue;
                 asked.Add(m.Id);
-                _out.Send(m.Id, question);
+                _out.Send(m.Id, query);
             }
         }
     }
@@ -149,7 +149,7 @@ internal sealed partial class RaftCore
             Rules.Reached(Rule.MarkEndedWithoutALeader);
             _out.Log("nothing is damaged any more: the log ends at, term", S.Log.Last, (long)S.Log.LastTerm, level: 1);
         }
-        else AskAboutLoss();
+        else SendLossQueries();
     }
 
     // ---- The operator's word

@@ -31,7 +31,7 @@ internal sealed partial class TotemCore
     {
         if (!IsNamed(from.Id, from.Directory)) return;
         int at = S.Fetchers.FindIndex(f => f.Id == from.Id);
-        if (at >= 0 && S.Fetchers[at].Question is var last && last.Run == m.Run && last.Number >= m.Number) return;
+        if (at >= 0 && S.Fetchers[at].Request is var last && last.Run == m.Run && last.Number >= m.Number) return;
         ForgetFetcher(from.Id);
         S.Fetchers.Add(new Fetcher(from.Id, m));
     }
@@ -51,7 +51,7 @@ internal sealed partial class TotemCore
     {
         S.FeedDeadline = Instant.Never;
         for (int i = 0; i < S.Fetchers.Count; i++)
-            if (S.Fetchers[i].Undelivered) S.Fetchers[i] = new Fetcher(S.Fetchers[i].Id, S.Fetchers[i].Question);
+            if (S.Fetchers[i].Undelivered) S.Fetchers[i] = new Fetcher(S.Fetchers[i].Id, S.Fetchers[i].Request);
     }
 
     private void Feed()
@@ -64,7 +64,7 @@ internal sealed partial class TotemCore
 
     private Fetcher Answer(Fetcher fetcher)
     {
-        var m = fetcher.Question;
+        var m = fetcher.Request;
         bool onRing = m.Ring == Ring.State.Settled.Id && IsOnEpoch && S.Installed;
         long to = Math.Min(S.WholeTo, onRing ? S.Log.Last : S.Commit);
         if (to == 0) return fetcher;
@@ -86,7 +86,7 @@ internal sealed partial class TotemCore
 
     private Fetcher AnswerWithSnapshot(Fetcher fetcher)
     {
-        var m = fetcher.Question;
+        var m = fetcher.Request;
         if (S.Snapshot.Index <= m.Prev || S.Snapshot.Index < m.SnapshotFrom) return fetcher; // one is wanted (Standing)
         Rules.Reached(Rule.SnapshotSupplied);
         _out.Send(fetcher.Id, new Supply { Run = m.Run, Number = m.Number, Matches = false, Prev = 0, PrevTerm = 0, Last = 0, Decided = 0, SnapshotComes = true });
@@ -99,7 +99,7 @@ internal sealed partial class TotemCore
     private bool WantsSnapshot()
     {
         foreach (var f in S.Fetchers)
-            if (!f.Answered && NeedsSnapshot(f.Question) && (S.Snapshot.Index <= f.Question.Prev || S.Snapshot.Index < f.Question.SnapshotFrom)) return S.Commit > S.Snapshot.Index;
+            if (!f.Answered && NeedsSnapshot(f.Request) && (S.Snapshot.Index <= f.Request.Prev || S.Snapshot.Index < f.Request.SnapshotFrom)) return S.Commit > S.Snapshot.Index;
         return false;
     }
 }

@@ -15,7 +15,7 @@ internal readonly record struct WaitingRead(long Proposal, long Visit);
 /// A peer that is fetching from this member: its last request, the delivery state of the reply, and any snapshot in transit. The reply is
 /// deferred until there is data to send.
 /// </summary>
-internal sealed record Fetcher(ReplicaId Id, Fetch Question, bool Answered = false, long Snapshot = 0, bool Undelivered = false);
+internal sealed record Fetcher(ReplicaId Id, Fetch Request, bool Answered = false, long Snapshot = 0, bool Undelivered = false);
 
 /// <summary>
 /// The log state of a replica, in addition to its <see cref="RingState"/>. The adopted epoch is the term of the last entry, so one record

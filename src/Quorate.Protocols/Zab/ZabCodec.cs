@@ -102,7 +102,7 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
             Kind.HandOver => new HandOver(r.UInt64(), new ReplicaId(r.Byte())),
             Kind.SyncRequest => new SyncRequest(r.UInt64(), r.Int64()),
             Kind.SyncReply => new SyncReply(r.UInt64(), r.Int64(), r.Int64(), r.Bool()),
-            Kind.LossQuestion => ReadQuestion(ref r),
+            Kind.LossQuestion => ReadQuery(ref r),
             Kind.LossAnswer => ReadLossAnswer(ref r),
             >= Kind.Notification => ReadElection(ref r, kind),
             _ => null,
@@ -233,7 +233,7 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     // ---- Loss
 
-    private static LossQuestion? ReadQuestion(ref ByteReader r)
+    private static LossQuestion? ReadQuery(ref ByteReader r)
     {
         ulong epoch = r.UInt64(), run = r.UInt64();
         return MessageFields.ReadDamaged(ref r) is { } entries ? new LossQuestion(epoch, run, entries) : null;

@@ -24,7 +24,7 @@ internal sealed partial class ZabCore
     private bool IsLostBase(in DamagedEntry entry) => S.BaseLost && entry.Index == S.Log.BeginIndex;
 
     /// <summary>Its deadline runs while no elected leader is heard. Its own accepted epoch does not rise by asking, and who hears a leader does not answer: a member that is cut off disturbs nobody.</summary>
-    private void AskAboutLoss()
+    private void SendLossQueries()
     {
         S.LossDeadline = Instant.Never;
         var entries = S.Mark.FindAll(d => !IsLostBase(d));
@@ -33,14 +33,14 @@ internal sealed partial class ZabCore
         S.LossDeadline = S.CountedNow + _options.SilenceMicros + S.Chance.Below(_options.SilenceMicros);
         Rules.Reached(Rule.ZabAskedAboutItsMark);
         _out.Log("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
-        var question = new LossQuestion(S.LossEpoch, S.Run, [.. entries]);
+        var query = new LossQuestion(S.LossEpoch, S.Run, [.. entries]);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in S.Configurations)
             foreach (var m in at.Configuration.Members)
             {
                 if (!m.Voter || asked.Contains(m.Id)) continue;
                 asked.Add(m.Id);
-                _out.Send(m.Id, question);
+                _out.Send(m.Id, query);
             }
     }
 

@@ -145,7 +145,7 @@ internal sealed partial class ZabCore : IProtocolCore
         if (S.CountedNow >= S.BeatDeadline) Beat();
         if (S.CountedNow >= S.SilenceDeadline) Look("its leader is silent");
         if (S.CountedNow >= S.InitDeadline) OnInitTimeout();
-        if (S.CountedNow >= S.LossDeadline) AskAboutLoss();
+        if (S.CountedNow >= S.LossDeadline) SendLossQueries();
         if (S.CountedNow >= _election!.NextWake) Decided(_election.Wake(S.CountedNow, _out));
     }
 

@@ -92,9 +92,9 @@ internal sealed partial class CertifiedHost
     /// <param name="bytes">The number of bytes that were examined.</param>
     internal Reply Read(ClientRead read, out int bytes)
     {
-        bytes = read.Question.Length;
+        bytes = read.Query.Length;
         long applied = _sessions.AppliedIndex;
-        if (_core.ReadsIn(_state.Membership, applied) is not { } configuration || _state.Clients.Read(read.Question.Span) is not { } result)
+        if (_core.ReadsIn(_state.Membership, applied) is not { } configuration || _state.Clients.Read(read.Query.Span) is not { } result)
             return new Reply(read.Number, default, null, read.Client, _state.Membership.Ruling(applied)?.Number ?? 0);
 #if MUTANTS
         if (Mutants.Lies) result = Liar.Twist(result);

@@ -63,12 +63,12 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
         }
         if (_greeted || _link.Greeted(body, OnCard) is not { } card) return false;
         _greeted = true;
-        host.Links!.Ask(card);
+        host.Links!.BeginVerify(card);
         return true;
     }
 
     /// <summary>Continues the handshake after the client's link key was verified or rejected.</summary>
-    private void OnCard(CardQuestion card)
+    private void OnCard(CardQuery card)
     {
         if (_gone) return;
         if (card.Secret is not { } secret)

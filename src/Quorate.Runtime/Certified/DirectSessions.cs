@@ -68,10 +68,10 @@ internal sealed class DirectSessions
     {
         if (known.Result.Length > 0) return known.Result;
         var machine = (IDirectMachine)_sessions.Machine;
-        var question = asked.Operation.Span[1..];
+        var query = asked.Operation.Span[1..];
         var answer = DirectAnswer.Begin();
-        machine.Answer(known.Key, question, answer);
-        return DirectAnswer.End(answer, session: true, machine.ChangedBy(question)); // equal at members with slightly different positions
+        machine.Answer(known.Key, query, answer);
+        return DirectAnswer.End(answer, session: true, machine.ChangedBy(query)); // equal at members with slightly different positions
     }
 
     /// <summary>

@@ -16,7 +16,7 @@ namespace Quorate.Runtime.Fencing;
 /// </summary>
 internal sealed class FenceLookups(Member member, Partition root, GroupHost groups)
 {
-    private const byte Question = 1, Answer = 2;
+    private const byte Query = 1, Answer = 2;
     private const long RetryMicros = 200_000;
 
     private readonly PartitionReads _reads = new();
@@ -92,7 +92,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         int partition = r.Int32();
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
-        if (r.Failed || type != Question || name.Length > SpaceRequest.MaxNameBytes) return false;
+        if (r.Failed || type != Query || name.Length > SpaceRequest.MaxNameBytes) return false;
         TryReadFloor(now, partition, kind, name.ToArray(), floor => SendAnswer(from, run, id, floor));
         return true;
     }
@@ -139,7 +139,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         if (TryReadFloor(now, partition, kind, name, floor => OnAnswer(id, floor)) && !isRetry) return;
         foreach (var replica in replicas.Members)
         {
-            if (replica.Id == member.Options.Self || BeginFrame(replica.Id, Question, Run, id) is not { } w) continue;
+            if (replica.Id == member.Options.Self || BeginFrame(replica.Id, Query, Run, id) is not { } w) continue;
             w.Int32(partition);
             w.Byte((byte)kind);
             w.Sized(name);

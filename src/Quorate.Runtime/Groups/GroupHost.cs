@@ -342,7 +342,7 @@ internal sealed partial class GroupHost
         var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _doors.Network, frames, store, sessions, notes)
         {
             CheckInvariants = options.CheckInvariants, Held = isHeld, SharesTurn = true,
-            Asks = question => Primaries.Ask(_now, assignment.Partition, question),
+            Asks = query => Primaries.Ask(_now, assignment.Partition, query),
         };
         host.Sends.MayRead = _links.MayRead;
         var room = new WindowRoom(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);

@@ -31,21 +31,21 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     public long NextWake => _told.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
 
     /// <summary>Handles a request from a local replica.</summary>
-    public void Ask(Instant now, int partition, in Payload question)
+    public void Ask(Instant now, int partition, in Payload query)
     {
         _told[partition] = (_told.GetValueOrDefault(partition).Row, true);
-        if (ViewRequest.Decode(question.Span) is not { } request) return;
-        if (request.Kind == ViewRequestKind.Report) Report(now, partition, request, question.Span);
-        else if (!IsPending(partition, question.Span))
+        if (ViewRequest.Decode(query.Span) is not { } request) return;
+        if (request.Kind == ViewRequestKind.Report) Report(now, partition, request, query.Span);
+        else if (!IsPending(partition, query.Span))
         {
-            byte[] bytes = question.Span.ToArray();
+            byte[] bytes = query.Span.ToArray();
             _asked[partition] = (Send(partition, bytes), bytes);
         }
     }
 
     /// <summary>Determines whether the same question is still on its way. A replica repeats it until the row changes.</summary>
-    private bool IsPending(int partition, ReadOnlySpan<byte> question) =>
-        _asked.TryGetValue(partition, out var last) && client.IsPending(last.Command) && question.SequenceEqual(last.Bytes);
+    private bool IsPending(int partition, ReadOnlySpan<byte> query) =>
+        _asked.TryGetValue(partition, out var last) && client.IsPending(last.Command) && query.SequenceEqual(last.Bytes);
 
     /// <summary>Handles a report from another member. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, ReadOnlySpan<byte> body)

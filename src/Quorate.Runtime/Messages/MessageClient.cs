@@ -12,7 +12,7 @@ internal interface IMessageLine
     bool TryGetRoom();
 
     /// <summary>Begins the answer to one of its questions; append the rest to what is returned, and call <see cref="End"/>.</summary>
-    ByteWriter Begin(long question, AnswerCode code);
+    ByteWriter Begin(long query, AnswerCode code);
 
     void End();
 }
@@ -32,22 +32,22 @@ internal sealed class MessageClient(IMessageLine line)
     public long Bytes { get; set; }
 
     /// <summary>Questions that are open.</summary>
-    public int Questions { get; set; }
+    public int Queries { get; set; }
 
     /// <summary>Its connection is over.</summary>
     public bool IsGone { get; set; }
 
     /// <summary>Sends a success response without a payload.</summary>
-    public void Answer(long question)
+    public void Answer(long query)
     {
         if (IsGone) return;
-        line.Begin(question, AnswerCode.Done);
+        line.Begin(query, AnswerCode.Done);
         line.End();
     }
 
-    public void Refuse(long question, string reason)
+    public void Refuse(long query, string reason)
     {
-        line.Begin(question, AnswerCode.Invalid).Text(reason);
+        line.Begin(query, AnswerCode.Invalid).Text(reason);
         line.End();
     }
 }
@@ -101,7 +101,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
 
     public bool IsGone { get; set; }
 
-    public void Ask(long question, int max) => (Asked, MaxBatchSize) = (question, Math.Max(1, max));
+    public void Ask(long query, int max) => (Asked, MaxBatchSize) = (query, Math.Max(1, max));
 
     public void Add(in QueuedMessage message)
     {
@@ -157,9 +157,9 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     }
 
     /// <summary>Confirms the subscription. From now on, the client receives every message.</summary>
-    public void Begun(long question)
+    public void Begun(long query)
     {
-        client.Line.Begin(question, AnswerCode.Done).Int32(0);
+        client.Line.Begin(query, AnswerCode.Done).Int32(0);
         client.Line.End();
     }
 }

@@ -27,20 +27,20 @@ internal sealed partial class Messenger
 
     /// <summary>Sends a message to one listener, and reports the outcome to the client.</summary>
     /// <param name="client">The sender.</param>
-    /// <param name="question">The id of the client's query.</param>
+    /// <param name="query">The id of the client's query.</param>
     /// <param name="key">The topic. A listener in the role of answerer must reply.</param>
     /// <param name="to">0 for any listener, a member id below 256, or otherwise a client id.</param>
     /// <param name="millis">The timeout for the reply.</param>
     /// <param name="value">The message.</param>
-    public void Send(MessageClient client, long question, in TopicKey key, ulong to, int millis, ReadOnlySpan<byte> value)
+    public void Send(MessageClient client, long query, in TopicKey key, ulong to, int millis, ReadOnlySpan<byte> value)
     {
-        if (client.Questions == MessageLimits.OpenQuestions * 2) client.Refuse(question, "this client has too many outstanding requests");
-        else if (Admits(client, question, value.Length))
+        if (client.Queries == MessageLimits.OpenQueries * 2) client.Refuse(query, "this client has too many outstanding requests");
+        else if (Admits(client, query, value.Length))
         {
-            client.Questions++;
+            client.Queries++;
             byte[] message = value.ToArray();
             long until = _now.Micros + Math.Max(1, key.Role == TopicRole.Answerer ? millis : SendMillis) * Instant.MicrosPerMilli;
-            _leaving.Enqueue(new Leaving(client, question, key.Name, message, 0, new Errand(client, question, key, to, message, until)));
+            _leaving.Enqueue(new Leaving(client, query, key.Name, message, 0, new Errand(client, query, key, to, message, until)));
         }
     }
 
@@ -48,17 +48,17 @@ internal sealed partial class Messenger
     public bool IsWanted(in QueuedMessage message) => message.Ticket == 0 || _asked.ContainsKey(message.Ticket);
 
     /// <summary>Accepts a client's reply. It is ignored unless the request was delivered to that client.</summary>
-    public void Reply(MessageClient client, long question, ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
+    public void Reply(MessageClient client, long query, ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
     {
         if (value.Length > MessageLimits.MaxBytes)
         {
-            client.Refuse(question, $"a reply can have at most {MessageLimits.MaxBytes} bytes, but this one has {value.Length}");
+            client.Refuse(query, $"a reply can have at most {MessageLimits.MaxBytes} bytes, but this one has {value.Length}");
             return;
         }
         bool isHis = _asked.TryGetValue(ticket, out var asked) && asked.By.Client == client;
         Mutants.Swap(Mutant.MessageReplyOfAnybody, ref isHis, true);
         if (isHis) EndAsked(ticket, end, value);
-        client.Answer(question);
+        client.Answer(query);
     }
 
     /// <summary>Handles a frame. Returns false if it is malformed.</summary>
@@ -205,10 +205,10 @@ internal sealed partial class Messenger
         var client = errand.Client;
         _errands.Remove(errand.Number);
         _ends.Remove((errand.Until, errand.Number));
-        client.Questions--;
+        client.Queries--;
         Release(client, errand.Value.Length);
         if (client.IsGone) return;
-        var w = client.Line.Begin(errand.Question, AnswerCode.Done);
+        var w = client.Line.Begin(errand.Query, AnswerCode.Done);
         w.Byte((byte)end);
         w.Bytes(value);
         client.Line.End();
@@ -237,10 +237,10 @@ internal sealed partial class Messenger
     }
 
     /// <summary>A message to one, until it is known what became of it.</summary>
-    private sealed class Errand(MessageClient client, long question, TopicKey key, ulong to, byte[] value, long until)
+    private sealed class Errand(MessageClient client, long query, TopicKey key, ulong to, byte[] value, long until)
     {
         public MessageClient Client => client;
-        public long Question => question;
+        public long Query => query;
         public TopicKey Key => key;
         public ulong To => to;
         public byte[] Value => value;

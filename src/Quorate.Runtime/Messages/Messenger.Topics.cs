@@ -34,13 +34,13 @@ internal sealed partial class Messenger
     }
 
     /// <summary>A client wants the next messages, or begins to listen.</summary>
-    public void Take(MessageClient client, long question, in TopicKey key, in Taking wanted)
+    public void Take(MessageClient client, long query, in TopicKey key, in Taking wanted)
     {
         if (!client.Listeners.TryGetValue(wanted.Number, out var listener))
         {
             if (client.Listeners.Count == MessageClient.MaxListeners)
             {
-                client.Refuse(question, $"a client can have at most {MessageClient.MaxListeners} subscriptions");
+                client.Refuse(query, $"a client can have at most {MessageClient.MaxListeners} subscriptions");
                 return;
             }
             listener = new Listener(client, wanted.Number, _topics.Get(key));
@@ -50,22 +50,22 @@ internal sealed partial class Messenger
         }
         if (wanted.Begins)
         {
-            _beginning.Enqueue(new Beginning(listener, question, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros));
+            _beginning.Enqueue(new Beginning(listener, query, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros));
             return;
         }
-        listener.Ask(question, wanted.MaxMessages);
+        listener.Ask(query, wanted.MaxMessages);
         Flush(listener);
     }
 
     /// <summary>A client does not listen any more.</summary>
-    public void Leave(MessageClient client, long question, ulong number)
+    public void Leave(MessageClient client, long query, ulong number)
     {
         if (client.Listeners.Remove(number, out var listener))
         {
             Detach(listener);
-            EndQuestionsOf(listener);
+            EndQueriesOf(listener);
         }
-        client.Answer(question);
+        client.Answer(query);
     }
 
     /// <summary>Records whether a peer supports messages. Its facts may arrive before the local half of the link is up.</summary>
@@ -117,7 +117,7 @@ internal sealed partial class Messenger
         Changed(listener.Topic);
     }
 
-    private void EndQuestionsOf(Listener listener)
+    private void EndQueriesOf(Listener listener)
     {
         while (listener.HasQueue)
         {
@@ -159,7 +159,7 @@ internal sealed partial class Messenger
         while (_beginning.TryPeek(out var first) && (first.Until <= _now.Micros || AllKnow(first.Change)))
         {
             _beginning.Dequeue();
-            if (!first.Listener.IsGone) first.Listener.Begun(first.Question);
+            if (!first.Listener.IsGone) first.Listener.Begun(first.Query);
         }
     }
 
@@ -236,7 +236,7 @@ internal sealed partial class Messenger
     }
 
     /// <summary>A new subscription that is confirmed once the other members know of it.</summary>
-    private readonly record struct Beginning(Listener Listener, long Question, long Change, long Until);
+    private readonly record struct Beginning(Listener Listener, long Query, long Change, long Until);
 }
 
 /// <summary>The parameters of a client's query for messages.</summary>

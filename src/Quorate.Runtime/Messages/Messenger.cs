@@ -70,11 +70,11 @@ internal sealed partial class Messenger
     }
 
     /// <summary>Publishes a message to all subscribers. The client gets its response when the message has been forwarded.</summary>
-    public void Publish(MessageClient client, long question, string topic, ReadOnlySpan<byte> value)
+    public void Publish(MessageClient client, long query, string topic, ReadOnlySpan<byte> value)
     {
-        if (!Admits(client, question, value.Length)) return;
+        if (!Admits(client, query, value.Length)) return;
         byte[] message = SpreadMessage.Write(topic, _now.WallMillis, value);
-        _leaving.Enqueue(new Leaving(client, question, topic, message, message.Length - value.Length, null));
+        _leaving.Enqueue(new Leaving(client, query, topic, message, message.Length - value.Length, null));
     }
 
     /// <summary>Before anything is read.</summary>
@@ -112,17 +112,17 @@ internal sealed partial class Messenger
     {
         client.IsGone = true;
         foreach (var listener in client.Listeners.Values) Detach(listener); // before any question looks for another one
-        foreach (var listener in client.Listeners.Values) EndQuestionsOf(listener);
+        foreach (var listener in client.Listeners.Values) EndQueriesOf(listener);
         client.Listeners.Clear();
     }
 
-    private bool Admits(MessageClient client, long question, int bytes)
+    private bool Admits(MessageClient client, long query, int bytes)
     {
         if (bytes > MessageLimits.MaxBytes)
-            client.Refuse(question, $"a message can have at most {MessageLimits.MaxBytes} bytes, but this one has {bytes}");
-        else if (client.Bytes > MaxClientBytes) client.Refuse(question, "this client has too many pending messages");
+            client.Refuse(query, $"a message can have at most {MessageLimits.MaxBytes} bytes, but this one has {bytes}");
+        else if (client.Bytes > MaxClientBytes) client.Refuse(query, "this client has too many pending messages");
         else if (_sending + bytes > Math.Max(QueueBudget, MaxClientBytes) * (bytes + client.Bytes <= ClientMemory.ModestBytes ? 2 : 1))
-            client.Refuse(question, "this member's memory for messages is used up: send less at once, or raise clientMemoryBudget");
+            client.Refuse(query, "this member's memory for messages is used up: send less at once, or raise clientMemoryBudget");
         else
         {
             client.Bytes += bytes;
@@ -159,7 +159,7 @@ internal sealed partial class Messenger
         var topic = _topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic));
         var name = IsWantedElsewhere(topic) ? Spread(topic, message.Message, message.Start) : default;
         if (topic is not null) Deliver(topic, new QueuedMessage(message.Value, _now.WallMillis, Name: name));
-        message.Client.Answer(message.Question);
+        message.Client.Answer(message.Query);
     }
 
     private void Deliver(Topic topic, in QueuedMessage message)
@@ -201,12 +201,12 @@ internal sealed partial class Messenger
 
     /// <summary>A client's message that waits to be forwarded.</summary>
     /// <param name="Client">The sender.</param>
-    /// <param name="Question">The id of the query to answer.</param>
+    /// <param name="Query">The id of the query to answer.</param>
     /// <param name="Topic">The topic.</param>
     /// <param name="Message">The encoded message.</param>
     /// <param name="Start">The offset of the payload.</param>
     /// <param name="One">The request if it goes to a single listener, or <see langword="null"/>.</param>
-    private readonly record struct Leaving(MessageClient Client, long Question, string Topic, byte[] Message, int Start, Errand? One)
+    private readonly record struct Leaving(MessageClient Client, long Query, string Topic, byte[] Message, int Start, Errand? One)
     {
         public ReadOnlyMemory<byte> Value => Message.AsMemory(Start);
     }

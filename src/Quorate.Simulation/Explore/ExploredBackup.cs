@@ -49,9 +49,9 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
         if (node.Run == 1) host.Receive(node, Sender.Host, new Told(_founded.Encode()));
     }
 
-    public override Verb? Question(in Payload question) =>
-        ViewRequest.Decode(question.Span) is { Kind: not ViewRequestKind.Report }
-            ? new Verb { Kind = VerbKind.Send, To = s_catalogue, Message = new CatalogueQuestion(question) } : null;
+    public override Verb? Query(in Payload query) =>
+        ViewRequest.Decode(query.Span) is { Kind: not ViewRequestKind.Report }
+            ? new Verb { Kind = VerbKind.Send, To = s_catalogue, Message = new CatalogQuery(query) } : null;
 
     // ---- What can happen
 
@@ -111,7 +111,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     // ---- For a reader
 
     public override string Say(ProtocolMessage message) =>
-        message is CatalogueQuestion m ? $"asks {ViewRequest.Decode(m.Question.Span)}" : Core.PrimaryBackupMessageBook.Words(message);
+        message is CatalogQuery m ? $"asks {ViewRequest.Decode(m.Query.Span)}" : Core.PrimaryBackupMessageBook.Words(message);
 
     public override string Say(ExploredNode node, Act act)
     {

@@ -3,9 +3,9 @@ using Quorate.Protocols.PrimaryBackup;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>A query in flight from a replica to the management group.</summary>
-internal sealed class CatalogueQuestion(Payload question) : ProtocolMessage
+internal sealed class CatalogQuery(Payload query) : ProtocolMessage
 {
-    public Payload Question { get; } = question;
+    public Payload Query { get; } = query;
 }
 
 /// <summary>Encodes primary-backup messages and catalog queries.</summary>
@@ -16,14 +16,14 @@ internal sealed class ExploredBackupCodec : IProtocolCodec
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
-        if (message is not CatalogueQuestion asked) return _codec.Encode(message, entries, into);
+        if (message is not CatalogQuery asked) return _codec.Encode(message, entries, into);
         into.Byte(Asks);
-        into.Bytes(asked.Question.Span);
+        into.Bytes(asked.Query.Span);
         return EntryRead.Here;
     }
 
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body) =>
-        bytes[0] == Asks ? new CatalogueQuestion(Payload.Of(bytes[1..].ToArray())) : _codec.Decode(bytes, chunks, body);
+        bytes[0] == Asks ? new CatalogQuery(Payload.Of(bytes[1..].ToArray())) : _codec.Decode(bytes, chunks, body);
 }
 
 /// <summary>
@@ -55,7 +55,7 @@ internal sealed class ExploredSeat(PrimaryBackupOptions options, View founded) :
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         if (Core is { } replica) replica.Receive(now, from, message, outbox);
-        else if (message is CatalogueQuestion asked && ViewRequest.Decode(asked.Question.Span) is { } request && !Judge(request, outbox))
+        else if (message is CatalogQuery asked && ViewRequest.Decode(asked.Query.Span) is { } request && !Judge(request, outbox))
             outbox.Send(from.Id, new ViewNews(Row.Encode()), _written);
     }
 

@@ -86,7 +86,7 @@ internal abstract class ExploredProtocol
     public virtual ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) => message;
 
     /// <summary>Converts a core's query into a message to the management group, or returns null to omit it.</summary>
-    public virtual Verb? Question(in Payload question) => null;
+    public virtual Verb? Query(in Payload query) => null;
 
     /// <summary>Returns a message's fingerprint, which ignores differences that cannot affect a receiver.</summary>
     public virtual ulong PrintOf(ExploredNode sender, ProtocolMessage message, ReadOnlySpan<byte> bytes)

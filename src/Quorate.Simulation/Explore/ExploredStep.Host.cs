@@ -136,7 +136,7 @@ internal sealed partial class ExploredStep
                     if (!Send(node, v)) (undelivered ??= []).Add(v.To);
                     break;
                 case VerbKind.Ask:
-                    if (protocol.Question(v.Result) is { } question) Send(node, question);
+                    if (protocol.Query(v.Result) is { } query) Send(node, query);
                     break;
                 case VerbKind.Deliver:
                     Deliver(node, v.First, v.Last);

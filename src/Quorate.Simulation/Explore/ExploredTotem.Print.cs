@@ -25,7 +25,7 @@ internal sealed partial class ExploredTotem
         foreach (var r in s.Reads) print.Add(r.Visit);
         foreach (var f in s.Fetchers)
         {
-            print.Add(f.Question.Number);
+            print.Add(f.Request.Number);
             print.Add(f.Answered);
             print.Add(f.Undelivered);
         }

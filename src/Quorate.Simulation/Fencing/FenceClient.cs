@@ -209,7 +209,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
     }
 
     private sealed class FencedRead(byte[] arguments, Action<AnswerCode?, string> done)
-        : Question(PrimitiveKind.Map, "data"u8.ToArray(), (byte)DataOperation.Get)
+        : Query(PrimitiveKind.Map, "data"u8.ToArray(), (byte)DataOperation.Get)
     {
         protected internal override void Write(ByteWriter into) => into.Bytes(arguments);
 

@@ -81,7 +81,7 @@ internal sealed class BankUser : IEventLog
     private void Read(int account)
     {
         long known = _bank.Known;
-        _cores[account].Queries.Submit(new AskedQuestion(PrimitiveKind.Map, Bank.Name, (byte)DataOperation.Get, w =>
+        _cores[account].Queries.Submit(new CallbackQuery(PrimitiveKind.Map, Bank.Name, (byte)DataOperation.Get, w =>
         {
             default(FenceMark).Write(w);
             w.Sized([]);
@@ -146,7 +146,7 @@ internal sealed class BankUser : IEventLog
     }
 
     /// <summary>The session was lost behind the question: nobody can decide it any more.</summary>
-    private void Ask() => Do(0, TransactionOperation.Ask, Question(_id), (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
+    private void Ask() => Do(0, TransactionOperation.Ask, Query(_id), (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
     {
         if (outcome != Outcome.Answered) Ask();
         else if (IsForgotten(code, ref rest)) End(); // the bank goes on counting it as unknown
@@ -154,7 +154,7 @@ internal sealed class BankUser : IEventLog
     });
 
     /// <summary>Asks with the lowest version, so the root answers "forgotten" for a missing outcome once it has dropped any.</summary>
-    private static Action<ByteWriter> Question(TransactionId id) => w =>
+    private static Action<ByteWriter> Query(TransactionId id) => w =>
     {
         id.Write(w);
         w.Int64(0);
@@ -163,7 +163,7 @@ internal sealed class BankUser : IEventLog
     private static bool IsForgotten(AnswerCode code, ref ByteReader rest) => code == AnswerCode.No && rest.Bool();
 
     /// <summary>Maybe somebody else's, who is about to decide it: then it never happens.</summary>
-    private void AskAbout(TransactionId id) => Do(0, TransactionOperation.Ask, Question(id),
+    private void AskAbout(TransactionId id) => Do(0, TransactionOperation.Ask, Query(id),
         (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
         {
             if (outcome == Outcome.Answered && !IsForgotten(code, ref rest)) _bank.Heard(_name, id, code == AnswerCode.Done);

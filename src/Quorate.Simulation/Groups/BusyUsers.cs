@@ -202,7 +202,7 @@ internal sealed class BusyUsers
         }
 
         /// <summary>A linearizable read.</summary>
-        private sealed class Look(User user) : Question(PrimitiveKind.Counter, s_names[0], (byte)DataOperation.Get)
+        private sealed class Look(User user) : Query(PrimitiveKind.Counter, s_names[0], (byte)DataOperation.Get)
         {
             private int _counter;
             private long _called;

@@ -43,7 +43,7 @@ internal sealed partial class PbftWorld
             if (whose.Alive) machine = whose.Machine;
             configuration ??= machine.Membership.Ruling(machine.Slot)?.Number;
         }
-        byte[] bytes = BitConverter.GetBytes(machine.LastOf(BitConverter.ToUInt64(read.Question.Span)).Result);
+        byte[] bytes = BitConverter.GetBytes(machine.LastOf(BitConverter.ToUInt64(read.Query.Span)).Result);
         Send(node, client, configuration is { } number ? new Reply(read.Number, Digest.Of(bytes), bytes, configuration: number) : new Reply(read.Number, default, null, configuration: machine.Membership.Ruling(machine.Slot)?.Number ?? 0));
     }
 

@@ -170,7 +170,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     }
 
     private sealed class ScriptedRead(byte[] map, DataOperation operation, Action<ByteWriter> arguments, CallResult result)
-        : Question(PrimitiveKind.Map, map, (byte)operation)
+        : Query(PrimitiveKind.Map, map, (byte)operation)
     {
         protected internal override void Write(ByteWriter into)
         {

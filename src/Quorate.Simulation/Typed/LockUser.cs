@@ -110,7 +110,7 @@ internal sealed class LockUser : ITypedUser
                 Want(line, 0, hold);
                 break;
             default:
-                _client.Core.Queries.Submit(new AskedHolders(_world, line));
+                _client.Core.Queries.Submit(new HolderQuery(_world, line));
                 break;
         }
     }

@@ -47,8 +47,8 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
 }
 
 /// <summary>A script's query for the holder of a lock.</summary>
-internal sealed class ScriptedQuestion(ScriptedTypedClient client, string name)
-    : Question(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
+internal sealed class ScriptedQuery(ScriptedTypedClient client, string name)
+    : Query(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
 {
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {

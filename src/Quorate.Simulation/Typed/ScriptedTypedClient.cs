@@ -72,7 +72,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
                 break;
             case "who":
                 _asking++;
-                Core.Queries.Submit(new ScriptedQuestion(this, words.Next("a lock")));
+                Core.Queries.Submit(new ScriptedQuery(this, words.Next("a lock")));
                 _turns.WakeAt(Now + 1);
                 if (waits) Await(() => _asking > 0, "waits for an answer");
                 break;

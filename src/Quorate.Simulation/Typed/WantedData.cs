@@ -143,7 +143,7 @@ internal sealed class WantedMark(ServedWorld world, DataUser user, AskedData und
 }
 
 /// <summary>A read of one row.</summary>
-internal sealed class WantedLook : Question
+internal sealed class WantedLook : Query
 {
     private readonly ServedWorld _world;
     private readonly TypedClient _client;

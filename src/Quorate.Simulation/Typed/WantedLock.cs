@@ -78,8 +78,8 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
 }
 
 /// <summary>A query for the holder of a lock.</summary>
-internal sealed class AskedHolders(ServedWorld world, int line)
-    : Question(PrimitiveKind.Lock, WantedLock.BytesOf(line), (byte)LineOperation.Holders)
+internal sealed class HolderQuery(ServedWorld world, int line)
+    : Query(PrimitiveKind.Lock, WantedLock.BytesOf(line), (byte)LineOperation.Holders)
 {
     private readonly long _asked = world.Schedule.NowMicros;
 

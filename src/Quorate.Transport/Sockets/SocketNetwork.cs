@@ -68,9 +68,9 @@ internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork,
     public static SocketNetwork ForThisPlatform(IEventLog eventLog) => OperatingSystem.IsLinux() ? new EpollNetwork(eventLog) : new ManagedNetwork(eventLog);
 
     /// <summary>Runs an action on the event loop at the start of its next turn. Any thread may call it.</summary>
-    public void Post(Action question)
+    public void Post(Action query)
     {
-        _posted.Enqueue(question);
+        _posted.Enqueue(query);
         Bell.Ring();
     }
 
@@ -147,8 +147,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork,
     internal void Read(long now)
     {
         Now = now;
-        TurnParts.Enter(TurnPart.Questions);
-        while (_posted.TryDequeue(out var question)) question();
+        TurnParts.Enter(TurnPart.Queries);
+        while (_posted.TryDequeue(out var query)) query();
         (_againNow, _again) = (_again, _againNow);
         _turn++;
         _rest = TurnBytes;

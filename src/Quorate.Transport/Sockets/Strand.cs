@@ -61,7 +61,7 @@ internal sealed class Strand : IDisposable
     public void Start() => _thread.Start();
 
     /// <summary>Runs an action on the event loop at the start of its next turn. Any thread may call it.</summary>
-    public void Post(Action question) => _network.Post(question);
+    public void Post(Action query) => _network.Post(query);
 
     /// <summary>Stops the loop after the current turn, and flushes and closes every connection. Any thread may call it.</summary>
     public void Stop()

@@ -29,10 +29,10 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
         return false;
     }
 
-    ByteWriter IMessageLine.Begin(long question, AnswerCode code)
+    ByteWriter IMessageLine.Begin(long query, AnswerCode code)
     {
         client.BeginOutput();
-        _replyStart = client.BeginReply(question, code);
+        _replyStart = client.BeginReply(query, code);
         return client.Out;
     }
 

@@ -143,7 +143,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         if (asked == MessageLimits.Kind) return client.Messages.Handle(id, ref query);
         int start = client.BeginFrame(MemberFrame.Reply, id, client.Sessions.LastZxid);
         int code = client.Out.Length;
-        client.Face.Space.Ask(r.Bytes(r.Remaining), client.Out, firstVersion);
+        client.Face.Space.Query(r.Bytes(r.Remaining), client.Out, firstVersion);
         if (client.Out.Array[code] == (byte)AnswerCode.Unconfirmed)
         {
             byte[] unconfirmed = client.Out.Written[(code + 1)..].ToArray();

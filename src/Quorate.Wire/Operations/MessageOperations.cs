@@ -102,5 +102,5 @@ internal static class MessageLimits
 
     /// <summary>The corresponding limit for requests that await a reply.</summary>
     public const int OpenBytes = 1024 * 1024;
-    public const int OpenQuestions = 1024;
+    public const int OpenQueries = 1024;
 }

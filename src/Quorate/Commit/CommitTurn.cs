@@ -18,7 +18,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     private readonly Dictionary<ReplicaId, ReplicaId> _processes = []; // maps each resource to its process
     private readonly List<CommitPlace> _places = [];
     private readonly Queue<Word> _words = new();
-    private readonly Dictionary<long, Action<AnswerKind, string?>> _asked = [];
+    private readonly Dictionary<long, Action<AnswerKind, string?>> _pendingCommits = [];
     private readonly HashSet<TransactionId> _strangers = [];
     private readonly PayloadChunks _chunks = new();
     private readonly CommitCodec _codec = new();
@@ -99,13 +99,13 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     public void Commit(CommitRequest request, Action<AnswerKind, string?> answer)
     {
         if (IsClosing) return;
-        _asked.Add(++_proposals, answer);
+        _pendingCommits.Add(++_proposals, answer);
         PlaceOf(Self)!.Propose(Now, _proposals, request);
     }
 
     public void Answer(long proposal, AnswerKind answer, string? reason)
     {
-        if (_asked.Remove(proposal, out var tell)) tell(answer, reason);
+        if (_pendingCommits.Remove(proposal, out var tell)) tell(answer, reason);
     }
 
     /// <summary>Starts flushing pending writes to disk.</summary>

@@ -205,7 +205,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// Runs a query on the event loop. A <see cref="QuorateException"/> from the query goes to the callback and does not stop the loop.
     /// </summary>
     /// <exception cref="QuorateException">The member is not running.</exception>
-    public void Post(Action<Member> question, Action<Exception> failed)
+    public void Post(Action<Member> query, Action<Exception> failed)
     {
         if (_strand is null || _turn is null) throw new QuorateException("the member does not run");
         var turn = _turn;
@@ -214,7 +214,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             try
             {
                 if (turn.Ended) throw new QuorateException("the member has stopped");
-                question(turn.Member);
+                query(turn.Member);
             }
             catch (QuorateException no)
             {
@@ -231,11 +231,11 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// unanswered, and the operation may still take effect.
     /// </summary>
     /// <exception cref="QuorateException">The member is not running.</exception>
-    public async Task<(bool Answered, T? Answer)> AskAsync<T>(Action<Member, Action<T>> question, TimeSpan patience,
+    public async Task<(bool Answered, T? Answer)> QueryAsync<T>(Action<Member, Action<T>> query, TimeSpan patience,
         CancellationToken cancellationToken)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(member => question(member, a => answer.TrySetResult(a)), e => answer.TrySetException(e));
+        Post(member => query(member, a => answer.TrySetResult(a)), e => answer.TrySetException(e));
         var first = await Task.WhenAny(answer.Task, _ended.Task, Task.Delay(patience, cancellationToken)).ConfigureAwait(false);
         if (first == answer.Task) return (true, await answer.Task.ConfigureAwait(false));
         cancellationToken.ThrowIfCancellationRequested();
@@ -243,9 +243,9 @@ internal sealed class MemberRunner : IAsyncDisposable
     }
 
     /// <summary>Runs a query on the event loop, and throws if it is not answered.</summary>
-    public async Task<T> AskAsync<T>(Action<Member, Action<T>> question, CancellationToken cancellationToken)
+    public async Task<T> QueryAsync<T>(Action<Member, Action<T>> query, CancellationToken cancellationToken)
     {
-        var (answered, answer) = await AskAsync(question, Patience, cancellationToken).ConfigureAwait(false);
+        var (answered, answer) = await QueryAsync(query, Patience, cancellationToken).ConfigureAwait(false);
         if (answered) return answer!;
         throw new QuorateException((_ended.Task.IsCompleted ? "the member has stopped"
             : string.Create(CultureInfo.InvariantCulture, $"no answer within {Patience.TotalSeconds} s")) + ChangeOutcome.MayHappen);

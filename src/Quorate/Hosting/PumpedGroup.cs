@@ -64,7 +64,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
 
     /// <inheritdoc/>
     public Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default) =>
-        _runner.AskAsync<MemberStatus>((member, answer) => answer(Describe(member)), cancellationToken);
+        _runner.QueryAsync<MemberStatus>((member, answer) => answer(Describe(member)), cancellationToken);
 
     /// <inheritdoc/>
     public Task StopAsync() => _runner.StopAsync();
@@ -122,10 +122,10 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
 
     private static string Hex(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
-    /// <summary>As <see cref="MemberRunner.AskAsync{T}(Action{Member, Action{T}}, TimeSpan, CancellationToken)"/>.</summary>
-    private protected Task<(bool Answered, T? Answer)> AskAsync<T>(Action<TMember, Action<T>> question, TimeSpan patience,
+    /// <summary>As <see cref="MemberRunner.QueryAsync{T}(Action{Member, Action{T}}, TimeSpan, CancellationToken)"/>.</summary>
+    private protected Task<(bool Answered, T? Answer)> QueryAsync<T>(Action<TMember, Action<T>> query, TimeSpan patience,
         CancellationToken cancellationToken) =>
-        _runner.AskAsync<T>((_, answer) => question(Kind, answer), patience, cancellationToken);
+        _runner.QueryAsync<T>((_, answer) => query(Kind, answer), patience, cancellationToken);
 
     /// <summary>Posts an action to the event loop without waiting. It is dropped if the member has stopped.</summary>
     private protected void Post(Action<TMember> word) => _runner.Post(_ => word(Kind), static _ => { });

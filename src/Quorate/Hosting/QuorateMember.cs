@@ -156,13 +156,13 @@ public sealed partial class QuorateMember : IServed
     }
 
     /// <summary>Runs a query within a turn of the event loop.</summary>
-    internal Task<T> AskAsync<T>(Func<Member, T> question, CancellationToken cancellationToken = default) =>
-        _runner.AskAsync<T>((member, answer) => answer(question(member)), cancellationToken);
+    internal Task<T> QueryAsync<T>(Func<Member, T> query, CancellationToken cancellationToken = default) =>
+        _runner.QueryAsync<T>((member, answer) => answer(query(member)), cancellationToken);
 
     /// <inheritdoc/>
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
-        var (status, configuration) = await AskAsync(member => (Describe(member), member.Formed ? member.Sessions.Configuration : null),
+        var (status, configuration) = await QueryAsync(member => (Describe(member), member.Formed ? member.Sessions.Configuration : null),
             cancellationToken).ConfigureAwait(false);
         return configuration is null ? status : MemberViews.WithQuorum(status, configuration);
     }
@@ -226,7 +226,7 @@ public sealed partial class QuorateMember : IServed
     {
         ConfiguredMember? with = null;
         if (line is not null && KeysFile.ReadLine(line, out with) is { } wrong) throw new QuorateException(wrong);
-        var (counts, said) = await _runner.AskAsync<(bool, string)>((member, answer) =>
+        var (counts, said) = await _runner.QueryAsync<(bool, string)>((member, answer) =>
             member.Approve(with, new ReplicaId(without), (counts, said) => answer((counts, said))), cancellationToken)
             .ConfigureAwait(false);
         return counts ? said : throw new QuorateException(said);
@@ -235,7 +235,7 @@ public sealed partial class QuorateMember : IServed
     /// <summary>Gets the content of the keys file that a member needs to join this PBFT group now.</summary>
     /// <exception cref="QuorateException">The group does not use keys, or the member is not running.</exception>
     public async Task<string> KeysAsync(CancellationToken cancellationToken = default) =>
-        await AskAsync(static member => member.DescribeGroup(), cancellationToken).ConfigureAwait(false) is { } group
+        await QueryAsync(static member => member.DescribeGroup(), cancellationToken).ConfigureAwait(false) is { } group
             ? KeysFile.Write(group) : throw new QuorateException("the members of this group have no keys");
 
     /// <summary>Transfers leadership to another member.</summary>
@@ -314,7 +314,7 @@ public sealed partial class QuorateMember : IServed
     /// <summary>Runs an operation on the event loop. It answers null on success, or an error, which is thrown.</summary>
     private async Task DoAsync(Action<Member, Action<string?>> ask, CancellationToken cancellationToken)
     {
-        if (await _runner.AskAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong) throw new QuorateException(wrong);
+        if (await _runner.QueryAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong) throw new QuorateException(wrong);
     }
 
     /// <summary>

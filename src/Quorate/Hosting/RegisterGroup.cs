@@ -29,7 +29,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
         CancellationToken cancellationToken = default)
     {
         var bytes = change.Encode();
-        var (answered, answer) = await AskAsync<(AnswerKind Kind, RegisterResult? Result)>((member, answer) =>
+        var (answered, answer) = await QueryAsync<(AnswerKind Kind, RegisterResult? Result)>((member, answer) =>
         {
             if (member.Group is not { } group) answer((AnswerKind.Busy, null));
             else if (group.Aside is { } aside)
@@ -56,7 +56,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 
     private async Task ChangeGroupAsync(MembershipChange change, byte id, string address, CancellationToken cancellationToken)
     {
-        var (answered, wrong) = await AskAsync<string?>((member, answer) => member.Change(change, new ReplicaId(id), address, answer),
+        var (answered, wrong) = await QueryAsync<string?>((member, answer) => member.Change(change, new ReplicaId(id), address, answer),
             s_changePatience, cancellationToken).ConfigureAwait(false);
         if (!answered) throw new QuorateException("still under way: the group looks through its registers first, see status");
         if (wrong is not null) throw new QuorateException(wrong);

@@ -38,7 +38,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
     {
         if (message.Length > Limits.MaxRequestBytes)
             throw new ArgumentException($"A message must not be larger than {Limits.MaxRequestBytes} bytes.", nameof(message));
-        var (answered, delivered) = await AskAsync<bool>((member, answer) => member.Deliveries.Send(message.Span, answer),
+        var (answered, delivered) = await QueryAsync<bool>((member, answer) => member.Deliveries.Send(message.Span, answer),
             MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
         if (!answered) throw new QuorateException("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
         if (!delivered) throw new QuorateException("too many messages wait for the ring: this one was not sent");
@@ -56,7 +56,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
                 heard.Writer.TryComplete(new QuorateException("The listener fell behind and has missed deliveries."));
             else heard.Writer.TryWrite(delivery);
         }
-        var (begun, _) = await AskAsync<bool>((member, answer) =>
+        var (begun, _) = await QueryAsync<bool>((member, answer) =>
         {
             member.Deliveries.Listen(Hear);
             answer(true);

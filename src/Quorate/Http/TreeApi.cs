@@ -35,7 +35,7 @@ internal sealed class TreeApi(QuorateMember member)
     /// <summary>Lists the known members and clients.</summary>
     private async Task ListAsync(HttpContext context)
     {
-        var lines = await member.AskAsync(static m => m.Peers!.Lines.ToArray(), context.RequestAborted).ConfigureAwait(false);
+        var lines = await member.QueryAsync(static m => m.Peers!.Lines.ToArray(), context.RequestAborted).ConfigureAwait(false);
         string json = JsonSerializer.Serialize(PeerView.Of(lines), ApiJson.Default.IReadOnlyListPeerView);
         await Reply.TextAsync(context, 200, json + "\n", "application/json").ConfigureAwait(false);
     }

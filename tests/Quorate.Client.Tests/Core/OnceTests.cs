@@ -36,16 +36,16 @@ public class OnceTests
         Assert.True(heard.IsNew(default) && heard.IsNew(default)); // to one
     }
 
-    private sealed class Said(bool isOnce) : Question(MessageLimits.Kind, "news"u8.ToArray(), 1)
+    private sealed class Said(bool isOnce) : Query(MessageLimits.Kind, "news"u8.ToArray(), 1)
     {
         public List<string> Heard { get; } = [];
 
-        protected internal override bool IsOnce => isOnce;
+        protected internal override bool IsUnrepeatable => isOnce;
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => Heard.Add($"{code}");
 
         protected internal override void OnUnavailable(string reason) => Heard.Add("unavailable");
 
-        protected internal override void OnBroken(string reason) => Heard.Add("broken");
+        protected internal override void OnConnectionLost(string reason) => Heard.Add("broken");
     }
 }

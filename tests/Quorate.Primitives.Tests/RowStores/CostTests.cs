@@ -96,7 +96,7 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
             new FenceMark().Write(_request);
             _request.Sized(key);
             _result.Clear();
-            _machine.Space.Ask(_request.Written, _result);
+            _machine.Space.Query(_request.Written, _result);
             if ((AnswerCode)_result.Written[0] != AnswerCode.Done) throw new InvalidOperationException();
         }
     }

@@ -105,7 +105,7 @@ public sealed class GarbageTests
         for (int i = 0; i < 20_000; i++)
         {
             answer.Clear();
-            partition.Leader.Space.Ask(Spoil(Request(ref prng, isData: i % 2 == 0).Written[20..], ref prng, 0), answer);
+            partition.Leader.Space.Query(Spoil(Request(ref prng, isData: i % 2 == 0).Written[20..], ref prng, 0), answer);
             Assert.True((AnswerCode)answer.Written[0] is <= AnswerCode.Invalid or AnswerCode.Unconfirmed, $"{answer.Written[0]}");
         }
     }

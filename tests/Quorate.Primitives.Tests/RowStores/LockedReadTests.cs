@@ -101,7 +101,7 @@ public sealed class LockedReadTests
         question.Byte(operation);
         default(FenceMark).Write(question);
         rest(question);
-        partition.Leader.Space.Ask(question.Written, answer, since);
+        partition.Leader.Space.Query(question.Written, answer, since);
         return answer.Written.ToArray();
     }
 }

@@ -177,7 +177,7 @@ internal sealed class Partition : IApplySink
         w.Byte(operation);
         arguments?.Invoke(w);
         _result.Clear();
-        Leader.Space.Ask(w.Written, _result);
+        Leader.Space.Query(w.Written, _result);
         return _result.Written.ToArray();
     }
 

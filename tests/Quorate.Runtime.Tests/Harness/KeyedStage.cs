@@ -61,7 +61,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFaceFactory, ISignatu
     private readonly SimDisk _disk;
     private readonly SortedDictionary<ulong, PublicKey> _known = [];
     private readonly Queue<SignatureWork> _works = [];
-    private readonly Queue<CardQuestion> _answered = [];
+    private readonly Queue<CardQuery> _answered = [];
     private readonly Queue<Action> _came = [];
 
     internal KeyedMember(KeyedStage stage, ConfiguredMember named, SimDisk disk)
@@ -127,13 +127,13 @@ internal sealed class KeyedMember : IResident, IEventLog, IFaceFactory, ISignatu
 
     public ReadOnlyMemory<byte> Card => BitConverter.GetBytes(_named.Directory);
 
-    public void Ask(CardQuestion question)
+    public void BeginVerify(CardQuery query)
     {
-        question.Secret = SecretOf(_named.Directory, BitConverter.ToUInt64(question.Card.Span));
-        _answered.Enqueue(question);
+        query.Secret = SecretOf(_named.Directory, BitConverter.ToUInt64(query.Card.Span));
+        _answered.Enqueue(query);
     }
 
-    public bool TryComplete(out CardQuestion answered) => _answered.TryDequeue(out answered!);
+    public bool TryComplete(out CardQuery answered) => _answered.TryDequeue(out answered!);
 
     internal static byte[] SecretOf(ulong one, ulong other) => BitConverter.GetBytes(one ^ other);
 }

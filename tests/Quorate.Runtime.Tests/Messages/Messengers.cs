@@ -135,11 +135,11 @@ internal sealed class Talker : IMessageLine
 
     public bool TryGetRoom() => !IsFull;
 
-    public ByteWriter Begin(long question, AnswerCode code)
+    public ByteWriter Begin(long query, AnswerCode code)
     {
         _answer.Clear();
         _answer.Byte((byte)code);
-        _answered = question;
+        _answered = query;
         return _answer;
     }
 

@@ -42,8 +42,8 @@ public sealed class LinkThreadTests : IDisposable
 
     private byte[]? Ask(LinkThread door, byte id, ulong directory, byte[] card)
     {
-        door.Ask(new CardQuestion(new ReplicaId(id), directory, card));
-        CardQuestion answered;
+        door.BeginVerify(new CardQuery(new ReplicaId(id), directory, card));
+        CardQuery answered;
         while (!door.TryComplete(out answered)) Assert.True(_rung.Wait(TimeSpan.FromSeconds(30)), "no bell");
         return answered.Secret;
     }

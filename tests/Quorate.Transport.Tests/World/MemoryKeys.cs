@@ -14,7 +14,7 @@ internal sealed class CardBook
         return card;
     }
 
-    public byte[]? SecretOf(CardQuestion question, byte[] own)
+    public byte[]? SecretOf(CardQuery question, byte[] own)
     {
         if (!_cards.TryGetValue(Convert.ToHexString(question.Card.Span), out var card) || card.Id != question.Id || card.Directory != question.Directory) return null;
         return SHA256.HashData([.. own.Zip(card.Private, (a, b) => (byte)(a ^ b))]);
@@ -28,7 +28,7 @@ internal sealed class MemoryKeys : ILinkKeys
     private readonly CardBook _book;
     private readonly Action _bell;
     private readonly byte[] _own = new byte[32];
-    private readonly Queue<CardQuestion> _answered = [];
+    private readonly Queue<CardQuery> _answered = [];
 
     /// <param name="world">Its time and chance.</param>
     /// <param name="book">The group's; another one is another group's.</param>
@@ -45,16 +45,16 @@ internal sealed class MemoryKeys : ILinkKeys
     public ReadOnlyMemory<byte> Card { get; }
     public int Asked { get; private set; }
 
-    public void Ask(CardQuestion question)
+    public void BeginVerify(CardQuery query)
     {
         Asked++;
-        question.Secret = _book.SecretOf(question, _own);
+        query.Secret = _book.SecretOf(query, _own);
         _world.At(100, () =>
         {
-            _answered.Enqueue(question);
+            _answered.Enqueue(query);
             _bell();
         });
     }
 
-    public bool TryComplete(out CardQuestion answered) => _answered.TryDequeue(out answered!);
+    public bool TryComplete(out CardQuery answered) => _answered.TryDequeue(out answered!);
 }

@@ -68,10 +68,10 @@ internal sealed class ClientWorld : IPollable, IEventLog, IDisposable
     public void Do(Action action) => _strand.Post(action);
 
     /// <summary>From any thread but the strand: waits for the answer.</summary>
-    public T Ask<T>(Func<T> question)
+    public T Ask<T>(Func<T> query)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _strand.Post(() => answer.SetResult(question()));
+        _strand.Post(() => answer.SetResult(query()));
         while (!answer.Task.Wait(100))
             if (_strand.Failure is { } failure) throw new CommandException($"the clients' event loop failed: {failure}", 1);
         return answer.Task.Result;

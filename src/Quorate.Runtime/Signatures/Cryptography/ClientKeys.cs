@@ -29,7 +29,7 @@ internal sealed class ClientKeys : IDisposable
     public Envelope Sign(Envelope envelope) => Claims.Sign(envelope, _domain, digest => _keys.Sign(digest));
 
     /// <summary>Derives the secret shared with a member, or returns <see langword="null"/> if no member signed the link key.</summary>
-    public byte[]? SecretWith(CardQuestion answerer) => _card.SecretWith(answerer);
+    public byte[]? SecretWith(CardQuery answerer) => _card.SecretWith(answerer);
 
     public void Dispose() => _card.Dispose();
 }

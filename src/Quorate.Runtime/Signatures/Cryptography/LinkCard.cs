@@ -28,13 +28,13 @@ internal sealed class LinkCard : IDisposable
     /// <summary>
     /// Derives the secret shared with a peer, or returns <see langword="null"/> if the named owner did not sign its link key.
     /// </summary>
-    public byte[]? SecretWith(CardQuestion question)
+    public byte[]? SecretWith(CardQuery query)
     {
-        var card = question.Card;
+        var card = query.Card;
         if (card.Length <= PublicKey.Bytes) return null;
-        var (point, owner) = (card[..PublicKey.Bytes], new Signer(question.Id, question.Directory));
+        var (point, owner) = (card[..PublicKey.Bytes], new Signer(query.Id, query.Directory));
         var claim = new Claim(owner, Signed(_domain, owner, point.Span), card[PublicKey.Bytes..]);
-        if (!(question.Key.IsNone ? _keys.Verify(claim) : _keys.Verify(claim, question.Key))) return null;
+        if (!(query.Key.IsNone ? _keys.Verify(claim) : _keys.Verify(claim, query.Key))) return null;
         try
         {
             using var theirs = ECDiffieHellman.Create(MemberKey.ParametersOf(point.Span));

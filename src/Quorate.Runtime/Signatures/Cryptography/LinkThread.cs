@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Signatures.Cryptography;
 /// </summary>
 internal sealed class LinkThread : ILinkKeys, IDisposable
 {
-    private readonly OrderedWorks<CardQuestion, LinkCard> _works;
+    private readonly OrderedWorks<CardQuery, LinkCard> _works;
 
     /// <summary>Starts the thread.</summary>
     /// <param name="signatures">The member's signature service, whose known keys are shared.</param>
@@ -21,14 +21,14 @@ internal sealed class LinkThread : ILinkKeys, IDisposable
     {
         var card = new LinkCard(new ThreadKeys(own, self, signatures.Known, new VerifiedClaims()), group.Domain(KeyedGroup.Links)); // the thread's from here on
         Card = card.Shown;
-        _works = new OrderedWorks<CardQuestion, LinkCard>("quorate-links", 1, () => card, static (question, card) => question.Secret = card.SecretWith(question), bell);
+        _works = new OrderedWorks<CardQuery, LinkCard>("quorate-links", 1, () => card, static (query, card) => query.Secret = card.SecretWith(query), bell);
     }
 
     public ReadOnlyMemory<byte> Card { get; }
 
-    public void Ask(CardQuestion question) => _works.Submit(question);
+    public void BeginVerify(CardQuery query) => _works.Submit(query);
 
-    public bool TryComplete(out CardQuestion answered) => _works.TryComplete(out answered);
+    public bool TryComplete(out CardQuery answered) => _works.TryComplete(out answered);
 
     public void Dispose() => _works.Dispose();
 }

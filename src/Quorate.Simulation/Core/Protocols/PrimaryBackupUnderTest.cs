@@ -51,7 +51,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
 
     public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
-    public override void Asked(CoreNode node, in Payload question) => _catalogue.Ask(node, question);
+    public override void Asked(CoreNode node, in Payload query) => _catalogue.Ask(node, query);
 
     /// <summary>Somebody else holds all that is committed, and nothing on its way changes that.</summary>
     public override bool MayDoWithoutOne => _catalogue is { IsIdle: true } && _catalogue.Row.InSync.Length > Math.Max(1, (int)_minInSync);

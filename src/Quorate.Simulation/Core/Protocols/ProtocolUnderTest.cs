@@ -39,7 +39,7 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
     public virtual bool MayDoWithoutOne => true;
 
     /// <summary>Handles a node's query to the management group.</summary>
-    public virtual void Asked(CoreNode node, in Payload question) { }
+    public virtual void Asked(CoreNode node, in Payload query) { }
 
     /// <summary>Creates the core for a starting node.</summary>
     public abstract IProtocolCore MakeCore();

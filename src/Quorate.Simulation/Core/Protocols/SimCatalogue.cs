@@ -41,11 +41,11 @@ internal sealed class SimCatalogue
     /// <summary>No question is on its way that could still change the row.</summary>
     public bool IsIdle => _onTheWay == 0;
 
-    public void Ask(CoreNode node, in Payload question)
+    public void Ask(CoreNode node, in Payload query)
     {
-        if (ViewRequest.Decode(question.Span) is not { } request)
+        if (ViewRequest.Decode(query.Span) is not { } request)
             throw new BreachException("CodecWhole", $"n{node.Number} asks the catalogue what it cannot read");
-        if (!request.Encode().Span.SequenceEqual(question.Span))
+        if (!request.Encode().Span.SequenceEqual(query.Span))
             throw new BreachException("CodecWhole", $"{request} reads as something else");
         if (IsAway(node.Number)) return;
         int copies = _world.Healed ? 1 : _prng.Chance(_loss) ? 0 : _prng.Chance(_double) ? 2 : 1;

@@ -33,15 +33,15 @@ internal sealed class MessageChecker
     }
 
     /// <summary>Somebody is asked this.</summary>
-    public void Seen(long question)
+    public void Seen(long query)
     {
-        if (!_asked.Add(question)) throw new BreachException("MessagesOnce", $"question {question} is seen again");
+        if (!_asked.Add(query)) throw new BreachException("MessagesOnce", $"question {query} is seen again");
     }
 
-    public void Replied(long question, long reply)
+    public void Replied(long query, long reply)
     {
-        if (reply != -question || !_asked.Contains(question))
-            throw new BreachException("RepliesFit", $"question {question} is answered by {reply}");
+        if (reply != -query || !_asked.Contains(query))
+            throw new BreachException("RepliesFit", $"question {query} is answered by {reply}");
         Replies++;
     }
 

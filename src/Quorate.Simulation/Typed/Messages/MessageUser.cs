@@ -66,9 +66,9 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         var value = new ByteReader(r.Sized());
         if (ticket != 0)
         {
-            long question = value.Int64();
-            world.Messages.Seen(question);
-            client.Core.Queries.Submit(new Reply(this, ticket, -question));
+            long query = value.Int64();
+            world.Messages.Seen(query);
+            client.Core.Queries.Submit(new Reply(this, ticket, -query));
             return;
         }
         var publisher = ((int)value.Int64(), value.Int64());
@@ -79,7 +79,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     }
 
     /// <summary>The base class of operations on the topic.</summary>
-    private abstract class Said : Question
+    private abstract class Said : Query
     {
         protected Said(MessageUser user, MessageOperation operation) : base(MessageLimits.Kind, s_topic, (byte)operation)
         {
@@ -88,8 +88,8 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         }
 
         protected MessageUser User { get; }
-        protected internal override bool IsOfLog => false;
-        protected internal override bool IsOnce => true;
+        protected internal override bool WaitsForSeenVersion => false;
+        protected internal override bool IsUnrepeatable => true;
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
         {
@@ -105,7 +105,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
 
         protected internal override void OnUnavailable(string reason) => User._open--;
 
-        protected internal override void OnBroken(string reason) => User._open--;
+        protected internal override void OnConnectionLost(string reason) => User._open--;
     }
 
     /// <summary>Publishes a message.</summary>
@@ -156,7 +156,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     /// <summary>Repeatedly fetches the next messages, sometimes after a delay.</summary>
     private sealed class Take(MessageUser user, TopicRole role, long number) : Said(user, MessageOperation.Take)
     {
-        protected internal override bool IsOnce => false;
+        protected internal override bool IsUnrepeatable => false;
 
         protected internal override void Write(ByteWriter into)
         {

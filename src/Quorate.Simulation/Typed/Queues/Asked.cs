@@ -53,8 +53,8 @@ internal sealed class AskedCommand(PrimitiveKind kind, byte[] name, byte operati
 }
 
 /// <summary>A query with a completion callback.</summary>
-internal sealed class AskedQuestion(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
-    : Question(kind, name, operation)
+internal sealed class CallbackQuery(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
+    : Query(kind, name, operation)
 {
     protected internal override void Write(ByteWriter into) => arguments(into);
 

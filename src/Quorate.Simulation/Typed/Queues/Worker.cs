@@ -94,7 +94,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     protected void Look(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
     {
         Wait();
-        client.Core.Queries.Submit(new AskedQuestion(kind, name, operation, arguments, AndThink(told)) { IsPatient = IsPatient });
+        client.Core.Queries.Submit(new CallbackQuery(kind, name, operation, arguments, AndThink(told)) { IsPatient = IsPatient });
     }
 
     protected bool IsPatient => IsFinishing || _prng.Chance(0.5);

@@ -20,7 +20,7 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
     {
         var rows = (group as ConnectedGroup ?? ((ConnectedClient)group).Own).RowsOf(PrimitiveKind.Map, name);
         var named = keyType.Length > 0 ? TextKeys.Of(keyType) : null;
-        var (recorded, isText) = await AskAsync(rows, cancellationToken).ConfigureAwait(false);
+        var (recorded, isText) = await QueryKeyFamilyAsync(rows, cancellationToken).ConfigureAwait(false);
         if (named is { Family.IsKnown: true } && recorded.IsKnown && named.Family != recorded)
             throw new FormatException($"the keys of {rows} are of type {recorded}, and not {named.Family}: leave {option} out");
         if (named is null && !recorded.IsKnown && !isText)
@@ -38,7 +38,7 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
     public ConnectedMap<string, byte[]> Part(string prefix, string first = "") =>
         new(Rows.Client, Rows, Keys, first.Length > 0 ? RangeOf(prefix).From(Keys.BytesOf(first)) : RangeOf(prefix));
 
-    private static async Task<(KeyFamily Recorded, bool IsText)> AskAsync(DataRows rows, CancellationToken cancellationToken)
+    private static async Task<(KeyFamily Recorded, bool IsText)> QueryKeyFamilyAsync(DataRows rows, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
         try

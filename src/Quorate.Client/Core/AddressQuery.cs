@@ -5,12 +5,12 @@ namespace Quorate.Client.Core;
 /// <summary>
 /// Keeps the client's list of member addresses current. The query is repeated after each reply and on each new connection.
 /// </summary>
-internal sealed class AddressQuestion(QueryTracker queries, MemberSession session)
-    : Question(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Addresses)
+internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
+    : Query(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Addresses)
 {
     private bool _isOpen;
 
-    protected internal override bool IsOfLog => false;
+    protected internal override bool WaitsForSeenVersion => false;
 
     public void Ask()
     {

@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Queries the holders of a wait queue, oldest first.</summary>
-internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind, string name)
-    : Question(kind, Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
+internal sealed class HoldersQuery(PartitionClient client, PrimitiveKind kind, string name)
+    : Query(kind, Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
 {
     private readonly TaskCompletionSource<IReadOnlyList<Holder>> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -17,7 +17,7 @@ internal sealed class HoldersQuestion(PartitionClient client, PrimitiveKind kind
         cancellationToken.ThrowIfCancellationRequested();
         if (!client.TryPost(this, Ask)) _answer.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(
-            static (asked, cancelled) => ((HoldersQuestion)asked!).Cancel(cancelled), this);
+            static (asked, cancelled) => ((HoldersQuery)asked!).Cancel(cancelled), this);
         return await _answer.Task.ConfigureAwait(false);
     }
 
