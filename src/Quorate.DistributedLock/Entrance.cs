@@ -18,7 +18,7 @@ internal sealed class Entrance(string name, Func<TimeSpan?, CancellationToken, T
     }
 
     public IDistributedSynchronizationHandle Enter(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        Try(timeout, cancellationToken) ?? throw Late(timeout);
+        Try(timeout, cancellationToken) ?? throw TimedOut(timeout);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
         new(AcquireAsync(Checked(timeout), cancellationToken));
@@ -56,8 +56,8 @@ internal sealed class Entrance(string name, Func<TimeSpan?, CancellationToken, T
 
     private async ValueTask<IDistributedSynchronizationHandle> RequireAsync(
         Task<IDistributedSynchronizationHandle?> acquiring, TimeSpan? timeout) =>
-        await acquiring.ConfigureAwait(false) ?? throw Late(timeout);
+        await acquiring.ConfigureAwait(false) ?? throw TimedOut(timeout);
 
-    private TimeoutException Late(TimeSpan? timeout) =>
+    private TimeoutException TimedOut(TimeSpan? timeout) =>
         new($"Could not acquire \"{name}\" within {timeout}: it was held by another caller, or the cluster was unavailable.");
 }

@@ -136,7 +136,7 @@ internal static class Limits
     public const long RegisterRoundTimeoutMicros = 150_000;
 
     /// <summary>Timeout of a register change in microseconds. The result is Busy if nothing was proposed, otherwise Unknown.</summary>
-    public const long RegisterPatienceMicros = 5_000_000;
+    public const long RegisterTimeoutMicros = 5_000_000;
 
     /// <summary>Maximum number of registers for which a member caches the next ballot.</summary>
     public const int MaxCachedBallots = 100_000;

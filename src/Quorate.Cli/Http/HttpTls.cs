@@ -11,18 +11,18 @@ namespace Quorate.Cli.Http;
 /// <param name="certificates">Whose files are looked at by whoever made them.</param>
 internal sealed class HttpTls(Certificates certificates)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Wraps a connection in TLS. A failed handshake closes the connection without a log entry.</summary>
     public ConnectionDelegate Before(ConnectionDelegate next) => async connection =>
     {
         var plain = connection.Transport;
-        using var patience = new CancellationTokenSource(s_patience);
+        using var timeout = new CancellationTokenSource(s_timeout);
         SslStream stream;
         try
         {
             stream = await TlsHandshake.AcceptAsync(new Wire(plain), certificates, AskedCertificate.None,
-                patience.Token).ConfigureAwait(false);
+                timeout.Token).ConfigureAwait(false);
         }
         catch (TlsException)
         {

@@ -149,8 +149,8 @@ internal static class Member
     private static async Task<(HttpStatusCode Code, string Body)> SendAsync(
         Asking asking, HttpMethod method, HttpPlace place, string path, string? key)
     {
-        var patience = TimeSpan.FromSeconds(3);
-        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = patience, SslOptions = asking.Tls };
+        var timeout = TimeSpan.FromSeconds(3);
+        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = timeout, SslOptions = asking.Tls };
         using var client = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(15) };
         using var request = new HttpRequestMessage(method, place.UriOf(path));
         asking.Put(request);

@@ -51,7 +51,7 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
         if (writer.Fence.Place is not { } held || held.Kind != kind || held.Text != name)
             throw new ArgumentException($"The grant is not a write lock of \"{name}\" that this process holds.", nameof(writer));
         if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
-        var place = new SharedPlace(client, held) { Hand = s_shared, IsShared = true, IsOnce = true, IsPatient = true };
+        var place = new SharedPlace(client, held) { Hand = s_shared, IsShared = true, IsOnce = true, WaitsIndefinitely = true };
         return (await place.EnterAsync(_share, cancellationToken).ConfigureAwait(false))!;
     }
 
@@ -71,13 +71,13 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
 
     /// <summary>Gets the holders without the operation timeout.</summary>
     public Task<IReadOnlyList<Holder>> QueryHoldersAsync(CancellationToken cancellationToken) =>
-        new HoldersQuery(client, kind, name) { IsPatient = cancellationToken.CanBeCanceled }.AskAsync(cancellationToken);
+        new HoldersQuery(client, kind, name) { WaitsIndefinitely = cancellationToken.CanBeCanceled }.AskAsync(cancellationToken);
 
     private async Task<Grant?> EnterAsync(long until, bool isShared, bool isPatient, CancellationToken cancellationToken)
     {
         var place = new HeldPlace(client, kind, name)
         {
-            Until = until, IsPatient = isPatient, IsShared = isShared, Capacity = Capacity, Who = Who,
+            Until = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Who = Who,
             Hand = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared : s_exclusive,
         };
         return await place.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);

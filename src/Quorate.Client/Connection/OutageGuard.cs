@@ -20,7 +20,7 @@ internal sealed class OutageGuard(PartitionClient client)
     public void OnTimeout(DataRows rows)
     {
         if (Interlocked.Exchange(ref _isProbing, 1) != 0) return;
-        var probe = new Probe(this, rows) { IsPatient = true };
+        var probe = new Probe(this, rows) { WaitsIndefinitely = true };
         if (!client.TryPost(probe, at => at.Core.Queries.Submit(probe))) OnProbeEnded();
     }
 

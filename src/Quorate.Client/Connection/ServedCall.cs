@@ -15,7 +15,7 @@ internal sealed class ServedCall(PartitionClient client) : Greeting
     private async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        IsPatient = cancellationToken.CanBeCanceled;
+        WaitsIndefinitely = cancellationToken.CanBeCanceled;
         if (!client.TryPost(this, Begin)) _served.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((ServedCall)call!).Cancel(cancelled), this);
         await _served.Task.ConfigureAwait(false);

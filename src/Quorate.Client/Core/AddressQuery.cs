@@ -15,7 +15,7 @@ internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
     public void Ask()
     {
         if (_isOpen) return;
-        (_isOpen, IsPatient, IsLinearizable) = (true, true, false);
+        (_isOpen, WaitsIndefinitely, IsLinearizable) = (true, true, false);
         queries.Submit(this);
     }
 

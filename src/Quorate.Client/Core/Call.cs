@@ -9,7 +9,7 @@ internal abstract class Call
     /// Gets or sets whether the call outlasts any outage, because its caller can cancel it. Otherwise it ends with
     /// <see cref="OnUnavailable"/> when no member has responded for one session timeout.
     /// </summary>
-    public bool IsPatient { get; set; }
+    public bool WaitsIndefinitely { get; set; }
 
     /// <summary>
     /// Gets or sets the <see cref="ClusterIdentity.Generation"/> on whose data the call depends, or 0. In a later generation it is not
@@ -18,10 +18,10 @@ internal abstract class Call
     public int Generation { get; set; }
 
     /// <summary>Gets or sets when the call started, in monotonic microseconds.</summary>
-    internal long Begun { get; set; }
+    internal long StartedAt { get; set; }
 
     /// <summary>Gets or sets the node in <see cref="CallTimeouts"/>. It is kept, so that a pooled call allocates it only once.</summary>
-    internal LinkedListNode<Call>? Impatient { get; set; }
+    internal LinkedListNode<Call>? TimeoutNode { get; set; }
 
     /// <summary>Gets whether the call is fenced by a grant that is known to be over. Such a command is not sent again.</summary>
     protected internal virtual bool IsFenceOver => false;

@@ -72,7 +72,7 @@ internal static class ClientLimits
     public const int MaxIdleAnswers = 16;
 
     /// <summary>The minimum time that a member gets to respond to a handshake or a ping.</summary>
-    public const long LeastPatienceMicros = 500_000;
+    public const long MinResponseTimeoutMicros = 500_000;
 
     /// <summary>The interval at which a group that is being created is looked up again.</summary>
     public const long RoutePauseMicros = 100_000;

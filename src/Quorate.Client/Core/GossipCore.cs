@@ -14,12 +14,12 @@ internal abstract class GossipCall(GossipFrame kind, byte[] arguments)
     internal long Id { get; set; }
 
     /// <summary>Gets or sets when the call fails if no member serves, in monotonic microseconds, or <see cref="Instant.Never"/>.</summary>
-    internal long Until { get; set; }
+    internal long Deadline { get; set; }
 
     internal long SentAt { get; set; }
 
     /// <summary>Gets or sets whether the call waits for a member for as long as its caller does.</summary>
-    public bool IsPatient { get; set; }
+    public bool WaitsIndefinitely { get; set; }
 
     protected internal abstract void OnReply(AnswerCode code, ref ByteReader rest);
 
@@ -59,7 +59,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
     public void Submit(GossipCall call)
     {
-        (call.Id, call.Until) = (++_id, call.IsPatient ? Instant.Never : _now + settings.SessionTimeoutMicros);
+        (call.Id, call.Deadline) = (++_id, call.WaitsIndefinitely ? Instant.Never : _now + settings.SessionTimeoutMicros);
         if (IsClosed) call.OnUnavailable("");
         else _unsent.Add(call.Id, call);
     }
@@ -76,7 +76,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         if (_connection is null && _unsent.Count > 0 && _dialer.DialAt <= _now) Dial();
         while (IsServed && _unsent.Count > 0 && _connection!.Unsent < ClientLimits.MaxUnsentBytes) Send(_unsent.First().Value);
         long next = _unsent.Count == 0 ? Instant.Never : IsServed ? _now + ClientLimits.FullMicros
-            : Math.Min(_unsent.Values.Min(static call => call.Until), _connection is null ? _dialer.DialAt : Instant.Never);
+            : Math.Min(_unsent.Values.Min(static call => call.Deadline), _connection is null ? _dialer.DialAt : Instant.Never);
         NextWake = Math.Min(next, ResponseDeadline);
     }
 
@@ -204,7 +204,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
     private void FailExpired()
     {
-        foreach (var call in _unsent.Values.Where(call => call.Until <= _now).ToArray())
+        foreach (var call in _unsent.Values.Where(call => call.Deadline <= _now).ToArray())
         {
             _unsent.Remove(call.Id);
             call.OnUnavailable(Trouble);

@@ -15,7 +15,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         get
         {
             long next = Instant.Never;
-            foreach (var route in _routes) next = Math.Min(next, Math.Min(route.NextQueryAt, route.NextEnd));
+            foreach (var route in _routes) next = Math.Min(next, Math.Min(route.NextQueryAt, route.NextDeadline));
             return next;
         }
     }
@@ -34,7 +34,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
             call.OnFound(known);
             return;
         }
-        if (!call.Call.IsPatient) call.Until = channel.Now + timeoutMicros;
+        if (!call.Call.WaitsIndefinitely) call.Deadline = channel.Now + timeoutMicros;
         route.Add(call);
         if (_routes.Contains(route)) return;
         route.Trouble = null;
@@ -45,7 +45,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
     private void SendQuery(GroupRoute route)
     {
         route.NextQueryAt = Instant.Never;
-        queries.Submit(new RouteQuery(this, route) { IsPatient = true });
+        queries.Submit(new RouteQuery(this, route) { WaitsIndefinitely = true });
     }
 
     /// <summary>Fails the calls that have timed out, and repeats the queries that are due.</summary>
@@ -55,7 +55,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         for (int i = _routes.Count - 1; i >= 0; i--)
         {
             var route = _routes[i];
-            route.EndLate(channel.Now, connectionError);
+            route.FailExpired(channel.Now, connectionError);
             if (route.NextQueryAt > channel.Now) continue;
             if (route.HasCalls) SendQuery(route);
             else _routes.RemoveAt(i); // no call waits for it

@@ -33,7 +33,7 @@ internal abstract class RoutedCall(Call call)
     public Call Call => call;
 
     /// <summary>Gets or sets the deadline, in monotonic microseconds.</summary>
-    internal long Until { get; set; } = Instant.Never;
+    internal long Deadline { get; set; } = Instant.Never;
 
     internal bool IsOver { get; set; }
 
@@ -71,19 +71,19 @@ internal sealed class GroupRoute(string name)
     /// <summary>Gets or sets what the creation of the group waits for, or null if the root has not reported it as being created.</summary>
     internal string? Trouble { get; set; }
 
-    internal long NextEnd
+    internal long NextDeadline
     {
         get
         {
             while (_byDeadline.TryPeek(out var over) && over.IsOver) _byDeadline.Dequeue();
-            return _byDeadline.TryPeek(out var first) ? first.Until : Instant.Never;
+            return _byDeadline.TryPeek(out var first) ? first.Deadline : Instant.Never;
         }
     }
 
     internal void Add(RoutedCall call)
     {
         _waiting.AddLast(call);
-        if (call.Until != Instant.Never) _byDeadline.Enqueue(call);
+        if (call.Deadline != Instant.Never) _byDeadline.Enqueue(call);
     }
 
     /// <summary>Removes a canceled call. Returns false if it is not waiting here.</summary>
@@ -127,9 +127,9 @@ internal sealed class GroupRoute(string name)
     /// <summary>Fails the calls whose deadline has passed.</summary>
     /// <param name="now">The time in monotonic microseconds.</param>
     /// <param name="connectionError">Why the root does not respond, or an empty string.</param>
-    internal void EndLate(long now, string connectionError)
+    internal void FailExpired(long now, string connectionError)
     {
-        while (NextEnd <= now)
+        while (NextDeadline <= now)
         {
             var late = _byDeadline.Dequeue();
             late.IsOver = true;

@@ -73,7 +73,7 @@ internal sealed class MemberSession(
     private bool IsRoot => settings.Partition == 0;
 
     /// <summary>Gets how long a member may take to respond. This leaves time to try two others before the session is lost.</summary>
-    private long ResponseTimeout => Math.Max(_timeoutMicros / 6, ClientLimits.LeastPatienceMicros);
+    private long ResponseTimeout => Math.Max(_timeoutMicros / 6, ClientLimits.MinResponseTimeoutMicros);
 
     /// <summary>
     /// Loses the session if it has timed out. A partition's client also ends if the cluster was replaced, because its partition number

@@ -20,7 +20,7 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         }
         _registrations.Add(registration);
         registration.IsKnown = true;
-        registration.IsPatient |= registration.WasThere;
+        registration.WaitsIndefinitely |= registration.WasThere;
         timeouts.Start(registration);
         Create(registration);
     }

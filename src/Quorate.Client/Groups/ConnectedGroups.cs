@@ -129,9 +129,9 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         Task.WhenAll(GreetAll(made.Name, made.Partitions.Count, cancellationToken));
 
     /// <summary>Counts the partitions that accept no session within the timeout, because too few of their members are running.</summary>
-    public async Task<int> CountSilentAsync(QuorateGroupView group, TimeSpan patience)
+    public async Task<int> CountSilentAsync(QuorateGroupView group, TimeSpan timeout)
     {
-        using var end = new CancellationTokenSource(patience);
+        using var end = new CancellationTokenSource(timeout);
         var greeted = GreetAll(group.Name, group.Partitions, end.Token);
         await Task.WhenAll(greeted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return greeted.Count(static served => !served.IsCompletedSuccessfully);
@@ -158,13 +158,13 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         while (await FindAsync(name, cancellationToken).ConfigureAwait(false) is { } group)
         {
             if (!isSo(group)) return group;
-            if (ClientClock.Micros() >= until) throw TakesLong(group);
+            if (ClientClock.Micros() >= until) throw TimedOut(group);
             await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
         }
         return null;
     }
 
-    private static QuorateUnavailableException TakesLong(GroupRow group)
+    private static QuorateUnavailableException TimedOut(GroupRow group)
     {
         string what = group.State switch
         {

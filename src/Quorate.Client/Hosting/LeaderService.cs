@@ -8,11 +8,11 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
     where TService : class, IHostedService
 {
     /// <summary>The host's shutdown timeout.</summary>
-    private CancellationToken _patience;
+    private CancellationToken _shutdownToken;
 
     public override Task StopAsync(CancellationToken cancellationToken)
     {
-        _patience = cancellationToken;
+        _shutdownToken = cancellationToken;
         return base.StopAsync(cancellationToken);
     }
 
@@ -40,9 +40,9 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
         }
         finally
         {
-            if (life is not null) await life.StoppingAsync(_patience).ConfigureAwait(false);
-            await service.StopAsync(_patience).ConfigureAwait(false);
-            if (life is not null) await life.StoppedAsync(_patience).ConfigureAwait(false);
+            if (life is not null) await life.StoppingAsync(_shutdownToken).ConfigureAwait(false);
+            await service.StopAsync(_shutdownToken).ConfigureAwait(false);
+            if (life is not null) await life.StoppedAsync(_shutdownToken).ConfigureAwait(false);
             await work.ConfigureAwait(false); // StopAsync may return early on the host's timeout; this also reports a failure
         }
     }

@@ -62,7 +62,7 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
     }
 
     private async Task<PeerNews> AskAsync(ulong table, long version, CancellationToken cancellationToken) =>
-        await new PeersQuery(client, table, version) { IsPatient = cancellationToken.CanBeCanceled }
+        await new PeersQuery(client, table, version) { WaitsIndefinitely = cancellationToken.CanBeCanceled }
             .AskAsync(cancellationToken).ConfigureAwait(false);
 
     private static QuoratePeer View(PeerLine line) => new(

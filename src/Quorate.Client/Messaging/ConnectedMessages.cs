@@ -12,7 +12,7 @@ namespace Quorate.Client;
 internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessages
 {
     private const int Batch = 4096;
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     public override async Task PublishAsync<T>(string topic, T value, CancellationToken cancellationToken = default)
     {
@@ -33,7 +33,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     public override async Task<TReply> AskAsync<TRequest, TReply>(
         string topic, TRequest request, string? to = null, TimeSpan? patience = null, CancellationToken cancellationToken = default)
     {
-        var max = patience ?? s_patience;
+        var max = patience ?? s_timeout;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(max, TimeSpan.Zero, nameof(patience));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(max, TimeSpan.FromDays(1), nameof(patience));
         ulong whom = NumberOf(to);
@@ -190,7 +190,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
             : throw new ArgumentException($"\"{to}\" is not a valid QuoratePeer.Id.", nameof(to));
     }
 
-    private static Exception? FailureOf(byte[] answer, string topic, string? to, string role, TimeSpan patience)
+    private static Exception? FailureOf(byte[] answer, string topic, string? to, string role, TimeSpan timeout)
     {
         string where = to is null ? "" : $" at {to}";
         return (MessageEnd)answer[0] switch
@@ -203,7 +203,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
             MessageEnd.Gone => new QuorateOutcomeUnknownException(
                 $"The {role} of the topic \"{topic}\" disconnected. It may or may not have processed the message."),
             MessageEnd.Late => new QuorateOutcomeUnknownException(string.Create(CultureInfo.InvariantCulture,
-                $"The topic \"{topic}\" did not answer{(patience > TimeSpan.Zero ? $" for {patience.TotalSeconds:0.###} s" : "")}.")),
+                $"The topic \"{topic}\" did not answer{(timeout > TimeSpan.Zero ? $" for {timeout.TotalSeconds:0.###} s" : "")}.")),
             MessageEnd.Failed => new QuorateException(
                 $"The handler of the topic \"{topic}\" failed: {Encoding.UTF8.GetString(answer.AsSpan(1))}"),
             _ => new QuorateException("Cannot parse the member's response. It may run a newer release."),

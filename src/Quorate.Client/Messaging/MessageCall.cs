@@ -33,7 +33,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     public async Task<byte[]> RunAsync(MessageWindow? window, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        (IsLinearizable, IsPatient, Window) = (false, cancellationToken.CanBeCanceled, window);
+        (IsLinearizable, WaitsIndefinitely, Window) = (false, cancellationToken.CanBeCanceled, window);
         if (!client.Thread.TryPost(Begin)) _answer.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(
             static (call, cancelled) => ((MessageCall)call!).Cancel(cancelled), this);
@@ -124,7 +124,7 @@ internal sealed class MessageWindow(int maxBytes, int max)
         MessageCall[] others = [.. _waiting];
         _waiting.Clear();
         foreach (var other in others)
-            if (other.IsPatient && !_at!.Core.IsClosed) _waiting.Enqueue(other);
+            if (other.WaitsIndefinitely && !_at!.Core.IsClosed) _waiting.Enqueue(other);
             else other.OnUnavailable(reason);
         SendWaiting();
     }

@@ -13,7 +13,7 @@ internal sealed class ConnectedBarrier(PartitionClient client, string name, int 
     {
         var place = new BarrierPlace(client, name, participants)
         {
-            Hand = static arrived => new SharedGrant(arrived), IsOnce = true, IsPatient = cancellationToken.CanBeCanceled,
+            Hand = static arrived => new SharedGrant(arrived), IsOnce = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var gone = await place.EnterAsync("barrier.signal_and_wait", cancellationToken).ConfigureAwait(false);
         _ = gone!.DisposeAsync().AsTask(); // removes the arrival; this never throws, and the caller need not wait for it

@@ -40,7 +40,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
         var place = new RoomPlace(client, rows, capacity, value)
         {
-            View = rows, Hand = static put => new SharedGrant(put), IsOnce = true, IsPatient = cancellationToken.CanBeCanceled,
+            View = rows, Hand = static put => new SharedGrant(put), IsOnce = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var room = await place.EnterAsync(rows.Told("enqueue"), cancellationToken).ConfigureAwait(false);
         if (room is null) return; // the item was added just before its wait was ended
@@ -52,7 +52,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
     {
         while (true)
         {
-            var item = await _items.Waiting.TakeItemAsync(cancellationToken).ConfigureAwait(false);
+            var item = await _items.WithoutTimeout.TakeItemAsync(cancellationToken).ConfigureAwait(false);
             await using var given = item.ConfigureAwait(false);
             try
             {

@@ -14,7 +14,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         ArgumentNullException.ThrowIfNull(work);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var workers = new Task[parallelism + 1];
-        for (int i = 0; i < parallelism; i++) workers[i] = Waiting.WorkAsync(work, stopping);
+        for (int i = 0; i < parallelism; i++) workers[i] = WithoutTimeout.WorkAsync(work, stopping);
         workers[parallelism] = StopWithFenceAsync(stopping);
         try
         {

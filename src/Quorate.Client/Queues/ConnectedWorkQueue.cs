@@ -51,7 +51,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         await TakeItemAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Gets this queue for workers, whose calls the operation timeout does not limit.</summary>
-    public ConnectedWorkQueue<T> Waiting => rows.Timeout is null ? this : new(client, rows.WithoutTimeout(), part, options);
+    public ConnectedWorkQueue<T> WithoutTimeout => rows.Timeout is null ? this : new(client, rows.WithoutTimeout(), part, options);
 
     public Decoded<T> Read(ItemPlace place) => rows.Values.Read<T, long>(place.Value!.Written, rows, "item", place.Id);
 
@@ -75,12 +75,12 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             {
                 HeldFor = _terms.LifeMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
                 TakenAfter = _terms.LifeMillis * Instant.MicrosPerMilli,
-                View = rows, Hand = taken => new HeldItem<T>(this, (ItemPlace)taken), IsPatient = cancellationToken.CanBeCanceled,
+                View = rows, Hand = taken => new HeldItem<T>(this, (ItemPlace)taken), WaitsIndefinitely = cancellationToken.CanBeCanceled,
             };
             var item = (HeldItem<T>)(await place.EnterAsync(rows.Told("take"), cancellationToken).ConfigureAwait(false))!;
             try
             {
-                if (await Waiting.PrepareAsync(place, cancellationToken).ConfigureAwait(false)) return item;
+                if (await WithoutTimeout.PrepareAsync(place, cancellationToken).ConfigureAwait(false)) return item;
             }
             catch (Exception failed) when (failed is not QuorateClusterReplacedException)
             {

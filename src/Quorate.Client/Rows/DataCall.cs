@@ -87,7 +87,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _telling = Telemetry.IsHeard ? Telemetry.Begin(_rows.Told(told), _rows.Name, _client) : null;
         bool isRead = _isReading = Reads(operation), isWaitedFor = _isWaitedFor = Blocking.IsOn;
         Call call = isRead ? _read.Aim(_rows, operation) : _write.Aim(_rows, operation);
-        (call.IsPatient, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
+        (call.WaitsIndefinitely, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
         if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand)) Fail(_client.Closed());
         _cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((DataCall)call!).Cancel(cancelled), this);
         _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);

@@ -37,7 +37,7 @@ internal sealed class FollowedRows : IDisposable
     {
         if (range.IsEmpty) range = KeyRange.None;
         RequestSize.Check(range.First.Length + range.End.Length, "The keys that bound the watched range have");
-        var hearing = new Hearing(kind, name, range) { IsPatient = cancellationToken.CanBeCanceled, IsListed = isListed };
+        var hearing = new Hearing(kind, name, range) { WaitsIndefinitely = cancellationToken.CanBeCanceled, IsListed = isListed };
         var rows = new FollowedRows(client, hearing);
         if (!client.TryPost(hearing, rows.Begin)) rows.End(client.Closed());
         return rows;

@@ -25,7 +25,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         var arguments = new ByteWriter();
         WriteMaking(arguments);
         RequestSize.Check(arguments.Length, "The key and value have");
-        IsPatient = cancellationToken.CanBeCanceled;
+        WaitsIndefinitely = cancellationToken.CanBeCanceled;
         if (!client.TryPost(this, Begin)) _made.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(
             static (row, cancelled) => ((RegisteredRow)row!).Cancel(cancelled), this);

@@ -15,7 +15,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     private const int MaxSettled = 1_000;
 
     /// <summary>How long to ask for a lost decision. The members keep it for longer (OutcomeMillis).</summary>
-    private static readonly TimeSpan s_known = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_outcomeTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>How long disposing waits for finishes. After that the members are about to take them over anyway.</summary>
     private static readonly TimeSpan s_drain = TimeSpan.FromSeconds(1);
@@ -206,7 +206,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     private async Task<AnswerCode> QueryLostOutcomeAsync(TransactionName name, int generation)
     {
         lock (_gate) _session = null;
-        using var known = new CancellationTokenSource(s_known);
+        using var known = new CancellationTokenSource(s_outcomeTimeout);
         try
         {
             return await QueryOutcomeAsync(name, generation, known.Token).ConfigureAwait(false) is not { } happens ? throw Unknown(name)

@@ -77,10 +77,10 @@ internal sealed class BenchConnection : IDisposable
 
     private static SslStream Greet(Socket socket, Address server, SslClientAuthenticationOptions tls)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
         try
         {
-            return TlsHandshake.ConnectAsync(socket, server.Host, tls, patience.Token).GetAwaiter().GetResult();
+            return TlsHandshake.ConnectAsync(socket, server.Host, tls, timeout.Token).GetAwaiter().GetResult();
         }
         catch (TlsException refused)
         {

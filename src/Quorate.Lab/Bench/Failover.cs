@@ -12,7 +12,7 @@ namespace Quorate.Lab.Bench;
 /// </summary>
 internal sealed class Failover(IVictims victims, int loadConnections, Action<string> say)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
     private static readonly byte[] s_data = [.. Enumerable.Repeat((byte)'f', 100)];
 
     /// <summary>Milliseconds of each kill.</summary>
@@ -52,7 +52,7 @@ internal sealed class Failover(IVictims victims, int loadConnections, Action<str
             await Task.Delay(1500, cancelled).ConfigureAwait(false);
             if (!Signals.Send(victims.PidOf(leader), Signals.Kill)) throw new CommandException($"the process {victims.PidOf(leader).ToString(CultureInfo.InvariantCulture)} could not be killed", 1);
             long killed = Stopwatch.GetTimestamp();
-            return (await probe.FirstReplyToAWriteSentAfterAsync(killed, s_patience).ConfigureAwait(false), probe.Reconnected);
+            return (await probe.FirstReplyToAWriteSentAfterAsync(killed, s_timeout).ConfigureAwait(false), probe.Reconnected);
         }
         finally
         {
@@ -65,7 +65,7 @@ internal sealed class Failover(IVictims victims, int loadConnections, Action<str
     public static async Task<int> WaitUntilAllServeAsync(IReadOnlyList<Address> servers, int round, CancellationToken cancelled)
     {
         int leaderless = 0;
-        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < s_patience; await Task.Delay(100, cancelled).ConfigureAwait(false))
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < s_timeout; await Task.Delay(100, cancelled).ConfigureAwait(false))
         {
             string[] answers = [.. servers.Select(s => Word.Ask(s, "srvr"))];
             int leader = Array.FindIndex(answers, a => a.Contains("Mode: leader", StringComparison.Ordinal));
@@ -73,7 +73,7 @@ internal sealed class Failover(IVictims victims, int loadConnections, Action<str
             else if (leader >= 0) return leader;
             else if (++leaderless == 30) return round % servers.Count;
         }
-        throw new CommandException($"not every server of {string.Join(',', servers)} serves after {s_patience.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s", 1);
+        throw new CommandException($"not every server of {string.Join(',', servers)} serves after {s_timeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s", 1);
     }
 
     private Task<bool> PrepareAsync(int leader, CancellationToken cancelled) => TryAgainAsync(() =>
@@ -127,10 +127,10 @@ internal sealed class Failover(IVictims victims, int loadConnections, Action<str
 
         public bool Reconnected { get; private set; }
 
-        public async Task<double?> FirstReplyToAWriteSentAfterAsync(long killed, TimeSpan patience)
+        public async Task<double?> FirstReplyToAWriteSentAfterAsync(long killed, TimeSpan timeout)
         {
             Volatile.Write(ref _killed, killed);
-            return await Task.WhenAny(_found.Task, Task.Delay(patience)).ConfigureAwait(false) == _found.Task ? await _found.Task.ConfigureAwait(false) : null;
+            return await Task.WhenAny(_found.Task, Task.Delay(timeout)).ConfigureAwait(false) == _found.Task ? await _found.Task.ConfigureAwait(false) : null;
         }
 
         public void Dispose()

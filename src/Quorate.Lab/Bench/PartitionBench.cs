@@ -11,7 +11,7 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench partition</c>, which compares a Raft map and a gossip map during a network partition.</summary>
 internal sealed class PartitionBench(double seconds, CancellationToken cancelled)
 {
-    private const int Members = 3, Patience = 1_000, Pause = 100;
+    private const int Members = 3, Timeout = 1_000, Pause = 100;
     private const string Group = "gossip", Name = "bench", Shared = "who";
 
     public static Command Make()
@@ -99,15 +99,15 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
     private async Task<(int Answered, int Asked)> AskAsync(Func<CancellationToken, Task> call)
     {
         int answered = 0, asked = 0;
-        var last = TimeSpan.FromSeconds(seconds) - TimeSpan.FromMilliseconds(Patience + Pause);
+        var last = TimeSpan.FromSeconds(seconds) - TimeSpan.FromMilliseconds(Timeout + Pause);
         for (var all = Stopwatch.StartNew(); all.Elapsed < last; await Task.Delay(Pause, cancelled).ConfigureAwait(false))
         {
             asked++;
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-            patience.CancelAfter(Patience);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+            timeout.CancelAfter(Timeout);
             try
             {
-                await call(patience.Token).ConfigureAwait(false);
+                await call(timeout.Token).ConfigureAwait(false);
                 answered++;
             }
             catch (Exception none) when (none is QuorateException or OperationCanceledException && !cancelled.IsCancellationRequested)

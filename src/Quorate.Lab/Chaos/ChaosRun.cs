@@ -15,7 +15,7 @@ namespace Quorate.Lab.Chaos;
 /// </summary>
 internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<string> say, CancellationToken cancelled)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(90);
 
     public Ensemble Ensemble => ensemble;
 
@@ -126,7 +126,7 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             clients.Add(actor);
             return actor;
         });
-        if (!look.Done.Wait(s_patience)) throw new BreachException("Progress", string.Create(CultureInfo.InvariantCulture, $"member {member + 1} could not be read"));
+        if (!look.Done.Wait(s_timeout)) throw new BreachException("Progress", string.Create(CultureInfo.InvariantCulture, $"member {member + 1} could not be read"));
         return look.Done.Result;
     }
 
@@ -210,13 +210,13 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         for (long start = Stopwatch.GetTimestamp(); !condition(); Thread.Sleep(20))
         {
             cancelled.ThrowIfCancellationRequested();
-            if (Stopwatch.GetElapsedTime(start) > s_patience) return false;
+            if (Stopwatch.GetElapsedTime(start) > s_timeout) return false;
         }
         return true;
     }
 
     private void WaitFor(Func<bool> condition, string otherwise, string promise = "Progress")
     {
-        if (!TryWaitFor(condition)) throw new BreachException(promise, $"{otherwise} after {s_patience.TotalSeconds} s");
+        if (!TryWaitFor(condition)) throw new BreachException(promise, $"{otherwise} after {s_timeout.TotalSeconds} s");
     }
 }

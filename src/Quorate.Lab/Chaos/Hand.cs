@@ -13,7 +13,7 @@ namespace Quorate.Lab.Chaos;
 internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList<Probe> probes, Weather weather, Tally tally, ChaosOptions options, Action<string> say, CancellationToken cancelled)
 {
     /// <summary>The time limit for a failover, and for a member to recover from a fault.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     private readonly long _began = Stopwatch.GetTimestamp();
     private Prng _prng = new(options.Seed ^ 0xA4D);
@@ -60,7 +60,7 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
                 else if (role.Length > 0) followers++;
             }
             if (leaders == 1 && leaders + followers == ensemble.Count) return;
-            if (Stopwatch.GetElapsedTime(start) > s_patience) throw new BreachException("Progress", $"not every member serves {s_patience.TotalSeconds} s after the last fault of a process");
+            if (Stopwatch.GetElapsedTime(start) > s_timeout) throw new BreachException("Progress", $"not every member serves {s_timeout.TotalSeconds} s after the last fault of a process");
             cancelled.ThrowIfCancellationRequested();
         }
     }
@@ -122,8 +122,8 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
         try
         {
             var found = probe.FirstAcknowledgementAfter(since);
-            if (!found.Wait(s_patience)) throw new BreachException("Progress",
-                $"no write is acknowledged {s_patience.TotalSeconds} s after the leader was killed or paused");
+            if (!found.Wait(s_timeout)) throw new BreachException("Progress",
+                $"no write is acknowledged {s_timeout.TotalSeconds} s after the leader was killed or paused");
             tally.Failed(new FailoverTime(kill ? "kill -9" : "SIGSTOP", calm, found.Result.Millis, found.Result.Reconnected));
             if (calm) weather.Blow();
             Thread.Sleep((int)_prng.Between(20, 800));
@@ -239,7 +239,7 @@ internal sealed class Hand(Ensemble ensemble, ClientWorld clients, IReadOnlyList
         for (long start = Stopwatch.GetTimestamp(); !condition(); Thread.Sleep(10))
         {
             cancelled.ThrowIfCancellationRequested();
-            if (Stopwatch.GetElapsedTime(start) > s_patience) throw new BreachException("Progress", $"{otherwise} after {s_patience.TotalSeconds} s");
+            if (Stopwatch.GetElapsedTime(start) > s_timeout) throw new BreachException("Progress", $"{otherwise} after {s_timeout.TotalSeconds} s");
         }
     }
 }

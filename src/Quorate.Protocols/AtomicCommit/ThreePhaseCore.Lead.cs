@@ -54,7 +54,7 @@ internal sealed partial class ThreePhaseCore
     }
 
     /// <summary>Who did not answer is dead. This is what no real network promises.</summary>
-    private void LeadDue(Site t, Lead lead)
+    private void OnLeadTimeout(Site t, Lead lead)
     {
         if (lead.Step == LeadStep.States) ApplyTerminationRule(t, lead);
         else Decide(t, lead.Step == LeadStep.Acknowledgements, S.Self);

@@ -38,7 +38,7 @@ internal sealed partial class ThreePhaseCore
                 t.OnlyRead = says == ResourceSays.ReadOnly;
                 t.State = SiteState.Waiting;
                 t.Ticket = Write(t);
-                Listen(t);
+                ArmTakeover(t);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.Yes), t.Ticket);
                 break;
             case ResourceSays.No:
@@ -69,7 +69,7 @@ internal sealed partial class ThreePhaseCore
             t.State = SiteState.Committable;
             t.Ticket = Write(t);
         }
-        Listen(t);
+        ArmTakeover(t);
         Send(from, new PreAcknowledged(t.Id, m.Attempt), t.Ticket);
     }
 
@@ -105,7 +105,7 @@ internal sealed partial class ThreePhaseCore
                 t.Attempt = m.Attempt;
                 t.Ticket = Write(t);
             }
-            if (!t.IsDecided) Listen(t);
+            if (!t.IsDecided) ArmTakeover(t);
         }
         Send(from, new StateReport(m.Id, m.Attempt, t.State), t.Ticket);
     }

@@ -40,7 +40,7 @@ internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
     {
         var t = S.Sites[due.Id];
         if (t.IsDecided) SendDecision(t);
-        else if (t.Lead is { } lead) LeadDue(t, lead);
+        else if (t.Lead is { } lead) OnLeadTimeout(t, lead);
         else if (t.Restarted) Inquire(t);
         else TakeOver(t, ofAll: false);
     }
@@ -66,7 +66,7 @@ internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
     private void Arm(Site t, long at) => t.Deadline = Arm(new Due(t.Deadline, false, t.Id), at);
 
     /// <summary>Somebody leads: the first in the list waits one silence, and each further one a turn more.</summary>
-    private void Listen(Site t)
+    private void ArmTakeover(Site t)
     {
         if (t.Lead is null) Arm(t, _now + _options.SilenceMicros + Array.IndexOf(t.Participants, S.Self) * _options.TurnMicros);
     }

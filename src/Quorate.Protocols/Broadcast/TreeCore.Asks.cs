@@ -95,7 +95,7 @@ internal sealed partial class TreeCore
             return;
         }
         if (flow.AskAt == Instant.Never) S.Lacking.Add(flow);
-        flow.AskAt = S.Now + (_options.AskMicros << flow.Asks++ / 4);
+        flow.AskAt = S.Now + (_options.GraftTimeoutMicros << flow.Asks++ / 4);
         var whom = WhomToAsk(flow);
         if (whom.IsNone)
         {

@@ -16,7 +16,7 @@ internal sealed record TreeOptions
     public long WaitMicros { get; init; } = 100_000;
 
     /// <summary>How long to wait for a requested message before asking the next peer. It doubles every four requests.</summary>
-    public long AskMicros { get; init; } = 100_000;
+    public long GraftTimeoutMicros { get; init; } = 100_000;
 
     /// <summary>The number of requests after which a message is abandoned. A count, unlike a time, is unaffected by pauses.</summary>
     public int MaxGrafts { get; init; } = 16;
@@ -39,7 +39,7 @@ internal sealed record TreeOptions
         get
         {
             long micros = WaitMicros;
-            for (int ask = 0; ask < MaxGrafts; ask++) micros += AskMicros << ask / 4;
+            for (int ask = 0; ask < MaxGrafts; ask++) micros += GraftTimeoutMicros << ask / 4;
             return micros;
         }
     }

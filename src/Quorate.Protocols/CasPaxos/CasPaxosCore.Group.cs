@@ -39,7 +39,7 @@ internal sealed partial class CasPaxosCore
         if (S.Change is not null) return; // its end looks again
         if (MayBeDecided())
         {
-            Want(new Wanted(new RegisterChange(ChangeKind.Read, Epoch.Key), [], S.LastNow + _options.PatienceMicros, 0));
+            Want(new Wanted(new RegisterChange(ChangeKind.Read, Epoch.Key), [], S.LastNow + _options.RequestTimeoutMicros, 0));
             LookLater();
         }
         else if (NextStep() is { } next) BeginChange(next, 0);
@@ -112,7 +112,7 @@ internal sealed partial class CasPaxosCore
     private void BeginChange(ClusterConfiguration next, long proposal)
     {
         if (S.Collecting is not null) CollectFailed(); // it begins anew when this is done
-        var change = S.Change = new GroupChange { Next = next, Proposal = proposal, GiveUpAt = S.LastNow + _options.PatienceMicros };
+        var change = S.Change = new GroupChange { Next = next, Proposal = proposal, GiveUpAt = S.LastNow + _options.RequestTimeoutMicros };
         bool rescans = !S.Votes || S.Voters > 1; // a lone voter's own vote is a majority
         Mutants.Swap(Mutant.RegisterRescanSkipped, ref rescans, false);
         if (rescans) RequestPage(change);
@@ -125,7 +125,7 @@ internal sealed partial class CasPaxosCore
         change.Decides = true;
         change.Deadline = Instant.Never;
         var next = new Epoch(S.Epoch.Number + 1, change.Next);
-        Want(new Wanted(new RegisterChange(ChangeKind.Write, Epoch.Key, next.Encode()), [], S.LastNow + _options.PatienceMicros, 0) { Decides = true });
+        Want(new Wanted(new RegisterChange(ChangeKind.Write, Epoch.Key, next.Encode()), [], S.LastNow + _options.RequestTimeoutMicros, 0) { Decides = true });
     }
 
     private void EndChange(AnswerKind answer, string? reason)

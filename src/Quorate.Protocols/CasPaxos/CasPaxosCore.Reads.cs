@@ -12,7 +12,7 @@ internal sealed partial class CasPaxosCore
     private void WantRead(string key, long proposal)
     {
         var proposer = ProposerOf(key);
-        proposer.Reads.Add((proposal, S.LastNow + _options.PatienceMicros));
+        proposer.Reads.Add((proposal, S.LastNow + _options.RequestTimeoutMicros));
         if (proposer.Round is null) BeginRound(key, proposer);
     }
 

@@ -46,7 +46,7 @@ internal sealed partial class CasPaxosCore
             if (p.More && (change.Until is null || string.CompareOrdinal(p.Held[^1].Key, change.Until) < 0)) change.Until = p.Held[^1].Key;
         Compare(change);
         change.Deadline = Instant.Never; // reads have their own
-        change.GiveUpAt = S.LastNow + _options.PatienceMicros;
+        change.GiveUpAt = S.LastNow + _options.RequestTimeoutMicros;
         ReadOn(change);
     }
 

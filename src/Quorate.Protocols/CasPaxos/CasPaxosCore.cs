@@ -113,7 +113,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             else if (S.Aside is { } why) _out.Answer(p.Id, AnswerKind.Refused, reason: "this member is not participating: " + why);
             else if (S.QueuedBytes + p.Payload.Length > _options.MaxQueuedBytes || (S.LogSpaceLow && change.Kind != ChangeKind.Read)) _out.Answer(p.Id, AnswerKind.Busy);
             else if (change.Kind == ChangeKind.Read) WantRead(change.Key, p.Id);
-            else Want(new Wanted(change, [p.Id], S.LastNow + _options.PatienceMicros, p.Payload.Length));
+            else Want(new Wanted(change, [p.Id], S.LastNow + _options.RequestTimeoutMicros, p.Payload.Length));
         }
     }
 

@@ -7,7 +7,7 @@ internal sealed record CasPaxosOptions
     public long RoundTimeoutMicros { get; init; } = Limits.RegisterRoundTimeoutMicros;
 
     /// <summary>The timeout of a change. It then fails with Busy if it was never proposed, and otherwise with Unknown.</summary>
-    public long PatienceMicros { get; init; } = Limits.RegisterPatienceMicros;
+    public long RequestTimeoutMicros { get; init; } = Limits.RegisterTimeoutMicros;
 
     /// <summary>The initial range of the random backoff after a failed ballot. It doubles with each failure.</summary>
     public long BackoffMinMicros { get; init; } = Limits.BallotBackoffMinMicros;

@@ -79,6 +79,6 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>Its member saw the connection break. Where the member itself is gone, its clients may find out much later.</summary>
-    private long PatienceWith(SwimPeer client, PeerId accuser) =>
+    private long ReconnectTimeout(SwimPeer client, PeerId accuser) =>
         accuser == client.Speaker ? _options.ShortestSuspicionMicros(S.Here) : _options.MoveMicros;
 }

@@ -97,7 +97,7 @@ internal sealed partial class SwimCore
         peer.SuspectedAt = S.Now;
         peer.Accusers.Clear();
         peer.Accusers.Add(rumour.By);
-        SetDeadline(peer, S.Now + (peer.TakesPart ? SuspicionMicros(0) : PatienceWith(peer, rumour.By)));
+        SetDeadline(peer, S.Now + (peer.TakesPart ? SuspicionMicros(0) : ReconnectTimeout(peer, rumour.By)));
         Spread(peer, rumour.By);
         Say(peer);
     }

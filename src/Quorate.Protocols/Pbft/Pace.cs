@@ -40,17 +40,17 @@ internal sealed class Pace
         _waited += now - since;
     }
 
-    /// <summary>At each beat. While no other view can be held beside this one, a wait of <paramref name="patience"/> is too long by itself: a primary may have been slow from the first day.</summary>
-    public void Look(long now, View view, bool waits, long patience)
+    /// <summary>At each beat. While no other view can be held beside this one, a wait of <paramref name="timeout"/> is too long by itself: a primary may have been slow from the first day.</summary>
+    public void Look(long now, View view, bool waits, long timeout)
     {
         _demand &= waits;
         if (now - _began < PeriodMicros) return;
-        if (_demand && _known > 0) Evaluate(view, _executed * 1_000_000 / (now - _began), Math.Max(1, _waited / _known), patience);
+        if (_demand && _known > 0) Evaluate(view, _executed * 1_000_000 / (now - _began), Math.Max(1, _waited / _known), timeout);
         else if (!_demand) _slow = 0;
         BeginPeriod(now);
     }
 
-    private void Evaluate(View view, long executed, long waited, long patience)
+    private void Evaluate(View view, long executed, long waited, long timeout)
     {
         long maxExecuted = 0, minWaited = long.MaxValue;
         bool compared = false;
@@ -63,7 +63,7 @@ internal sealed class Pace
         }
         // A beat's worth of noise is nobody's fault.
         bool slow = minWaited != long.MaxValue && executed < maxExecuted * 9 / 10 && waited > 4 * minWaited + 20_000;
-        _slow = slow || (!compared && waited > patience) ? _slow + 1 : 0;
+        _slow = slow || (!compared && waited > timeout) ? _slow + 1 : 0;
         ref var mine = ref _best[(int)(view.Number % (ulong)_best.Length)];
         if (mine.View != view) mine = new Best(view, executed, waited);
         else mine = new Best(view, Math.Max(mine.Executed, executed), Math.Min(mine.Waited, waited));

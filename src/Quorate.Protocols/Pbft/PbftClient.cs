@@ -81,7 +81,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private Wish _wish;          // that is under way
     private Envelope? _asked;    // in the order
     private ClientRead? _read;   // past it
-    private long _sequence = firstSequence - 1, _reads, _patience;
+    private long _sequence = firstSequence - 1, _reads, _timeout;
 
     /// <summary>Monotone micros of the next look; <see cref="Instant.Never"/> while nothing is asked.</summary>
     public long NextWake { get; private set; } = Instant.Never;
@@ -139,7 +139,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         if (_read is not null) GiveUpReading(now, outbox);
         else if (_asked is not null)
         {
-            _patience = Math.Min(2 * _patience, options.MaxPatienceMicros);
+            _timeout = Math.Min(2 * _timeout, options.MaxTimeoutMicros);
             Send(now, inFull: true, outbox);
         }
     }
@@ -157,7 +157,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         Array.Clear(_replies);
         _read = new ClientRead(_origin, --_reads, _wish.Operation);
         foreach (var m in _members.Voters) outbox.Send(m.Id, _read);
-        NextWake = now.Micros + options.PatienceMicros / 4;
+        NextWake = now.Micros + options.TimeoutMicros / 4;
     }
 
     /// <summary>A member that was kept in the dark, a write that some have not executed yet: whatever the reason, the order has the answer (pbft.md §7.5 (2)).</summary>
@@ -178,7 +178,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     {
         _read = null;
         _sequence++;
-        _patience = options.PatienceMicros;
+        _timeout = options.TimeoutMicros;
         Array.Clear(_replies);
         byte[] body = new ClientOperation(_sequence, _wish.Operation, key).Encode();
         _asked = new Envelope(EnvelopeKind.Direct, _origin, Digest.Of(body), body);
@@ -188,7 +188,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private void Send(Instant now, bool inFull, Outbox outbox)
     {
         foreach (var m in _members.Voters) outbox.Send(m.Id, new ClientRequest(_asked!, inFull));
-        NextWake = now.Micros + _patience;
+        NextWake = now.Micros + _timeout;
     }
 
     /// <summary>How many must say the same: f + 1, one of which does not lie; a quorum where that must have been seen by every other quorum.</summary>
@@ -237,8 +237,8 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
 internal sealed record PbftClientOptions
 {
     /// <summary>How long it waits before it asks again.</summary>
-    public long PatienceMicros { get; init; } = Limits.PbftTimeoutMicros;
-    public long MaxPatienceMicros { get; init; } = Limits.PbftMaxTimeoutMicros;
+    public long TimeoutMicros { get; init; } = Limits.PbftTimeoutMicros;
+    public long MaxTimeoutMicros { get; init; } = Limits.PbftMaxTimeoutMicros;
 
     /// <summary>The group was formed with reads past the order (<see cref="PbftOptions.FastReads"/>).</summary>
     public bool FastReads { get; init; }

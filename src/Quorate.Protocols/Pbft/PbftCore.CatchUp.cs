@@ -59,7 +59,7 @@ internal sealed partial class PbftCore
     /// The timeout of a fetch. It is capped because failed views would otherwise slow the catch-up of the lagging member that causes them
     /// (served seed 128).
     /// </summary>
-    private long FetchPatience => Math.Min(S.Timeout, 2 * _options.TimeoutMicros);
+    private long FetchTimeout => Math.Min(S.Timeout, 2 * _options.TimeoutMicros);
 
     /// <summary>At each beat: who has decided more, and this replica did not move since the last one? What is merely under way comes by itself.</summary>
     private void CatchUp()
@@ -90,7 +90,7 @@ internal sealed partial class PbftCore
             return;
         }
         Rules.Reached(Rule.PbftDecisionsFetched);
-        S.FetchUntil = S.CountedNow + FetchPatience / 4;
+        S.FetchUntil = S.CountedNow + FetchTimeout / 4;
         _out.Send(peer.Who.Id, new GetDecisions(next));
     }
 
@@ -134,7 +134,7 @@ internal sealed partial class PbftCore
         foreach (var decision in m.Entries) TakeDecision(decision);
         if (S.Log.Last == before && S.Mark.Count == marked) return;
         (S.FetchedNothing, S.FetchUntil, S.WantsState) = (0, 0, S.StateLost);
-        LetTimeoutFall();
+        DecayTimeout();
         ExtendLog();
         Execute();
         if (S.Low > S.Log.Last || S.Mark.Count > 0 || S.Peers.Any(p => p.Said?.Decided > S.Log.Last + _options.MaxInFlight)) Fetch();

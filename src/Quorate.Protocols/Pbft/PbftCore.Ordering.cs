@@ -250,7 +250,7 @@ internal sealed partial class PbftCore
             moved = true;
         }
         if (!moved) return;
-        LetTimeoutFall();
+        DecayTimeout();
         Execute();
         TryPropose();
     }

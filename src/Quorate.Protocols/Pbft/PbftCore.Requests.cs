@@ -112,16 +112,16 @@ internal sealed partial class PbftCore
     /// Sends up to one batch of an origin's queue to all voters once its head has waited for half the timeout. All replicas then complain
     /// if the primary keeps ignoring it (pbft.md §17 H8). Returns true if an envelope was passed over.
     /// </summary>
-    private bool SpreadOldRequests(long patience)
+    private bool SpreadOldRequests(long timeout)
     {
         if (S.Log.Last < S.Low) return false; // behind a stable checkpoint nobody knows here what was executed: said again it would be ordered again, and the others go on ahead (seed 736)
         bool passedOver = false;
         foreach (var queue in S.Queues.Origins)
         {
             long waited = S.CountedNow - queue.HeadSince;
-            queue.IsSlow |= waited >= patience;
-            passedOver |= waited >= patience && IsPassedOver(queue, patience);
-            if (waited < patience / 2 || queue.Spread) continue;
+            queue.IsSlow |= waited >= timeout;
+            passedOver |= waited >= timeout && IsPassedOver(queue, timeout);
+            if (waited < timeout / 2 || queue.Spread) continue;
 #if MUTANTS
             if (Mutants.On(Mutant.PbftRequestsNotSpread)) continue;
 #endif
@@ -139,10 +139,10 @@ internal sealed partial class PbftCore
     /// Distinguishes a faulty primary from overload, which a view change would not fix (seed 1096). An envelope is passed over if others
     /// overtook it, if nothing was executed, or if its queue has been late for several timeouts.
     /// </summary>
-    private bool IsPassedOver(OriginQueue queue, long patience) =>
-        S.Queues.Executed >= queue.DueAt || S.CountedNow - Math.Max(S.ViewSince, S.Queues.ExecutedAt) >= patience || S.CountedNow - queue.SlowSince >= MostPatience * patience;
+    private bool IsPassedOver(OriginQueue queue, long timeout) =>
+        S.Queues.Executed >= queue.DueAt || S.CountedNow - Math.Max(S.ViewSince, S.Queues.ExecutedAt) >= timeout || S.CountedNow - queue.SlowSince >= MaxTimeoutFactor * timeout;
 
-    private const int MostPatience = 8;
+    private const int MaxTimeoutFactor = 8;
 
     /// <summary>More than one: what an origin said before it went down is nobody's to forward, and one at a time would take for ever.</summary>
     private Envelope[] FirstOf(OriginQueue queue)

@@ -32,16 +32,16 @@ internal sealed partial class PbftCore
         if (S.Place < 0) return;
         ArmViewDeadline();
         bool lost = S.Peer(S.Primary) is { Lost: true };
-        long patience = lost ? S.Timeout / 4 : S.Timeout;
-        bool passedOver = SpreadOldRequests(patience);
+        long timeout = lost ? S.Timeout / 4 : S.Timeout;
+        bool passedOver = SpreadOldRequests(timeout);
         S.Pace.Look(S.CountedNow, S.View, S.Queues.Count > 0, _options.TimeoutMicros / 4);
         bool wants = S.Blamed;
         if (S.Active)
         {
             wants |= passedOver;
-            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.Heard ?? 0) >= patience || S.Peer(S.Primary)?.Said?.View > S.View); // silent, or gone from its own view
+            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.Heard ?? 0) >= timeout || S.Peer(S.Primary)?.Said?.View > S.View); // silent, or gone from its own view
             wants |= _options.MonitorsPrimary && !S.IsPrimary && S.Pace.IsSlow;
-            wants |= FillsTooSlowly(patience);
+            wants |= FillsTooSlowly(timeout);
         }
         else wants |= S.CountedNow >= S.ViewDeadline || PassesOver();
         if (wants) Complain(); // and may be in another view from here on
@@ -49,7 +49,7 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>A scheduled change waits for slots that only the primary can fill.</summary>
-    private bool FillsTooSlowly(long patience) => FillTo > S.Log.Last && S.CountedNow - Math.Max(S.ViewSince, S.DecidedSince) >= patience;
+    private bool FillsTooSlowly(long timeout) => FillTo > S.Log.Last && S.CountedNow - Math.Max(S.ViewSince, S.DecidedSince) >= timeout;
 
     /// <summary>The beat that is due should have been a while ago.</summary>
     public bool IsLate(Instant now)

@@ -36,7 +36,7 @@ internal sealed partial class PbftCore
     private void RequestState()
     {
         if (NextPeer(p => p.Said is { Snapshot: > 0 } s && (S.StateLost || s.Snapshot >= Missing)) is not { } peer) return;
-        S.FetchUntil = S.CountedNow + FetchPatience / 4;
+        S.FetchUntil = S.CountedNow + FetchTimeout / 4;
         S.WantsState = true;
         _out.Send(peer.Who.Id, new GetStateList());
     }
@@ -97,7 +97,7 @@ internal sealed partial class PbftCore
     {
         if (S.Transfer is not { } t) return;
         bool needed = S.StateLost || t.Slot >= Missing;
-        if (!needed || S.CountedNow - t.Moved > 4 * FetchPatience)
+        if (!needed || S.CountedNow - t.Moved > 4 * FetchTimeout)
         {
             if (needed) _out.Log("snapshot transfer timed out: slot", t.Slot);
             S.Transfer = null;
@@ -106,7 +106,7 @@ internal sealed partial class PbftCore
         if (t.Parts is null)
         {
             if (S.CountedNow < t.ListAskedUntil || NextPeer(p => p.Said?.Snapshot == t.Slot) is not { } peer) return;
-            t.ListAskedUntil = S.CountedNow + FetchPatience / 4;
+            t.ListAskedUntil = S.CountedNow + FetchTimeout / 4;
             _out.Send(peer.Who.Id, new GetStateList());
             return;
         }
@@ -131,7 +131,7 @@ internal sealed partial class PbftCore
             }
             if (place < 0) return;
             busy[place]++;
-            (t.Asked[part], t.Until[part]) = (place, S.CountedNow + FetchPatience / 2);
+            (t.Asked[part], t.Until[part]) = (place, S.CountedNow + FetchTimeout / 2);
             _out.Send(S.Peers[place].Who.Id, new GetStatePart(t.Slot, part));
         }
     }

@@ -58,7 +58,7 @@ internal sealed partial class PbftCore
         S.Progressed |= planned;
         // T3: each view that came to nothing doubles the time that the next one gets.
         if (!S.Progressed) S.Timeout = Math.Min(2 * S.Timeout, _options.MaxTimeoutMicros);
-        S.TimeoutFell = S.CountedNow;
+        S.TimeoutDecayedAt = S.CountedNow;
         BeginView(view);
         (S.Active, S.Planned) = (false, planned);
         S.ViewTicket = PersistView();
@@ -274,12 +274,12 @@ internal sealed partial class PbftCore
     /// Halves the timeout gradually while slots are decided. An immediate reset would let a series of faulty primaries keep it too small
     /// (pbft.md §14.14).
     /// </summary>
-    private void LetTimeoutFall()
+    private void DecayTimeout()
     {
         (S.Progressed, S.DecidedSince) = (true, S.CountedNow);
-        if (S.Timeout <= _options.TimeoutMicros || S.CountedNow - S.TimeoutFell < S.Timeout) return;
+        if (S.Timeout <= _options.TimeoutMicros || S.CountedNow - S.TimeoutDecayedAt < S.Timeout) return;
         S.Timeout = Math.Max(_options.TimeoutMicros, S.Timeout / 2);
-        S.TimeoutFell = S.CountedNow;
+        S.TimeoutDecayedAt = S.CountedNow;
     }
 
     /// <summary>T1: the time of a view that is not open begins when a quorum has come to it.</summary>

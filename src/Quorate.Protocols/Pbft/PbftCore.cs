@@ -90,7 +90,7 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         bool serves = S.Aside is null && S.Place >= 0 && !S.StateLost;
         long until = !serves ? 0 : S.Ruler.Voters.Length == 1 ? Instant.Never : S.MayServeUntil;
-        return new Standing(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Ruler.Voters.Length) * MostPatience * S.Timeout); // by each that lies, one primary after the other
+        return new Standing(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Ruler.Voters.Length) * MaxTimeoutFactor * S.Timeout); // by each that lies, one primary after the other
     }
 
     /// <summary>

@@ -182,7 +182,7 @@ internal sealed class PbftState
     /// <summary>Something was decided in this view; judged time of the last decision.</summary>
     public bool Progressed;
     public long DecidedSince;
-    public long TimeoutFell;
+    public long TimeoutDecayedAt;
 
     /// <summary>Judged time at which a view that a quorum waits for is given up (C99 §4.5.2).</summary>
     public long ViewDeadline = Instant.Never;

@@ -5,9 +5,9 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// single one (primary-backup.md §13). Its state is not replicated, and it only proposes changes, which <see cref="ViewRules"/> validates.
 /// </summary>
 /// <param name="began">When this leader took office, in monotonic microseconds. Earlier silence does not count.</param>
-/// <param name="patienceMicros">How long a replica may go without reporting before it is considered silent.</param>
+/// <param name="timeoutMicros">How long a replica may go without reporting before it is considered silent.</param>
 /// <param name="rotation">Breaks ties between backups, so that a failed primary's partitions go to different members.</param>
-internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 0)
+internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0)
 {
     /// <summary>Patience with which a partition is left without a primary when nobody could take over: haste gains nothing.</summary>
     private const int VacantAfter = 8;
@@ -30,7 +30,7 @@ internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 
     /// <summary>What is to be proposed now; null: nothing.</summary>
     public ViewRequest? Next(long now, View row)
     {
-        bool patient = now - began >= patienceMicros;
+        bool patient = now - began >= timeoutMicros;
         Mutants.Swap(Mutant.SilentBeforeItsTerm, ref patient, true);
         if (Array.Exists(row.InSync, s => Speaks(now, s)) || Array.Exists(row.Eligible, s => Speaks(now, s))) _spokenAt = now;
         bool givesUp = GivesUp(now, row);
@@ -57,7 +57,7 @@ internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 
     /// </summary>
     private bool Gathers(long now, View row)
     {
-        bool gathers = now - _missedAt < patienceMicros
+        bool gathers = now - _missedAt < timeoutMicros
             && Array.Exists(row.InSync, s => s != row.Primary && Speaks(now, s) && !Misses(now, s));
         Mutants.Swap(Mutant.ElectsByOldReports, ref gathers, false);
         return gathers;
@@ -72,7 +72,7 @@ internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 
     /// </summary>
     private ViewRequest? Vacancy(long now, View row)
     {
-        if (row.Primary.IsNone || now - Math.Max(began, _spokenAt) < VacantAfter * patienceMicros) return null;
+        if (row.Primary.IsNone || now - Math.Max(began, _spokenAt) < VacantAfter * timeoutMicros) return null;
         if (Array.Exists(row.Learners, s => Speaks(now, s) && !Misses(now, s))) return null;
         return new ViewRequest(ViewRequestKind.Elect) { Term = row.Term, Version = row.Version, Silent = [.. row.InSync, .. row.Eligible] };
     }
@@ -106,7 +106,7 @@ internal sealed class ViewWatch(long began, long patienceMicros, int rotation = 
 
     private static bool IsLonger(ViewRequest a, ViewRequest b) => a.LastTerm != b.LastTerm ? a.LastTerm > b.LastTerm : a.Last > b.Last;
 
-    private bool Speaks(long now, ReplicaIncarnation incarnation) => ReportOf(incarnation) is { } heard && now - heard.At < patienceMicros;
+    private bool Speaks(long now, ReplicaIncarnation incarnation) => ReportOf(incarnation) is { } heard && now - heard.At < timeoutMicros;
 
     private bool Misses(long now, ReplicaIncarnation incarnation) => Speaks(now, incarnation) && !ReportOf(incarnation)!.Value.Report.Well;
 

@@ -317,7 +317,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         if (_stage == Stage.Gone) return;
         if (_turn != _shares.Turn) TrackReadProgress();
         long events = _left + BehindBytes;
-        if (_left > 0 && now - ReadAt > Patience)
+        if (_left > 0 && now - ReadAt > StallTimeoutMicros)
         {
             long seconds = (now - ReadAt) / 1_000_000;
             string detail = string.Create(CultureInfo.InvariantCulture,
@@ -338,7 +338,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// <summary>
     /// Gets how long a client may leave pending output unread. Clients disconnect by themselves after two thirds of their timeout.
     /// </summary>
-    private long Patience => (_timeout > 0 ? _timeout : _shares.Limits.HandshakeMillis) * Instant.MicrosPerMilli;
+    private long StallTimeoutMicros => (_timeout > 0 ? _timeout : _shares.Limits.HandshakeMillis) * Instant.MicrosPerMilli;
 
     /// <summary>
     /// Records the client's read progress. While its socket is paused, reading keeps its session alive, because its pings are queued behind

@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Groups;
 internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, ICatalogue catalogue, OwnClient client, IEventLog eventLog)
 {
     /// <summary>The delay before a creation that had no effect is repeated.</summary>
-    private const long AgainMicros = 5_000_000;
+    private const long RetryMicros = 5_000_000;
 
     private readonly long[] _askedAt = new long[wanted.Count];
     private readonly bool[] _compared = new bool[wanted.Count];
@@ -32,7 +32,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
                 _compared[i] = true;
                 if (Difference(group, present) is { } other) eventLog.Log(LogEvent.Setting, 2, other);
             }
-            else if (now.Micros - _askedAt[i] >= AgainMicros || _askedAt[i] == 0)
+            else if (now.Micros - _askedAt[i] >= RetryMicros || _askedAt[i] == 0)
             {
                 if (!MayMake(group, whyNot(group))) return false;
                 _askedAt[i] = now.Micros;

@@ -18,7 +18,7 @@ namespace Quorate.Runtime.Groups;
 internal sealed partial class GroupHost
 {
     /// <summary>The interval at which a report that had no effect is repeated.</summary>
-    private const long AgainMicros = 1_000_000;
+    private const long RetryMicros = 1_000_000;
 
     /// <summary>How often a member checks whether the records of an earlier replica are cleared.</summary>
     private const long ClearMicros = 50_000;
@@ -62,7 +62,7 @@ internal sealed partial class GroupHost
         }
         if (_levels.FindStore(group) is not { } store)
         {
-            _reconcileAt = Math.Min(_reconcileAt, now.Micros + AgainMicros);
+            _reconcileAt = Math.Min(_reconcileAt, now.Micros + RetryMicros);
             return;
         }
         ulong first = _levels.DirectoryOf(group), held = first + (assignment?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
@@ -144,7 +144,7 @@ internal sealed partial class GroupHost
 
     private void Report(Instant now, GroupOperation operation, int partition, ulong directory, uint epoch = 0)
     {
-        _reconcileAt = Math.Min(_reconcileAt, now.Micros + AgainMicros);
+        _reconcileAt = Math.Min(_reconcileAt, now.Micros + RetryMicros);
         if (_client.IsPending(_reports.GetValueOrDefault(partition))) return;
         _reports[partition] = _client.Enqueue(operation, w =>
         {

@@ -26,10 +26,10 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     private const long CheckIntervalMicros = 250_000;
 
     /// <summary>The time after which a report expires.</summary>
-    private const long HeardMicros = 1_000_000;
+    private const long ReportTimeoutMicros = 1_000_000;
 
     /// <summary>How long all members must report a loss. It is longer than an election.</summary>
-    private const long SureMicros = 2_000_000;
+    private const long ConfirmMicros = 2_000_000;
 
     private readonly SortedDictionary<(int Partition, byte Member), long> _heard = [];
     private readonly Dictionary<int, long> _lostSince = [];
@@ -69,7 +69,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
             Lacks.Clear();
             return;
         }
-        foreach (var old in _heard.Where(h => now.Micros - h.Value >= HeardMicros).ToArray()) _heard.Remove(old.Key);
+        foreach (var old in _heard.Where(h => now.Micros - h.Value >= ReportTimeoutMicros).ToArray()) _heard.Remove(old.Key);
         foreach (var group in catalogue.Groups)
             if (IsWatched(group))
                 foreach (var p in group.Partitions) CheckForLoss(now, group, p);
@@ -153,7 +153,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         bool isLost = p.State == GroupState.Listed && (allSay || (isBacked && IsEmpty(p)));
         if (!isLost) _lostSince.Remove(p.Number);
         else if (!_lostSince.TryGetValue(p.Number, out long since)) _lostSince[p.Number] = now.Micros;
-        else if (now.Micros - since >= SureMicros && !client.IsBusy)
+        else if (now.Micros - since >= ConfirmMicros && !client.IsBusy)
         {
             client.Enqueue(GroupOperation.Lost, w =>
             {

@@ -13,7 +13,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
     private const long HandOverMicros = 2_000_000;
 
     /// <summary>The delay before a report is repeated.</summary>
-    private const long AgainMicros = 1_000_000;
+    private const long RetryMicros = 1_000_000;
 
     private sealed class Leader(ulong term, MoveSequencer? last)
     {
@@ -46,7 +46,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
             case MoveStep.Remove: partition.Membership.Change(MembershipChange.Remove, who!.Id, "", static _ => { }); break;
             case MoveStep.HandOver: HandOver(now, partition, leader); break;
             case MoveStep.Ask or MoveStep.Tell when now.Micros >= leader.NextReportAt && !client.IsBusy:
-                leader.NextReportAt = now.Micros + (step == MoveStep.Ask ? AgainMicros / 4 : AgainMicros);
+                leader.NextReportAt = now.Micros + (step == MoveStep.Ask ? RetryMicros / 4 : RetryMicros);
                 long word = Report(row, step == MoveStep.Tell, standing.ConfigurationIndex, present);
                 if (step == MoveStep.Ask) leader.BarrierCommand = word;
                 break;

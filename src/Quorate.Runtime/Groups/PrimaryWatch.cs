@@ -16,7 +16,7 @@ namespace Quorate.Runtime.Groups;
 internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClient client)
 {
     /// <summary>The time without reports after which a replica counts as failed.</summary>
-    private const long PatienceMicros = 250_000;
+    private const long ReportTimeoutMicros = 250_000;
 
     /// <summary>The interval between checks for failed primaries.</summary>
     private const long CheckIntervalMicros = 25_000;
@@ -146,7 +146,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private void Check(Instant now, int partition, View row)
     {
         if (WatchOf(now, partition).Next(now.Micros, row) is not { } proposed) return;
-        if (_proposed.TryGetValue(partition, out var last) && (client.IsPending(last.Command) || now.Micros - last.At < PatienceMicros))
+        if (_proposed.TryGetValue(partition, out var last) && (client.IsPending(last.Command) || now.Micros - last.At < ReportTimeoutMicros))
             return;
         _proposed[partition] = (Send(partition, proposed.Encode().Span.ToArray()), now.Micros);
     }
@@ -154,7 +154,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private ViewWatch WatchOf(Instant now, int partition)
     {
         if (!_watches.TryGetValue(partition, out var watch))
-            _watches.Add(partition, watch = new ViewWatch(now.Micros, PatienceMicros, rotation: partition));
+            _watches.Add(partition, watch = new ViewWatch(now.Micros, ReportTimeoutMicros, rotation: partition));
         return watch;
     }
 

@@ -72,7 +72,7 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
         if (health.HasLeader) _leaderSeenAt[partition.Number] = now.Micros;
         // Elections and short link failures interrupt the catch-up. They must not end the wait.
         bool hadLeader = _leaderSeenAt.TryGetValue(partition.Number, out long seenAt);
-        long patience = health.CanElect ? ElectionMicros : hadLeader ? LinkMicros : 0;
-        return now.Micros - (hadLeader ? seenAt : _servingSince) < patience;
+        long timeout = health.CanElect ? ElectionMicros : hadLeader ? LinkMicros : 0;
+        return now.Micros - (hadLeader ? seenAt : _servingSince) < timeout;
     }
 }

@@ -22,7 +22,7 @@ namespace Quorate.Runtime.Membership;
 internal sealed class CopyWatch
 {
     /// <summary>How long a starting member waits for unreachable peers.</summary>
-    private const long PatienceMicros = 300_000;
+    private const long StartTimeoutMicros = 300_000;
 
     /// <summary>The interval at which a growing journal position is announced.</summary>
     private const long AnnounceIntervalMicros = 1_000_000;
@@ -31,10 +31,10 @@ internal sealed class CopyWatch
     private const long SaveMicros = 10_000_000;
 
     /// <summary>How long a stale member waits before discarding its directory, so that it learns whether others are stale too.</summary>
-    private const long SureMicros = 1_000_000;
+    private const long ConfirmMicros = 1_000_000;
 
     /// <summary>How long a stale member waits for a quorum before it logs advice.</summary>
-    private const long AloneMicros = 5_000_000;
+    private const long AdviceDelayMicros = 5_000_000;
 
     private readonly SessionHost? _sessions;
     private readonly ReplicaId _self;
@@ -88,7 +88,7 @@ internal sealed class CopyWatch
     public long NextWake =>
         _changed ? 0
         : _olderSince != Instant.Never ? _now + AnnounceIntervalMicros / 4
-        : !MayBegin ? (_began == Instant.Never ? 0 : _began + PatienceMicros)
+        : !MayBegin ? (_began == Instant.Never ? 0 : _began + StartTimeoutMicros)
         : _store.Written != _announced ? _nextAnnounce : Instant.Never;
 
     /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
@@ -224,9 +224,9 @@ internal sealed class CopyWatch
             $"{_store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. This "
                 + "member has lost later votes, so it does not participate in the cluster");
         _staleLogged = true;
-        if (now.Micros - _olderSince < SureMicros) return false;
+        if (now.Micros - _olderSince < ConfirmMicros) return false;
         if (Membership.CanGoOn(configuration, new OthersWithTheirData(this))) _beginsAnew = true;
-        else if (now.Micros - _olderSince >= AloneMicros && !_adviceLogged)
+        else if (now.Micros - _olderSince >= AdviceDelayMicros && !_adviceLogged)
         {
             _adviceLogged = true;
             _eventLog.Log(LogEvent.OlderCopy, 3, string.Create(CultureInfo.InvariantCulture,
@@ -261,7 +261,7 @@ internal sealed class CopyWatch
 #if MUTANTS
         if (Mutants.On(Mutant.BeganUnasked)) return true;
 #endif
-        if (!_votes || now.Micros - _began >= PatienceMicros) return true;
+        if (!_votes || now.Micros - _began >= StartTimeoutMicros) return true;
         return QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1
             || !HoldsQuorum(configuration, new NotAsked(this));
     }

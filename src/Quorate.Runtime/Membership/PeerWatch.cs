@@ -23,7 +23,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
         ProbeMicros = 1_000_000, FailMicros = 300_000, SuspicionFactor = 1, MaxCountedGapMicros = 800_000, LoadMicros = 3_000_000,
     };
 
-    private const long PatienceMicros = 25_000;
+    private const long WakeSlackMicros = 25_000;
     private readonly SwimCore _core = new(Options);
     private readonly SwimOutbox _out = new();
     private readonly SortedDictionary<PeerId, (long Version, PeerLine Line)> _lines = [];
@@ -44,7 +44,7 @@ internal sealed class PeerWatch(Mesh mesh, ReplicaId self, bool checks = false)
     public long SentBytes { get; private set; }
 
     /// <summary>Gets the next deadline, with some slack so that a turn for heartbeats usually serves it.</summary>
-    public long NextWake => HasBegun && _core.NextWake is not Instant.Never and var wake ? wake + PatienceMicros : Instant.Never;
+    public long NextWake => HasBegun && _core.NextWake is not Instant.Never and var wake ? wake + WakeSlackMicros : Instant.Never;
 
     /// <summary>Gets all recently seen members and clients, with their state.</summary>
     public IEnumerable<PeerLine> Lines => _lines.Values.Select(static l => l.Line);

@@ -16,14 +16,14 @@ internal sealed partial class Messenger
 
     private readonly SortedDictionary<ulong, Errand> _errands = [];
     private readonly SortedDictionary<ulong, Asked> _asked = [];
-    private readonly SortedSet<(long Until, ulong Number)> _ends = [];
+    private readonly SortedSet<(long Until, ulong Number)> _deadlines = [];
     private readonly Queue<Report> _reports = new();
     private ulong _number;
 
     /// <summary>Questions of clients here that wait for their replies.</summary>
     public int OpenCount => _errands.Count;
 
-    private long NextLate => _ends.Count > 0 ? _ends.Min.Until : Instant.Never;
+    private long NextExpiry => _deadlines.Count > 0 ? _deadlines.Min.Until : Instant.Never;
 
     /// <summary>Sends a message to one listener, and reports the outcome to the client.</summary>
     /// <param name="client">The sender.</param>
@@ -89,7 +89,7 @@ internal sealed partial class Messenger
         {
             errand.Number = NextNumber();
             _errands.Add(errand.Number, errand);
-            _ends.Add((errand.Until, errand.Number));
+            _deadlines.Add((errand.Until, errand.Number));
         }
         var before = errand.At;
         errand.At = PlaceOf(errand);
@@ -147,7 +147,7 @@ internal sealed partial class Messenger
         {
             ticket = NextNumber();
             _asked.Add(ticket, new Asked(from, number, listener, until));
-            _ends.Add((until, ticket));
+            _deadlines.Add((until, ticket));
         }
         Add(listener, new QueuedMessage(value, time, ticket));
         if (ticket == 0) SendResult(from, number, MessageEnd.Taken, default);
@@ -157,7 +157,7 @@ internal sealed partial class Messenger
     private void EndAsked(ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
     {
         if (!_asked.Remove(ticket, out var asked)) return;
-        _ends.Remove((asked.Until, ticket));
+        _deadlines.Remove((asked.Until, ticket));
         asked.By.Tickets.Remove(ticket);
         SendResult(asked.From, asked.Number, end, value);
     }
@@ -204,7 +204,7 @@ internal sealed partial class Messenger
     {
         var client = errand.Client;
         _errands.Remove(errand.Number);
-        _ends.Remove((errand.Until, errand.Number));
+        _deadlines.Remove((errand.Until, errand.Number));
         client.Queries--;
         Release(client, errand.Value.Length);
         if (client.IsGone) return;
@@ -214,11 +214,11 @@ internal sealed partial class Messenger
         client.Line.End();
     }
 
-    private void EndLate()
+    private void ExpireRequests()
     {
-        while (_ends.Count > 0 && _ends.Min is var (until, number) && until <= _now.Micros)
+        while (_deadlines.Count > 0 && _deadlines.Min is var (until, number) && until <= _now.Micros)
         {
-            _ends.Remove((until, number));
+            _deadlines.Remove((until, number));
             if (_errands.TryGetValue(number, out var errand)) End(errand, MessageEnd.Late, default);
             else if (_asked.Remove(number, out var asked)) asked.By.Tickets.Remove(number); // the sender has its own timeout
         }
@@ -231,7 +231,7 @@ internal sealed partial class Messenger
         foreach (var (ticket, asked) in _asked.Where(a => a.Value.From == peer).ToArray())
         {
             _asked.Remove(ticket);
-            _ends.Remove((asked.Until, ticket));
+            _deadlines.Remove((asked.Until, ticket));
             asked.By.Tickets.Remove(ticket);
         }
     }

@@ -22,7 +22,7 @@ internal sealed partial class Messenger
     private const long TurnBytes = 8L * 1024 * 1024;
 
     /// <summary>How long publishers wait for a slow member. After that, it misses the messages that do not fit.</summary>
-    private const long PatienceMicros = 200_000;
+    private const long SlowPeerTimeoutMicros = 200_000;
 
     private readonly IMessageRoutes _routes;
     private readonly ReplicaId _self;
@@ -61,10 +61,10 @@ internal sealed partial class Messenger
         get
         {
             if (_spread.Messages.Count > 0 || (_leaving.Count > 0 && _written >= TurnBytes)) return 0;
-            long wake = Math.Min(Math.Min(NextTopics, NextLate), _tree.NextWake);
+            long wake = Math.Min(Math.Min(NextTopics, NextExpiry), _tree.NextWake);
             if (_leaving.Count > 0)
                 foreach (var other in _others)
-                    if (other.FullSince != Instant.Never) wake = Math.Min(wake, other.FullSince + PatienceMicros);
+                    if (other.FullSince != Instant.Never) wake = Math.Min(wake, other.FullSince + SlowPeerTimeoutMicros);
             return wake;
         }
     }
@@ -92,7 +92,7 @@ internal sealed partial class Messenger
             if (next.One is { } one) Send(one);
             else PassOn(next);
         }
-        EndLate();
+        ExpireRequests();
         AnnounceTopics();
         SendReports();
         GoOnSpreading();
@@ -142,13 +142,13 @@ internal sealed partial class Messenger
     private bool MayLeave()
     {
         bool may = true;
-        long patience = PatienceMicros;
-        Mutants.Swap(Mutant.MessageWaitsForEver, ref patience, Instant.Never);
+        long timeout = SlowPeerTimeoutMicros;
+        Mutants.Swap(Mutant.MessageWaitsForEver, ref timeout, Instant.Never);
         foreach (var other in _others)
         {
             if (_routes.HasRoom(other.Id)) other.FullSince = Instant.Never;
             else if (other.FullSince == Instant.Never) other.FullSince = _now.Micros;
-            may &= other.FullSince == Instant.Never || _now.Micros - other.FullSince >= patience;
+            may &= other.FullSince == Instant.Never || _now.Micros - other.FullSince >= timeout;
         }
         return may;
     }

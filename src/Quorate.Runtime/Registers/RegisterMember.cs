@@ -18,7 +18,7 @@ public sealed class RegisterMember : IMemberKind
     public const string Protocol = "caspaxos";
 
     /// <summary>How long a removed member is still dialed.</summary>
-    private const long FarewellMicros = 60_000_000;
+    private const long DialRemovedMicros = 60_000_000;
 
     private readonly List<(ConfiguredMember Member, long Until)> _gone = [];
     private Member? _member;
@@ -163,7 +163,7 @@ public sealed class RegisterMember : IMemberKind
         var present = Configuration;
         if (ReferenceEquals(present, _dialled) && _gone.RemoveAll(g => now.Micros >= g.Until) == 0) return;
         foreach (var m in _dialled?.Members ?? [])
-            if (m.Id != Self && present.Find(m.Id) is null) _gone.Add((m, now.Micros + FarewellMicros));
+            if (m.Id != Self && present.Find(m.Id) is null) _gone.Add((m, now.Micros + DialRemovedMicros));
         _gone.RemoveAll(g => present.Find(g.Member.Id) is not null);
         _dialled = present;
         _member!.Mesh.SetPeers(Places.Of(Self, present.Members, _gone, _member.Options.Members));

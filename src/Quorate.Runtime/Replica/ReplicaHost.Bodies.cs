@@ -12,7 +12,7 @@ internal partial class ReplicaHost
     /// <summary>
     /// The time within which a follower must report a snapshot that it has received. That is enough to sync, verify and restore it.
     /// </summary>
-    private const long TakenMicros = 60_000_000;
+    private const long InstallTimeoutMicros = 60_000_000;
 
     private readonly List<SnapshotBody> _inLine = [];
     private readonly List<(ReplicaId To, long Index, long Until)> _delivered = [];
@@ -94,7 +94,7 @@ internal partial class ReplicaHost
         {
             host._inLine.Remove(this);
             _stream?.End();
-            if (delivered) host._delivered.Add((to, _named.Snapshot.Index, host._now.Micros + TakenMicros));
+            if (delivered) host._delivered.Add((to, _named.Snapshot.Index, host._now.Micros + InstallTimeoutMicros));
             else host.NoteUndelivered(to);
         }
     }

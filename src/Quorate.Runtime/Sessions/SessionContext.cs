@@ -35,7 +35,7 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     public long WallMillis => Time.Now.WallMillis;
 
     /// <summary>Gets the clock that measures how long a session has been silent. It does not count pauses of this member in full.</summary>
-    public long ExpiryMicros => Time.JudgeMicros;
+    public long ExpiryMicros => Time.TimeoutClockMicros;
 
     /// <summary>Gets the clock for times to live. It skips pauses as <see cref="ExpiryMicros"/> does.</summary>
     public long ClockMillis

@@ -16,7 +16,7 @@ internal sealed class Session
 
     public Attachment Attached { get; internal set; }
 
-    /// <summary>When this member last saw a keep-alive, on the clock of <see cref="TurnTime.JudgeMicros"/>. Not replicated.</summary>
+    /// <summary>When this member last saw a keep-alive, on the clock of <see cref="TurnTime.TimeoutClockMicros"/>. Not replicated.</summary>
     internal long TouchedAt;
 
     internal int Slot;

@@ -6,11 +6,11 @@ internal sealed class TurnTime
     public Instant Now { get; private set; }
 
     /// <summary>Gets the clock for timing out others. A gap between two turns counts as at most 200 ms (DESIGN §3, Time).</summary>
-    public long JudgeMicros { get; private set; }
+    public long TimeoutClockMicros { get; private set; }
 
     public void GoOnTo(Instant now)
     {
-        if (Now.Micros != 0) JudgeMicros += Math.Min(now.Micros - Now.Micros, Limits.MaxCountedGapMicros);
+        if (Now.Micros != 0) TimeoutClockMicros += Math.Min(now.Micros - Now.Micros, Limits.MaxCountedGapMicros);
         Now = now;
     }
 }

@@ -15,7 +15,7 @@ internal sealed class TreePlan
         Options = new TreeOptions
         {
             MaxDirect = prng.Chance(0.3) ? (int)prng.Between(1, 5) : 30,
-            AskMicros = 30_000,
+            GraftTimeoutMicros = 30_000,
             KeepMicros = 8_000_000,
             AnswerBytes = (int)prng.Between(500, 10_000),
         };

@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Cas;
 /// </summary>
 internal sealed class CasClient(CasWorld world, int number, ulong seed)
 {
-    private const long PatienceMicros = 400_000;
+    private const long TimeoutMicros = 400_000;
     private const int MaxTries = 8;
     private readonly long[] _versions = new long[world.Plan.Keys];
     private Prng _turns = new(seed), _prng; // of each turn its own, so that a turn that is let pass moves no other
@@ -84,7 +84,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
         var request = new CasRequest(change, (answer, result) => world.Schedule.After(30 + _prng.Below(100), () => Answered(asking, operation, change, answer, result)));
         int target = _target;
         world.Schedule.After(30 + _prng.Below(100), () => world.NodeAt(target)?.Ask(request));
-        world.Schedule.After(PatienceMicros, () =>
+        world.Schedule.After(TimeoutMicros, () =>
         {
             if (asking == _asking) Unanswered(operation, change);
         });

@@ -44,7 +44,7 @@ internal sealed class CasWorld : ICasPaxosWitness
             MaxClients = Plan.MaxClients,
             CollectAfterMicros = Plan.CollectMicros,
             CollectPauseMicros = 400_000,
-            PatienceMicros = 1_500_000,
+            RequestTimeoutMicros = 1_500_000,
             RoundTimeoutMicros = 60_000,
             LookPauseMicros = 400_000,
             RescanKeys = Plan.RescanKeys,

@@ -10,11 +10,11 @@ namespace Quorate.Simulation.Core;
 /// </summary>
 internal sealed class CoreClient : Timed
 {
-    private const long PatienceMicros = 400_000;
+    private const long TimeoutMicros = 400_000;
     private readonly CoreWorld _world;
     private readonly int _number, _place;
     private readonly long[] _seen; // the version of each key that it knows
-    private readonly Alarm _patience;
+    private readonly Alarm _timeout;
     private Prng _turns, _prng; // of each turn its own, so that a turn that is let pass moves no other
     private int _lives, _target, _turn, _lastWord = -1;
 
@@ -31,7 +31,7 @@ internal sealed class CoreClient : Timed
         _place = place;
         _turns = new Prng(seed);
         _seen = new long[world.Plan.Keys];
-        _patience = new Alarm(world.Schedule, GiveUp);
+        _timeout = new Alarm(world.Schedule, GiveUp);
     }
 
     /// <summary>Its last words (a write and a read of keys) were answered.</summary>
@@ -80,7 +80,7 @@ internal sealed class CoreClient : Timed
         _operation = new VersionedOperation(Identity, !read, read ? 0 : _world.NextValue(), expected, _world.NextOrder(), long.MaxValue, false, 0);
         _asking++;
         _waits = true;
-        _patience.Set(_world.Schedule.NowMicros + PatienceMicros);
+        _timeout.Set(_world.Schedule.NowMicros + TimeoutMicros);
         if (_world.Trace.Story is { } story) story.Begins("c" + _number, Picture.Stretch.Operation, _world.Schedule.NowMicros, $"{Said()} at n{_target}:");
         if (_world.NodeAt(_target) is not { } node) return;
         _life = node.Life;
@@ -91,7 +91,7 @@ internal sealed class CoreClient : Timed
     public void Hear(Reply reply, long value, long version)
     {
         _waits = false;
-        _patience.Clear();
+        _timeout.Clear();
         if (_world.Trace.Story is { } story) story.Ends("c" + _number, Picture.Stretch.Operation, _world.Schedule.NowMicros, Heard(reply, value, version));
         if (reply == Reply.Refused)
         {

@@ -13,7 +13,7 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
     private const string Key = "k";
     private const long Forever = 1_000_000_000_000;
 
-    private readonly CasPaxosOptions _options = new() { PatienceMicros = Forever, CollectAfterMicros = Forever };
+    private readonly CasPaxosOptions _options = new() { RequestTimeoutMicros = Forever, CollectAfterMicros = Forever };
     private readonly CasPaxosCodec _codec = new();
     private readonly ConfigurationAt _formed;
     private readonly int _proposals;

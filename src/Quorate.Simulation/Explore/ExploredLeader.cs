@@ -134,7 +134,7 @@ internal abstract class ExploredLeader : ExploredProtocol
         var of = new ReplicaId((byte)act.Of);
         return act.Deed switch
         {
-            Deed.Timeout => SayTimeout(node, act),
+            Deed.Timeout => DescribeTimeout(node, act),
             Deed.Quiet => $"quiet {node.Id}: it heard no leader for a time-out",
             Deed.Beat => $"beat {node.Id}",
             Deed.Propose => $"propose {node.Id} in {TermWords(node)}",
@@ -145,7 +145,7 @@ internal abstract class ExploredLeader : ExploredProtocol
         };
     }
 
-    protected virtual string SayTimeout(ExploredNode node, Act act) =>
+    protected virtual string DescribeTimeout(ExploredNode node, Act act) =>
         act.Of == 1 ? $"timeout {node.Id}: the transfer took too long" : $"timeout {node.Id} ({node.Core.StandingAt(new Instant(node.Now, 0)).Role}, {TermWords(node)})";
 
     // ---- What promises about all members ask

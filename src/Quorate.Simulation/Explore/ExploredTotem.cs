@@ -86,7 +86,7 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
 
     protected override string TermWords(ExploredNode node) => $"epoch {StateOf(node).Epoch}";
 
-    protected override string SayTimeout(ExploredNode node, Act act) =>
+    protected override string DescribeTimeout(ExploredNode node, Act act) =>
         act.Of == 1 ? $"timeout {node.Id}: nobody answers what it fetches" : RingOf(node).Phase == RingPhase.Gather ? $"timeout {node.Id}: its round ends without an agreement" : $"timeout {node.Id}: the token of {(RingOf(node).Forming ?? RingOf(node).Settled).Id} is lost";
 
     public override string Say(ProtocolMessage message) => Core.TotemUnderTest.Words(message);

@@ -9,7 +9,7 @@ namespace Quorate.Simulation.Explore;
 /// </summary>
 internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader(bounds), IZabWitness
 {
-    private const short PatienceWithATransfer = 255;
+    private const short TimeoutWithATransfer = 255;
 
     private readonly ZabOptions _options = new() { MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
     private readonly ZabCodec _codec = new();
@@ -55,7 +55,7 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
         if (v.Leads)
         {
             if (v.Quorum != Instant.Never) acts.Add(new Act(Deed.Timeout, id, 0));
-            if (v.Transfer != Instant.Never) acts.Add(new Act(Deed.Timeout, id, PatienceWithATransfer));
+            if (v.Transfer != Instant.Never) acts.Add(new Act(Deed.Timeout, id, TimeoutWithATransfer));
         }
         else if (s.Phase >= ZabPhase.Synchronisation) acts.Add(new Act(Deed.Timeout, id, 0));
         else if (s.SelfVotes)
@@ -76,7 +76,7 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
         host.Wake(node);
     }
 
-    protected override string SayTimeout(ExploredNode node, Act act)
+    protected override string DescribeTimeout(ExploredNode node, Act act)
     {
         var s = StateOf(node);
         if (s.Role == Role.Leader) return act.Of == 0 ? $"timeout {node.Id}: it hears no quorum (epoch {s.Accepted})" : $"timeout {node.Id}: the transfer took too long";

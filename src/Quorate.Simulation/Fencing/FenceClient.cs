@@ -38,7 +38,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
 
     public Grant Acquire(SimLock wanted, int partition)
     {
-        var grant = new Grant(this, wanted, partition) { IsPatient = true };
+        var grant = new Grant(this, wanted, partition) { WaitsIndefinitely = true };
         Post(partition, core => core.Waiters.Enter(grant));
         return grant;
     }
@@ -63,7 +63,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
 
     /// <summary>Sends one command of a transaction that spans partitions, and passes the code and the fields of its answer on.</summary>
     public void Send(int partition, TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode, byte[]> done) =>
-        Post(partition, core => core.Commands.Submit(new TransactionCommand(operation, arguments, done) { IsPatient = true }));
+        Post(partition, core => core.Commands.Submit(new TransactionCommand(operation, arguments, done) { WaitsIndefinitely = true }));
 
     public void Log(LogEvent kind, int level, string text)
     {

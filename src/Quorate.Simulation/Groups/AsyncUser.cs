@@ -59,7 +59,7 @@ internal sealed class AsyncUser : IEventLog
     private void Add()
     {
         if (_isGone) return;
-        _core.Commands.Submit(new Addition(this) { IsPatient = true });
+        _core.Commands.Submit(new Addition(this) { WaitsIndefinitely = true });
         Wake();
     }
 

@@ -98,7 +98,7 @@ internal sealed class BankUser : IEventLog
             _bank.Saw(_name, account, _seen[account].Count, known);
             if (account + 1 < _cores.Length) Read(account + 1);
             else Prepare();
-        }) { IsPatient = true });
+        }) { WaitsIndefinitely = true });
     }
 
     private void Prepare()
@@ -249,7 +249,7 @@ internal sealed class BankUser : IEventLog
         _cores[account].Commands.Submit(
             new AskedCommand(PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation, arguments, told)
             {
-                IsPatient = true,
+                WaitsIndefinitely = true,
             });
 
     /// <summary>Polls the client in its machine's turns.</summary>

@@ -165,7 +165,7 @@ internal sealed class BusyUsers
 
             public void Begin(int counter)
             {
-                (_counter, _called, Name, IsPatient) = (counter, user._all._world.NextOrder(), s_names[counter], true);
+                (_counter, _called, Name, WaitsIndefinitely) = (counter, user._all._world.NextOrder(), s_names[counter], true);
             }
 
             internal override void Write(ByteWriter into)
@@ -210,7 +210,7 @@ internal sealed class BusyUsers
 
             public void Begin(int counter)
             {
-                (_counter, _called, Name, IsPatient) = (counter, user._all._world.NextOrder(), s_names[counter], true);
+                (_counter, _called, Name, WaitsIndefinitely) = (counter, user._all._world.NextOrder(), s_names[counter], true);
                 _isLast = !user._all._world.Loaded;
             }
 

@@ -95,7 +95,7 @@ internal sealed class FleetingUsers
             if (_core is not { IsOver: false, IsClosed: false } core) return;
             if (_wanted is null or { State: PlaceState.Out })
             {
-                _wanted = new Wanted(this, core, _at) { Until = Instant.Never, IsPatient = true };
+                _wanted = new Wanted(this, core, _at) { Until = Instant.Never, WaitsIndefinitely = true };
                 core.Waiters.Enter(_wanted);
             }
             else if (_wanted.State == PlaceState.Held) _wanted.GiveBack();

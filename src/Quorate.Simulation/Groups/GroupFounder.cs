@@ -69,7 +69,7 @@ internal sealed class GroupFounder : IEventLog
     private void Say(GroupOperation operation, Action<ByteWriter> arguments)
     {
         Open++;
-        _core.Commands.Submit(new Word(this, operation, arguments) { IsPatient = true });
+        _core.Commands.Submit(new Word(this, operation, arguments) { WaitsIndefinitely = true });
         Wake();
     }
 

@@ -18,7 +18,7 @@ internal sealed class NeighbourWorld : IMemberWorld
     public const string Planted = "PlantedHere";
 
     private const string Name = "shop";
-    private const long Patience = 60_000_000;
+    private const long Timeout = 60_000_000;
     private readonly List<SimMember> _members = [];
     private readonly List<Neighbour> _clients = [];
     private readonly MemberChecker _checker;
@@ -229,7 +229,7 @@ internal sealed class NeighbourWorld : IMemberWorld
 
     public void Until(Func<bool> isSo, string what, long stepMicros = 5_000)
     {
-        long deadline = Schedule.NowMicros + Patience;
+        long deadline = Schedule.NowMicros + Timeout;
         while (!isSo())
         {
             if (Schedule.NowMicros >= deadline) throw new BreachException("Progress", $"it never came to that: {what}; {Describe()}");

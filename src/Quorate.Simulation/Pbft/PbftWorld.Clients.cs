@@ -39,7 +39,7 @@ internal sealed partial class PbftWorld
         BitConverter.TryWriteBytes(point, 1 + number);
         var key = PublicKey.Of(point);
         Oracle.Register(key.Number);
-        var client = new WorldClient(key, lies, new PbftClient(key, Founders.Latest, 1, new PbftClientOptions { PatienceMicros = 80_000, MaxPatienceMicros = 640_000, FastReads = Plan.FastReads }));
+        var client = new WorldClient(key, lies, new PbftClient(key, Founders.Latest, 1, new PbftClientOptions { TimeoutMicros = 80_000, MaxTimeoutMicros = 640_000, FastReads = Plan.FastReads }));
         _clients.Add(client);
         _byOrigin.Add(client.Origin, client);
         At(_chance.Below(100_000), () => Ask(client));

@@ -40,7 +40,7 @@ internal sealed partial class ScriptedClient
 
     private void Await(long tag)
     {
-        long deadline = Now + AnswerPatience;
+        long deadline = Now + AnswerTimeout;
         while (_asked.ContainsKey(tag) && Now < deadline) _world.Run(1_000);
         if (_asked.TryGetValue(tag, out string? asked)) _world.Say($"{Name} {asked}: no answer yet");
         else _world.Settles();

@@ -10,7 +10,7 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>A machine with a script-driven ZooKeeper client that reports responses and events to the transcript.</summary>
 internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
 {
-    private const long AnswerPatience = 5_000_000;
+    private const long AnswerTimeout = 5_000_000;
     private readonly ScriptedWorld _world;
     private readonly ZooKeeperTurns _turns;
     private readonly SortedDictionary<long, string> _asked = [];

@@ -35,7 +35,7 @@ internal sealed partial class ScriptedWorld
     private void Transfer(string name)
     {
         var target = MemberOf(name);
-        long deadline = Schedule.NowMicros + Patience;
+        long deadline = Schedule.NowMicros + Timeout;
         while (!Leads(target))
         {
             if (Schedule.NowMicros > deadline) throw new ScenarioException($"{name} does not come to lead");

@@ -13,7 +13,7 @@ namespace Quorate.Simulation.Scenarios;
 /// </summary>
 internal sealed partial class ScriptedWorld : IMemberWorld
 {
-    private const long Patience = 30_000_000;
+    private const long Timeout = 30_000_000;
 
     /// <summary>After a command that waits for its answer: followers hear of it, events arrive.</summary>
     private const long Dust = 3_000;
@@ -101,7 +101,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     /// <summary>Runs until it is so; the play ends when it does not become so in time.</summary>
     private void Until(Words words, Func<string?> wanting)
     {
-        long deadline = Schedule.NowMicros + (words.Setting("within") is { } within ? Words.MicrosOf(within) : Patience);
+        long deadline = Schedule.NowMicros + (words.Setting("within") is { } within ? Words.MicrosOf(within) : Timeout);
         while (wanting() is { } missing)
         {
             if (Schedule.NowMicros >= deadline) throw new ScenarioException($"it never came to that: {missing}");

@@ -82,7 +82,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     public CallResult Do(int partition, PrimitiveKind kind, byte[] primitive, byte operation, Action<ByteWriter> arguments)
     {
         var result = new CallResult();
-        CoreOf(partition).Commands.Submit(new ScriptedCommand(kind, primitive, operation, arguments, result) { IsPatient = true });
+        CoreOf(partition).Commands.Submit(new ScriptedCommand(kind, primitive, operation, arguments, result) { WaitsIndefinitely = true });
         return result;
     }
 
@@ -93,7 +93,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     public CallResult Read(int partition, byte[] map, DataOperation operation, Action<ByteWriter> arguments)
     {
         var result = new CallResult();
-        CoreOf(partition).Queries.Submit(new ScriptedRead(map, operation, arguments, result) { IsPatient = true });
+        CoreOf(partition).Queries.Submit(new ScriptedRead(map, operation, arguments, result) { WaitsIndefinitely = true });
         return result;
     }
 

@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Served;
 /// <summary>Operator actions during faults: graceful stops, rolling restarts, and removing, adding and promoting members.</summary>
 internal sealed partial class ServedFaults
 {
-    private const long PatienceMicros = 3_000_000;
+    private const long TimeoutMicros = 3_000_000;
 
     /// <summary>Every member runs, knows the same configuration and has applied it, so that no change hides in anybody's log.</summary>
     protected override bool Settled
@@ -41,15 +41,15 @@ internal sealed partial class ServedFaults
         int life = member.Life;
         bool any = Retire(member);
         if (any && number > 0) Count(FaultKind.RollingRestart);
-        WaitFor(() => member.Life > life && member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Serving, PatienceMicros, () => Roll(number + 1));
+        WaitFor(() => member.Life > life && member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Serving, TimeoutMicros, () => Roll(number + 1));
         return any;
     }
 
-    private void WaitFor(Func<bool> condition, long patience, Action then)
+    private void WaitFor(Func<bool> condition, long timeout, Action then)
     {
-        if (Healed || patience <= 0) return;
+        if (Healed || timeout <= 0) return;
         if (condition()) then();
-        else Schedule.After(50_000, () => WaitFor(condition, patience - 50_000, then));
+        else Schedule.After(50_000, () => WaitFor(condition, timeout - 50_000, then));
     }
 
     // A member is stopped, its directory copied, and the copy put back when the member has run again since, for longer or shorter.

@@ -181,14 +181,14 @@ internal sealed class DataUser : ITypedUser
         if (isLinearizable) _world.Data.Asked(asked);
         _waits = true;
         ActsAt = Instant.Never;
-        _client.Core.Queries.Submit(new WantedLook(_world, _client, this, asked, isLinearizable) { IsPatient = IsPatient });
+        _client.Core.Queries.Submit(new WantedLook(_world, _client, this, asked, isLinearizable) { WaitsIndefinitely = IsPatient });
     }
 
     private void Send(Command command)
     {
         _waits = true;
         ActsAt = Instant.Never;
-        command.IsPatient = IsPatient;
+        command.WaitsIndefinitely = IsPatient;
         _client.Core.Commands.Submit(command);
     }
 

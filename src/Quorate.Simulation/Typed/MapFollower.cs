@@ -28,7 +28,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
         if (_follow is null)
         {
             _isPaused = false;
-            _follow = new Following(this, client.Core.Zxid) { IsPatient = _finishing || _prng.Chance(0.7) };
+            _follow = new Following(this, client.Core.Zxid) { WaitsIndefinitely = _finishing || _prng.Chance(0.7) };
             client.Core.Follows.Begin(_follow);
         }
         else if (_isPaused || (!_finishing && _prng.Chance(0.3))) Turn(_follow);

@@ -12,7 +12,7 @@ namespace Quorate.Simulation.Typed;
 /// </summary>
 internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
 {
-    private const long AnswerPatience = 5_000_000;
+    private const long AnswerTimeout = 5_000_000;
     private readonly ScriptedWorld _world;
     private readonly Turns _turns;
     private readonly SortedDictionary<string, ScriptedLock> _locks = new(StringComparer.Ordinal);
@@ -151,7 +151,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
         if (_locks.TryGetValue(name, out var old) && old.State != PlaceState.Out)
             throw new ScenarioException($"{Name} is in the line of {name}");
         _ = _world.NumberOfLine(name);
-        var wanted = _locks[name] = new ScriptedLock(this, name) { Until = until, IsPatient = true };
+        var wanted = _locks[name] = new ScriptedLock(this, name) { Until = until, WaitsIndefinitely = true };
         Core.Waiters.Enter(wanted);
         _turns.WakeAt(Now + 1);
     }
@@ -161,7 +161,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
 
     private void Await(Func<bool> waits, string what)
     {
-        long deadline = Now + AnswerPatience;
+        long deadline = Now + AnswerTimeout;
         while (waits() && Now < deadline) _world.Run(1_000);
         if (waits()) _world.Say($"{Name} {what}");
         else _world.Settles();

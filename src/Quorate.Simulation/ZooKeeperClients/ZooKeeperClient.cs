@@ -159,8 +159,8 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         _shaken = false;
         Server = _servers[_next];
         _next = (_next + 1) % _servers.Length;
-        int patience = _options.ConnectMillis > 0 ? _options.ConnectMillis : Math.Max(50, _options.SessionTimeoutMillis / _servers.Length);
-        _giveUpAt = _now.Micros + patience * Instant.MicrosPerMilli;
+        int timeout = _options.ConnectMillis > 0 ? _options.ConnectMillis : Math.Max(50, _options.SessionTimeoutMillis / _servers.Length);
+        _giveUpAt = _now.Micros + timeout * Instant.MicrosPerMilli;
         var connection = _network.Connect(Server, this);
         _connection ??= _dialAt == Instant.Never ? connection : null;
     }

@@ -11,7 +11,7 @@ internal sealed partial class Journal
         if (_writing is not null) return;
         if (!_closed.TryPeek(out var batch))
         {
-            if (_gathering is null || MayGatherOn) return;
+            if (_gathering is null || MayLinger) return;
             batch = _gathering;
         }
         _held = !TryPlace(batch, out var segment);

@@ -146,23 +146,23 @@ internal sealed partial class Journal
     }
 
     /// <summary>How long deferrable entries may wait in order to share a sync with later ones.</summary>
-    private const long PatienceMicros = 20_000;
+    private const long LingerMicros = 20_000;
 
-    private bool _nobodyWaits;
-    private long _patientUntil;
+    private bool _isDeferrable;
+    private long _lingerUntil;
 
     /// <summary>Gets or sets whether the current batch holds only writes that nothing waits for. The next write resets it.</summary>
-    internal bool NobodyWaits
+    internal bool IsDeferrable
     {
-        get => _gathering is null || _nobodyWaits;
+        get => _gathering is null || _isDeferrable;
         set
         {
-            if (value && !_nobodyWaits) _patientUntil = _now + PatienceMicros;
-            _nobodyWaits = value;
+            if (value && !_isDeferrable) _lingerUntil = _now + LingerMicros;
+            _isDeferrable = value;
         }
     }
 
-    private bool MayGatherOn => _nobodyWaits && _closed.Count == 0 && !_closing && _now < _patientUntil;
+    private bool MayLinger => _isDeferrable && _closed.Count == 0 && !_closing && _now < _lingerUntil;
 
     internal void Poll(Instant now)
     {
@@ -181,7 +181,7 @@ internal sealed partial class Journal
         get
         {
             if (Failed is not null) return Instant.Never;
-            if (_writing is null && !_held && (_gathering is not null || _closed.Count > 0)) return MayGatherOn ? _patientUntil : _now;
+            if (_writing is null && !_held && (_gathering is not null || _closed.Count > 0)) return MayLinger ? _lingerUntil : _now;
             if (_closing && IsQuiet && !_lastIsEmpty) return _now;
             return Math.Min(IsQuiet ? _emptyAt : Instant.Never, RoomWake);
         }
@@ -251,7 +251,7 @@ internal sealed partial class Journal
     /// <summary>Gets the current batch, and starts a new one if there is none or the bytes and records do not fit.</summary>
     internal Batch Gathering(int regionBytes, int records, int variableBytes = 0)
     {
-        _nobodyWaits = false;
+        _isDeferrable = false;
         if (_gathering is { } open)
         {
             if (open.OpCount == 0 || open.LengthWith(regionBytes, Batch.OpBytes * records + variableBytes) <= _batchLimit) return open;

@@ -30,9 +30,9 @@ internal sealed partial class PartitionLog
                 GatherFact(new BatchOp { Kind = OpKind.Promise, Promise = persist.Promise }, urgent: true);
                 break;
             case PersistKind.Append:
-                bool patient = AppendsMayWait && _journal.NobodyWaits;
+                bool patient = AppendsMayWait && _journal.IsDeferrable;
                 GatherRun(OpKind.Append, persist.First, persist.Term, entries);
-                _journal.NobodyWaits = patient;
+                _journal.IsDeferrable = patient;
                 break;
             case PersistKind.Put:
                 GatherRun(OpKind.Put, persist.First, persist.Term, entries);

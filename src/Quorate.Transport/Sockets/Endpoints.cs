@@ -34,11 +34,11 @@ internal static class Endpoints
     }
 
     /// <summary>Resolves a name asynchronously. Throws <see cref="NetworkException"/> if it has no address.</summary>
-    public static async Task<IPEndPoint[]> ResolveAsync(string host, int port, CancellationToken patience)
+    public static async Task<IPEndPoint[]> ResolveAsync(string host, int port, CancellationToken timeout)
     {
         try
         {
-            return Array.ConvertAll(await Dns.GetHostAddressesAsync(host, patience).WaitAsync(patience).ConfigureAwait(false),
+            return Array.ConvertAll(await Dns.GetHostAddressesAsync(host, timeout).WaitAsync(timeout).ConfigureAwait(false),
                 found => new IPEndPoint(found, port));
         }
         catch (OperationCanceledException late)

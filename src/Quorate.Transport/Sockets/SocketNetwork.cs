@@ -103,10 +103,10 @@ internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork,
     /// </summary>
     private async Task ResolveAsync(string host, int port, SocketConnection connection)
     {
-        using var patience = new CancellationTokenSource(ResolveMillis);
+        using var timeout = new CancellationTokenSource(ResolveMillis);
         try
         {
-            var found = await Endpoints.ResolveAsync(host, port, patience.Token).ConfigureAwait(false);
+            var found = await Endpoints.ResolveAsync(host, port, timeout.Token).ConfigureAwait(false);
             Post(() => ((IDial)connection).Dial(found));
         }
         catch (NetworkException unknown)

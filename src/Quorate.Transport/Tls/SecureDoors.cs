@@ -18,7 +18,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
 {
     /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
     private const int Strangers = 256;
-    private const int PatienceMillis = 5_000, PauseMillis = 100;
+    private const int HandshakeTimeoutMillis = 5_000, PauseMillis = 100;
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
     {
@@ -74,9 +74,9 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
             from = Endpoints.Text(socket.RemoteEndPoint);
             // The socket inherits nonblocking mode from the listener, but NetworkStream needs a blocking one.
             (socket.Blocking, socket.NoDelay) = (true, true);
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(side.End);
-            patience.CancelAfter(PatienceMillis);
-            var stream = await TlsHandshake.AcceptAsync(socket, certificates, asked, patience.Token).ConfigureAwait(false);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(side.End);
+            timeout.CancelAfter(HandshakeTimeoutMillis);
+            var stream = await TlsHandshake.AcceptAsync(socket, certificates, asked, timeout.Token).ConfigureAwait(false);
             string shown = (stream.RemoteCertificate as X509Certificate2)?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
             network.Post(() =>
             {
@@ -102,16 +102,16 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
 
     private async Task DialAsync(string host, int port, SecureConnection connection)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(network.Secure.End);
-        patience.CancelAfter(PatienceMillis);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(network.Secure.End);
+        timeout.CancelAfter(HandshakeTimeoutMillis);
         string failure = "the name has no address";
         try
         {
             var found = IPAddress.TryParse(host, out var number) ? [new IPEndPoint(number, port)]
-                : await Endpoints.ResolveAsync(host, port, patience.Token).ConfigureAwait(false);
+                : await Endpoints.ResolveAsync(host, port, timeout.Token).ConfigureAwait(false);
             foreach (var endPoint in found)
             {
-                if (await TryAsync(host, endPoint, patience.Token).ConfigureAwait(false) is var (stream, why) && stream is not null)
+                if (await TryAsync(host, endPoint, timeout.Token).ConfigureAwait(false) is var (stream, why) && stream is not null)
                 {
                     network.Post(() => Conclude(connection, stream));
                     return;
@@ -126,13 +126,13 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
         network.Post(() => connection.Break(failure));
     }
 
-    private async Task<(SslStream? Stream, string Why)> TryAsync(string host, IPEndPoint endPoint, CancellationToken patience)
+    private async Task<(SslStream? Stream, string Why)> TryAsync(string host, IPEndPoint endPoint, CancellationToken timeout)
     {
         var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(endPoint, patience).ConfigureAwait(false);
-            return (await TlsHandshake.ConnectAsync(socket, host, certificates.Present, patience).ConfigureAwait(false), "");
+            await socket.ConnectAsync(endPoint, timeout).ConfigureAwait(false);
+            return (await TlsHandshake.ConnectAsync(socket, host, certificates.Present, timeout).ConfigureAwait(false), "");
         }
         catch (TlsException refused)
         {

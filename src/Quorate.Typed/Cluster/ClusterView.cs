@@ -14,7 +14,7 @@ namespace Quorate.Typed;
 internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 {
     /// <summary>How long a linked member may take to announce its features. The first release never announces any.</summary>
-    private const long SilentMicros = 3_000_000;
+    private const long AnnounceTimeoutMicros = 3_000_000;
 
     private readonly long[] _linkedSince = new long[256];
     private readonly bool[] _logged = new bool[256];
@@ -80,7 +80,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
                 || !Rules.HasAnnounced(m.Id, Rules.InUse));
             if (!lacks) (_linkedSince[id], _logged[id]) = (0, false);
             else if (_linkedSince[id] == 0) _linkedSince[id] = now.Micros;
-            else if (!_logged[id] && now.Micros - _linkedSince[id] > SilentMicros) LogOutdated(id);
+            else if (!_logged[id] && now.Micros - _linkedSince[id] > AnnounceTimeoutMicros) LogOutdated(id);
         }
     }
 

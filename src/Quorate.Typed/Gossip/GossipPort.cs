@@ -30,7 +30,7 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
     {
         if (watch.TryAnswer(Groups!, Groups!.Now)) return;
         _watches.Add(watch);
-        NextWake = Math.Min(NextWake, watch.Until);
+        NextWake = Math.Min(NextWake, watch.Deadline);
     }
 
     public void Forget(GossipConnection client) => _watches.RemoveAll(w => w.Client == client);
@@ -52,7 +52,7 @@ internal sealed class GossipPort(Member member, AccessGate gate, ClientShares sh
             var watch = _watches[i];
             if (watch.TryAnswer(groups, now)) continue;
             _watches[waiting++] = watch;
-            next = Math.Min(next, watch.Until);
+            next = Math.Min(next, watch.Deadline);
         }
         _watches.RemoveRange(waiting, _watches.Count - waiting);
         NextWake = next;

@@ -21,7 +21,7 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
     public GossipConnection Client => client;
 
     /// <summary>Gets the time at which the watch must be checked again even if nothing changes.</summary>
-    public long Until { get; private set; } = until;
+    public long Deadline { get; private set; } = until;
 
     /// <summary>Answers the watch if possible. Returns false if it keeps waiting.</summary>
     public bool TryAnswer(GossipGroups groups, Instant now)
@@ -33,7 +33,7 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
         }
         if (client.IsBehind)
         {
-            Until = now.Micros + BehindMicros;
+            Deadline = now.Micros + BehindMicros;
             return false;
         }
         var changed = core.State.Changed;
@@ -44,7 +44,7 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
             _position = changed.End;
         }
         while (_position < changed.End && !changed[_position].StartsWith(scope)) _position++;
-        if (!isLost && _position == changed.End && now.Micros < Until) return false;
+        if (!isLost && _position == changed.End && now.Micros < Deadline) return false;
         var answer = new ByteWriter(256);
         if (groups.TryRun(core, () => Write(core, isLost, answer))) client.Answer(id, w => w.Bytes(answer.Written));
         else client.Refuse(id);

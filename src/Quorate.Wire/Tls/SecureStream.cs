@@ -16,7 +16,7 @@ internal sealed class SecureStream
     public const int WouldBlock = -1, Failed = -2;
 
     private const int Room = 128 * 1024, RecordBytes = 16 * 1024;
-    private static readonly TimeSpan s_rest = TimeSpan.FromSeconds(10), s_farewell = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_sendTimeout = TimeSpan.FromSeconds(10), s_drainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly SslStream _stream;
     private readonly Action _ready;
@@ -170,8 +170,8 @@ internal sealed class SecureStream
     /// </summary>
     private async Task EndAsync()
     {
-        await Task.WhenAny(_sending, Task.Delay(s_rest)).ConfigureAwait(false);
-        await Task.WhenAny(_receiving, Task.Delay(s_farewell)).ConfigureAwait(false);
+        await Task.WhenAny(_sending, Task.Delay(s_sendTimeout)).ConfigureAwait(false);
+        await Task.WhenAny(_receiving, Task.Delay(s_drainTimeout)).ConfigureAwait(false);
         await _stream.DisposeAsync().ConfigureAwait(false);
     }
 

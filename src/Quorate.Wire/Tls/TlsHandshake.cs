@@ -26,12 +26,12 @@ internal static class TlsHandshake
 
     /// <summary>Performs the server handshake. The socket is closed on failure.</summary>
     public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, AskedCertificate asked,
-        CancellationToken patience)
+        CancellationToken timeout)
     {
         try
         {
             byte[] first = new byte[1];
-            int count = await socket.ReceiveAsync(first, SocketFlags.Peek, patience).ConfigureAwait(false);
+            int count = await socket.ReceiveAsync(first, SocketFlags.Peek, timeout).ConfigureAwait(false);
             if (count == 0) throw new TlsException(TlsWords.Silent);
             if (first[0] != Greeting) throw new TlsException(TlsWords.Plain);
         }
@@ -40,12 +40,12 @@ internal static class TlsHandshake
             socket.Dispose();
             throw Told(failed, null);
         }
-        return await AcceptAsync(new NetworkStream(socket, ownsSocket: true), certificates, asked, patience).ConfigureAwait(false);
+        return await AcceptAsync(new NetworkStream(socket, ownsSocket: true), certificates, asked, timeout).ConfigureAwait(false);
     }
 
     /// <summary>Performs the server handshake over any stream. The stream is closed on failure.</summary>
     public static async Task<SslStream> AcceptAsync(Stream wire, Certificates certificates, AskedCertificate asked,
-        CancellationToken patience)
+        CancellationToken timeout)
     {
         var stream = new SslStream(wire);
         string? refused = null;
@@ -61,7 +61,7 @@ internal static class TlsHandshake
                     if (shown is null && asked != AskedCertificate.Need) return true;
                     return (refused = TlsTrust.Validate(errors, shown, chain, "", identity.Authorities)) is null;
                 },
-            }, patience).ConfigureAwait(false);
+            }, timeout).ConfigureAwait(false);
             return stream;
         }
         catch (Exception failed)
@@ -77,25 +77,25 @@ internal static class TlsHandshake
     /// <param name="options">
     /// The caller's options, which are copied. A validation callback in them decides whether the server is trusted.
     /// </param>
-    /// <param name="patience">Cancels the handshake.</param>
+    /// <param name="timeout">Cancels the handshake.</param>
     public static Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
-        CancellationToken patience) => options is TlsFileOptions files
-        ? ConnectAsync(wire, host, files.Certificates.Refresh(), patience) : ConnectAsync(wire, host, options, null, patience);
+        CancellationToken timeout) => options is TlsFileOptions files
+        ? ConnectAsync(wire, host, files.Certificates.Refresh(), timeout) : ConnectAsync(wire, host, options, null, timeout);
 
     public static Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
-        CancellationToken patience) => ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, options, patience);
+        CancellationToken timeout) => ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, options, timeout);
 
     /// <summary>Performs the client handshake with an identity that was loaded from files.</summary>
-    public static Task<SslStream> ConnectAsync(Socket socket, string host, TlsIdentity identity, CancellationToken patience) =>
-        ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, identity, patience);
+    public static Task<SslStream> ConnectAsync(Socket socket, string host, TlsIdentity identity, CancellationToken timeout) =>
+        ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, identity, timeout);
 
-    private static Task<SslStream> ConnectAsync(Stream wire, string host, TlsIdentity identity, CancellationToken patience) =>
+    private static Task<SslStream> ConnectAsync(Stream wire, string host, TlsIdentity identity, CancellationToken timeout) =>
         ConnectAsync(wire, host,
             new SslClientAuthenticationOptions { ClientCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy() },
-            identity.Authorities, patience);
+            identity.Authorities, timeout);
 
     private static async Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
-        X509Certificate2Collection? authorities, CancellationToken patience)
+        X509Certificate2Collection? authorities, CancellationToken timeout)
     {
         var stream = new SslStream(wire);
         string? refused = null;
@@ -119,7 +119,7 @@ internal static class TlsHandshake
                         ?? (judge is null ? null : "its certificate is refused by the validation callback");
                     return refused is null;
                 },
-            }, patience).ConfigureAwait(false);
+            }, timeout).ConfigureAwait(false);
             return stream;
         }
         catch (Exception failed)

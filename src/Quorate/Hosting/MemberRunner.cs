@@ -73,7 +73,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     }
 
     /// <summary>The timeout for queries. It is shorter than the timeout of HTTP callers.</summary>
-    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(10);
+    public static TimeSpan QueryTimeout { get; } = TimeSpan.FromSeconds(10);
 
     public QuorateOptions Options { get; }
     public EventLogQueue EventLog { get; } = new();
@@ -231,12 +231,12 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// unanswered, and the operation may still take effect.
     /// </summary>
     /// <exception cref="QuorateException">The member is not running.</exception>
-    public async Task<(bool Answered, T? Answer)> QueryAsync<T>(Action<Member, Action<T>> query, TimeSpan patience,
+    public async Task<(bool Answered, T? Answer)> QueryAsync<T>(Action<Member, Action<T>> query, TimeSpan timeout,
         CancellationToken cancellationToken)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(member => query(member, a => answer.TrySetResult(a)), e => answer.TrySetException(e));
-        var first = await Task.WhenAny(answer.Task, _ended.Task, Task.Delay(patience, cancellationToken)).ConfigureAwait(false);
+        var first = await Task.WhenAny(answer.Task, _ended.Task, Task.Delay(timeout, cancellationToken)).ConfigureAwait(false);
         if (first == answer.Task) return (true, await answer.Task.ConfigureAwait(false));
         cancellationToken.ThrowIfCancellationRequested();
         return (false, default);
@@ -245,10 +245,10 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <summary>Runs a query on the event loop, and throws if it is not answered.</summary>
     public async Task<T> QueryAsync<T>(Action<Member, Action<T>> query, CancellationToken cancellationToken)
     {
-        var (answered, answer) = await QueryAsync(query, Patience, cancellationToken).ConfigureAwait(false);
+        var (answered, answer) = await QueryAsync(query, QueryTimeout, cancellationToken).ConfigureAwait(false);
         if (answered) return answer!;
         throw new QuorateException((_ended.Task.IsCompleted ? "the member has stopped"
-            : string.Create(CultureInfo.InvariantCulture, $"no answer within {Patience.TotalSeconds} s")) + ChangeOutcome.MayHappen);
+            : string.Create(CultureInfo.InvariantCulture, $"no answer within {QueryTimeout.TotalSeconds} s")) + ChangeOutcome.MayHappen);
     }
 
     /// <summary>Runs on the event loop's thread as its last action.</summary>

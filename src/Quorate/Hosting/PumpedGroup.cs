@@ -123,9 +123,9 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
     private static string Hex(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
     /// <summary>As <see cref="MemberRunner.QueryAsync{T}(Action{Member, Action{T}}, TimeSpan, CancellationToken)"/>.</summary>
-    private protected Task<(bool Answered, T? Answer)> QueryAsync<T>(Action<TMember, Action<T>> query, TimeSpan patience,
+    private protected Task<(bool Answered, T? Answer)> QueryAsync<T>(Action<TMember, Action<T>> query, TimeSpan timeout,
         CancellationToken cancellationToken) =>
-        _runner.QueryAsync<T>((_, answer) => query(Kind, answer), patience, cancellationToken);
+        _runner.QueryAsync<T>((_, answer) => query(Kind, answer), timeout, cancellationToken);
 
     /// <summary>Posts an action to the event loop without waiting. It is dropped if the member has stopped.</summary>
     private protected void Post(Action<TMember> word) => _runner.Post(_ => word(Kind), static _ => { });

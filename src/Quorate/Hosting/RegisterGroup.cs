@@ -15,7 +15,7 @@ namespace Quorate.Shell;
 public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
     : PumpedGroup<RegisterMember>(options, logger, new RegisterMember())
 {
-    private static readonly TimeSpan s_changePatience = TimeSpan.FromSeconds(12); // shorter than the timeout of HTTP callers
+    private static readonly TimeSpan s_changeTimeout = TimeSpan.FromSeconds(12); // shorter than the timeout of HTTP callers
 
     internal RegisterFigures Figures => Published as RegisterFigures ?? RegisterFigures.Nothing;
 
@@ -36,7 +36,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
                 throw new QuorateException($"this member is not part of the group, so ask another member: {aside}");
             else member.Registers.Change(bytes, (kind, result) =>
                 answer((kind, kind == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null)));
-        }, MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
+        }, MemberRunner.QueryTimeout, cancellationToken).ConfigureAwait(false);
         // A submitted change that times out may still be applied, so it is never reported as failed.
         return answered ? answer : (AnswerKind.Unknown, null);
     }
@@ -57,7 +57,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
     private async Task ChangeGroupAsync(MembershipChange change, byte id, string address, CancellationToken cancellationToken)
     {
         var (answered, wrong) = await QueryAsync<string?>((member, answer) => member.Change(change, new ReplicaId(id), address, answer),
-            s_changePatience, cancellationToken).ConfigureAwait(false);
+            s_changeTimeout, cancellationToken).ConfigureAwait(false);
         if (!answered) throw new QuorateException("still under way: the group looks through its registers first, see status");
         if (wrong is not null) throw new QuorateException(wrong);
     }

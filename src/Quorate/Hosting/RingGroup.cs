@@ -39,7 +39,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         if (message.Length > Limits.MaxRequestBytes)
             throw new ArgumentException($"A message must not be larger than {Limits.MaxRequestBytes} bytes.", nameof(message));
         var (answered, delivered) = await QueryAsync<bool>((member, answer) => member.Deliveries.Send(message.Span, answer),
-            MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
+            MemberRunner.QueryTimeout, cancellationToken).ConfigureAwait(false);
         if (!answered) throw new QuorateException("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
         if (!delivered) throw new QuorateException("too many messages wait for the ring: this one was not sent");
     }
@@ -60,7 +60,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         {
             member.Deliveries.Listen(Hear);
             answer(true);
-        }, MemberRunner.Patience, cancellationToken).ConfigureAwait(false);
+        }, MemberRunner.QueryTimeout, cancellationToken).ConfigureAwait(false);
         if (!begun) throw new QuorateException("The member did not respond.");
         _ = Ended.ContinueWith(_ => heard.Writer.TryComplete(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);

@@ -158,7 +158,7 @@ public class LineTests
     {
         var stage = new Stage();
         stage.Serve();
-        var (place, join) = Enter(stage, new HeardPlace { IsPatient = true });
+        var (place, join) = Enter(stage, new HeardPlace { WaitsIndefinitely = true });
         stage.Answer(join.Id, Stage.Joined(0));
         stage.Expect(ClientFrame.Watch);
         stage.Break();
@@ -197,7 +197,7 @@ public class LineTests
         stage.Pump();
         stage.Break("connection refused");
         var place = new HeardPlace();
-        var patient = new HeardPlace { IsPatient = true };
+        var patient = new HeardPlace { WaitsIndefinitely = true };
         stage.Core.Waiters.Enter(place);
         stage.Core.Waiters.Enter(patient);
         long began = stage.Now;

@@ -8,7 +8,7 @@ public class RegistrationTests
 {
     private static (HeardRow Row, Sent Making) Register(Stage stage)
     {
-        var row = new HeardRow { IsPatient = true };
+        var row = new HeardRow { WaitsIndefinitely = true };
         stage.Core.Registrations.Register(row);
         stage.Pump();
         return (row, ExpectMaking(stage));
@@ -61,7 +61,7 @@ public class RegistrationTests
         var (old, making) = Register(stage);
         stage.Answer(making.Id, AnswerCode.Done);
         stage.Break();
-        var fresh = new HeardRow { IsPatient = true };
+        var fresh = new HeardRow { WaitsIndefinitely = true };
         stage.Core.Registrations.Register(fresh);
         stage.Core.Registrations.Unregister(old);
         stage.Accept();

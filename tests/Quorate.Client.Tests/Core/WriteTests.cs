@@ -10,7 +10,7 @@ public class WriteTests
 
     private static (HeardWrite Write, Sent Sent) Do(Stage stage, bool isPatient = true)
     {
-        var write = new HeardWrite { IsPatient = isPatient };
+        var write = new HeardWrite { WaitsIndefinitely = isPatient };
         stage.Core.Commands.Submit(write);
         stage.Pump();
         return (write, stage.Expect(ClientFrame.Command));
@@ -45,7 +45,7 @@ public class WriteTests
         stage.Serve();
         var (sent, _) = Do(stage);
         stage.Break();
-        var unsent = new HeardWrite { IsPatient = true };
+        var unsent = new HeardWrite { WaitsIndefinitely = true };
         stage.Core.Commands.Submit(unsent);
         EndSession(stage);
         Assert.Equal(["unknown: the session ended before a response was received"], sent.Heard);

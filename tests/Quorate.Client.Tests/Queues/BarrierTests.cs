@@ -43,7 +43,7 @@ public class BarrierTests(OneMember member) : IClassFixture<OneMember>
     {
         var stage = new Stage();
         stage.Serve();
-        var place = new HeardPlace { IsOnce = true, IsPatient = true };
+        var place = new HeardPlace { IsOnce = true, WaitsIndefinitely = true };
         stage.Core.Waiters.Enter(place);
         stage.Pump();
         stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(0));

@@ -9,7 +9,7 @@ public class PbftClientTests
     private static readonly Electorate s_members = new(0, 0, new ClusterConfiguration(Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))));
     private static readonly PublicKey s_key = PublicKey.Of([.. Enumerable.Repeat((byte)7, PublicKey.Bytes)]);
     private readonly Outbox _outbox = new();
-    private readonly PbftClient _client = new(s_key, s_members, 1, new PbftClientOptions { PatienceMicros = 100, MaxPatienceMicros = 300 });
+    private readonly PbftClient _client = new(s_key, s_members, 1, new PbftClientOptions { TimeoutMicros = 100, MaxTimeoutMicros = 300 });
 
     private void Reply(int member, byte result, long sequence = 1, bool full = true) =>
         _client.Receive(new Instant(10, 0), s_members.Voters[member], new Reply(sequence, Digest.Of([result]), full ? new[] { result } : null), _outbox);
@@ -95,7 +95,7 @@ public class PbftClientTests
 
     private static PbftClient Reading(Outbox outbox, bool reads = true)
     {
-        var client = new PbftClient(s_key, s_members, 1, new PbftClientOptions { PatienceMicros = 100, MaxPatienceMicros = 300, FastReads = true });
+        var client = new PbftClient(s_key, s_members, 1, new PbftClientOptions { TimeoutMicros = 100, MaxTimeoutMicros = 300, FastReads = true });
         client.Ask(default, 5, new byte[] { 1 }, outbox, reads);
         return client;
     }

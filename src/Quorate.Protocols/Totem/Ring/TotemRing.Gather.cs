@@ -85,7 +85,7 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>G4: resends the Join and excludes members whose links are down at every candidate (totem.md §17 H6).</summary>
-    private void Seek()
+    private void OnJoinTimeout()
     {
         if (S.CountedNow - S.GatherSince >= 2 * _options.JoinMicros)
         {

@@ -142,7 +142,7 @@ internal sealed partial class TotemRing
         if (S.CountedNow >= S.RetransmitDeadline) Retransmit();
         if (S.CountedNow >= S.RestDeadline) Pass(S.Settled);
         if (S.CountedNow >= S.ConsensusDeadline) EndRound();
-        if (S.CountedNow >= S.JoinDeadline) Seek();
+        if (S.CountedNow >= S.JoinDeadline) OnJoinTimeout();
         if (S.CountedNow >= S.ProbeDeadline) ProbeOthers();
     }
 

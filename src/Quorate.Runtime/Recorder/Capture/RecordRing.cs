@@ -18,7 +18,7 @@ internal sealed class RecordRing : IDisposable
     /// <summary>
     /// The size of one write, and the delay after which less is written. Each write competes with the journal for the disk.
     /// </summary>
-    private const int AtOnceBytes = 1024 * 1024, RestMillis = 10;
+    private const int AtOnceBytes = 1024 * 1024, FlushMillis = 10;
 
     private readonly Queue<Given> _given = new();
     private readonly Stack<ByteWriter> _free = new();
@@ -42,7 +42,7 @@ internal sealed class RecordRing : IDisposable
         Piece,
 
         /// <summary>Nothing came for a while: what was gathered is written.</summary>
-        Rest,
+        Flush,
     }
 
     private readonly record struct Given(What What, ByteWriter? Bytes = null, RecordPiece Piece = default, bool Continues = false);
@@ -146,7 +146,7 @@ internal sealed class RecordRing : IDisposable
     private void Do(Given given)
     {
         if (given.What == What.Segment) BeginSegment(given.Continues);
-        else if (given.What == What.Rest) _file!.Write();
+        else if (given.What == What.Flush) _file!.Write();
         else Write(given.Bytes!.Written, given.Piece);
     }
 
@@ -158,9 +158,9 @@ internal sealed class RecordRing : IDisposable
             {
                 if (_ended) return false;
                 if (_failed || _file is not { Waiting: > 0 }) Monitor.Wait(_gate);
-                else if (!Monitor.Wait(_gate, RestMillis))
+                else if (!Monitor.Wait(_gate, FlushMillis))
                 {
-                    given = new Given(What.Rest);
+                    given = new Given(What.Flush);
                     return true;
                 }
             }

@@ -30,13 +30,13 @@ internal sealed class Recording : NetworkTap, IDisposable
     /// <summary>
     /// The delay before a partly filled buffer is flushed. A killed process loses this much, plus up to 10 ms in the writer.
     /// </summary>
-    private const long HandMicros = 40_000;
+    private const long FlushMicros = 40_000;
 
     /// <summary>Bytes that may wait for the thread, the opening's own not counted.</summary>
     private const long WaitingBytes = 64L * 1024 * 1024;
 
     /// <summary>The delay before a failed state image is retried.</summary>
-    private const long RestMicros = 60_000_000;
+    private const long RetryMicros = 60_000_000;
 
     private const int Segments = 4;
     private readonly RecordingOptions _options;
@@ -52,7 +52,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     private Func<IConnectionOwner, bool> _isClient = static _ => false;
     private ByteWriter _events = new();
     private OutputPrint _print;
-    private long _now, _handedAt, _segmentBytes, _openingBytes, _restUntil, _openedAt;
+    private long _now, _handedAt, _segmentBytes, _openingBytes, _retryAt, _openedAt;
     private int _sends; // in this turn: which of them left something
     private bool _on, _continues, _ended;
 
@@ -236,12 +236,12 @@ internal sealed class Recording : NetworkTap, IDisposable
         if (_on)
         {
             _print.Write(Begin(RecordEvent.TurnEnd)!.Take(OutputPrint.Bytes));
-            if (_events.Length >= PieceBytes || _now - _handedAt >= HandMicros) Hand();
+            if (_events.Length >= PieceBytes || _now - _handedAt >= FlushMicros) Hand();
             if (_ring.Waiting > WaitingBytes + _openingBytes) Gap($"the disk of {_options.Directory} is too slow: {_ring.Waiting >> 20} "
                 + "MiB of the record are pending. This segment ends here, and recording pauses until they are written");
         }
         if (_ring.Failed) _on = false;
-        if (_root is null || _ring.Failed || _now < _restUntil || !_disk!.IsQuiet) return;
+        if (_root is null || _ring.Failed || _now < _retryAt || !_disk!.IsQuiet) return;
         if (_on ? _segmentBytes < Math.Max(_options.Bytes / Segments, 2 * _openingBytes) : _ring.Waiting > PieceBytes) return;
         Open();
     }
@@ -352,8 +352,8 @@ internal sealed class Recording : NetworkTap, IDisposable
         catch (ImageException no)
         {
             _on = _continues = false;
-            _restUntil = _now + RestMicros;
-            _options.Log(2, $"cannot capture the member's state for the record: {no.Message}; retrying in {RestMicros / 1_000_000} s");
+            _retryAt = _now + RetryMicros;
+            _options.Log(2, $"cannot capture the member's state for the record: {no.Message}; retrying in {RetryMicros / 1_000_000} s");
             return;
         }
         _print = default;

@@ -9,7 +9,7 @@ namespace Quorate.Simulation.Core;
 /// </summary>
 internal sealed class SimCatalogue
 {
-    private const long PatienceMicros = 250_000, HastyMicros = 110_000, LookEveryMicros = 20_000;
+    private const long TimeoutMicros = 250_000, HastyMicros = 110_000, LookEveryMicros = 20_000;
     private readonly CoreWorld _world;
     private readonly Action<View> _ruled;
     private readonly double _loss, _double;
@@ -90,7 +90,7 @@ internal sealed class SimCatalogue
         });
     }
 
-    private ViewWatch NewWatch(long began) => new(began, _hasty && !_world.Healed ? HastyMicros : PatienceMicros);
+    private ViewWatch NewWatch(long began) => new(began, _hasty && !_world.Healed ? HastyMicros : TimeoutMicros);
 
     // What its leader proposes is decided a little later, when another row may stand.
     private void Look()

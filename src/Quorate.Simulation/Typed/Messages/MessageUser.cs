@@ -83,7 +83,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     {
         protected Said(MessageUser user, MessageOperation operation) : base(MessageLimits.Kind, s_topic, (byte)operation)
         {
-            (User, IsLinearizable, IsPatient) = (user, false, true);
+            (User, IsLinearizable, WaitsIndefinitely) = (user, false, true);
             if (operation != MessageOperation.Take) user._open++;
         }
 

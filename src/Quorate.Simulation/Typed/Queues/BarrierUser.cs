@@ -16,7 +16,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 
     protected override void Ask()
     {
-        _arrival = new Arrival(this, World.NextOrder()) { IsOnce = true, IsPatient = IsPatient };
+        _arrival = new Arrival(this, World.NextOrder()) { IsOnce = true, WaitsIndefinitely = IsPatient };
         Wait(Chance.Chance(0.3) ? Chance.Below(5_000) : Chance.Below(3_000_000));
         Client.Enter(_arrival);
     }
@@ -26,7 +26,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
         // Who comes last would wait for ever.
     }
 
-    protected override void LosePatience()
+    protected override void OnTimeout()
     {
         if (_arrival is not { } arrival) return;
         Client.Core.Waiters.Leave(arrival);

@@ -29,7 +29,7 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
         else Await(Instant.Never);
     }
 
-    protected override void LosePatience()
+    protected override void OnTimeout()
     {
         if (_waiting is not { } waiting) return;
         Client.Core.Follows.Pause(waiting);
@@ -53,10 +53,10 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
         });
     }
 
-    private void Await(long patience)
+    private void Await(long timeout)
     {
-        _waiting = new Waiting(this, Client.Core.Zxid) { IsPatient = IsPatient };
-        Wait(patience);
+        _waiting = new Waiting(this, Client.Core.Zxid) { WaitsIndefinitely = IsPatient };
+        Wait(timeout);
         Client.Core.Follows.Begin(_waiting);
     }
 

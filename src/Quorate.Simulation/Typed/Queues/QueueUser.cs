@@ -34,7 +34,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     public void Granted(WantedItem item)
     {
         if (item != _item) return;
-        if (item.IsLate) LosePatience(); // little of its time may be left
+        if (item.IsLate) OnTimeout(); // little of its time may be left
         else Wait(IsFinishing ? Chance.Below(2_000) : Chance.Below(Chance.Chance(0.2) ? World.Plan.LongestRest : 50_000));
     }
 
@@ -81,7 +81,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     }
 
     /// <summary>Gives up waiting, or is done with its item.</summary>
-    protected override void LosePatience()
+    protected override void OnTimeout()
     {
         if (_room is { } room)
         {
@@ -107,7 +107,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         _item = new WantedItem(World, Client, this, kind, Name, new TakeTerms(QueuePart.Items, life, int.MaxValue, Chance.Below(2)))
         {
             Until = until, HeldFor = millis == 0 ? Instant.Never : millis * Instant.MicrosPerMilli,
-            TakenAfter = life * Instant.MicrosPerMilli, IsPatient = IsPatient,
+            TakenAfter = life * Instant.MicrosPerMilli, WaitsIndefinitely = IsPatient,
         };
         Wait(IsFinishing ? Instant.Never : Chance.Below(2_000_000));
         Client.Enter(_item);
@@ -161,7 +161,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     {
         long value = World.NextValue();
         Work.Items.Asked(value);
-        _room = new WantedRoom(World, Client, this, Name, Capacity, value) { IsOnce = true, IsPatient = IsPatient };
+        _room = new WantedRoom(World, Client, this, Name, Capacity, value) { IsOnce = true, WaitsIndefinitely = IsPatient };
         Wait(Chance.Below(2_000_000));
         Client.Enter(_room);
     }

@@ -28,7 +28,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         if (_follow is null)
         {
             (_isPaused, _hasMissed) = (false, true); // from now on
-            _follow = new Listening(this) { IsListed = false, IsPatient = _finishing || _prng.Chance(0.7) };
+            _follow = new Listening(this) { IsListed = false, WaitsIndefinitely = _finishing || _prng.Chance(0.7) };
             client.Core.Follows.Begin(_follow);
         }
         else if (_isPaused || (!_finishing && _prng.Chance(0.3)))

@@ -29,7 +29,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
         ActsAt = Instant.Never;
         if (_waits)
         {
-            LosePatience();
+            OnTimeout();
             return;
         }
         if (Done) return;
@@ -65,16 +65,16 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     protected abstract void AskFinal();
 
     /// <summary>The time is over that <see cref="Wait"/> named, or the faults are.</summary>
-    protected virtual void LosePatience()
+    protected virtual void OnTimeout()
     {
         // Whoever waits for an answer gets one, or hears that there is none.
     }
 
     /// <summary>It does nothing else until <see cref="Over"/>.</summary>
-    protected void Wait(long patienceMicros = Instant.Never)
+    protected void Wait(long timeoutMicros = Instant.Never)
     {
         _waits = true;
-        ActsAt = patienceMicros == Instant.Never ? Instant.Never : client.Now.Micros + 1 + patienceMicros;
+        ActsAt = timeoutMicros == Instant.Never ? Instant.Never : client.Now.Micros + 1 + timeoutMicros;
     }
 
     protected void Over()
@@ -86,7 +86,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     protected AskedCommand Do(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
     {
         Wait();
-        var command = new AskedCommand(kind, name, operation, arguments, AndThink(told)) { IsPatient = IsPatient };
+        var command = new AskedCommand(kind, name, operation, arguments, AndThink(told)) { WaitsIndefinitely = IsPatient };
         client.Core.Commands.Submit(command);
         return command;
     }
@@ -94,7 +94,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     protected void Look(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
     {
         Wait();
-        client.Core.Queries.Submit(new CallbackQuery(kind, name, operation, arguments, AndThink(told)) { IsPatient = IsPatient });
+        client.Core.Queries.Submit(new CallbackQuery(kind, name, operation, arguments, AndThink(told)) { WaitsIndefinitely = IsPatient });
     }
 
     protected bool IsPatient => IsFinishing || _prng.Chance(0.5);

@@ -24,12 +24,12 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
     protected override void AskFinal() => Enter(isShared: false);
 
     /// <summary>It waited long enough, or held it long enough.</summary>
-    protected override void LosePatience()
+    protected override void OnTimeout()
     {
         if (_place is not { } place) return;
         if (place is { IsHeld: true, IsShared: false } && (IsFinishing || Chance.Chance(0.7)))
         {
-            _place = new SharedPlace(this, isShared: true) { IsOnce = true, IsPatient = true };
+            _place = new SharedPlace(this, isShared: true) { IsOnce = true, WaitsIndefinitely = true };
             // Its caller may give it back before a member has answered.
             Wait(IsFinishing ? Instant.Never : Chance.Chance(0.3) ? Chance.Below(3_000) : HoldMicros());
             place.Become(_place);
@@ -43,7 +43,7 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
     private void Enter(bool isShared)
     {
         bool tries = !IsFinishing && Chance.Chance(0.2);
-        _place = new SharedPlace(this, isShared) { Until = tries ? 0 : Instant.Never, IsPatient = IsPatient };
+        _place = new SharedPlace(this, isShared) { Until = tries ? 0 : Instant.Never, WaitsIndefinitely = IsPatient };
         Wait(IsFinishing ? Instant.Never : Chance.Chance(0.2) ? Chance.Below(3_000) : Chance.Below(3_000_000));
         Client.Enter(_place);
     }

@@ -12,7 +12,7 @@ internal sealed class Uploads(long budgetBytes)
 {
     public const int MaxConcurrentUploads = 128;
 
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(10);
     private readonly DataAnswers _places = new(MaxConcurrentUploads);
     private long _bytes;
 
@@ -46,7 +46,7 @@ internal sealed class Uploads(long budgetBytes)
         {
             while (true)
             {
-                stalled.CancelAfter(s_longestPause);
+                stalled.CancelAfter(s_idleTimeout);
                 int read = await context.Request.Body.ReadAsync(piece, stalled.Token).ConfigureAwait(false);
                 if (read == 0) return;
                 int taken = (int)Math.Min(read, kept - body.Length);
@@ -58,7 +58,7 @@ internal sealed class Uploads(long budgetBytes)
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            throw new BadHttpRequestException($"no part of the body arrived for {s_longestPause.TotalSeconds} s: nothing happened", 408);
+            throw new BadHttpRequestException($"no part of the body arrived for {s_idleTimeout.TotalSeconds} s: nothing happened", 408);
         }
         finally
         {
