@@ -8,7 +8,7 @@ namespace Quorate.Transport;
 internal sealed class ClientLink : IDisposable
 {
     /// <summary>Gets the first four bytes that a direct client sends to the client port.</summary>
-    public static ReadOnlySpan<byte> Word => "pbft"u8;
+    public static ReadOnlySpan<byte> Magic => "pbft"u8;
 
     private const int ProofBytes = 32, LongestGreeting = 1024;
     private readonly ByteWriter _opened = new();
@@ -50,7 +50,7 @@ internal sealed class ClientLink : IDisposable
     /// <param name="number">The number of the connection within this run.</param>
     public void Greet(ByteWriter output, in PublicKey key, ReadOnlySpan<byte> card, long number)
     {
-        output.Bytes(Word);
+        output.Bytes(Magic);
         var greeting = new ByteWriter(256);
         greeting.Bytes(key.ToBytes());
         greeting.Int64(number);

@@ -15,7 +15,7 @@ public class GarbageTests
     {
         var stage = new TypedStage();
         var client = stage.Dial(stage[1]);
-        client.Send(TypedFrames.Word);
+        client.Send(TypedFrames.Magic);
         client.Send(System.Text.Encoding.ASCII.GetBytes(sent));
         stage.Street.Until(() => client.Ended is not null);
         stage.Street.Until(() => stage[1].Closings.Any());

@@ -29,13 +29,13 @@ public class PortTests
     {
         var stage = new TypedStage();
         var typed = stage.Dial(stage[1]);
-        foreach (byte b in TypedFrames.Word[..3])
+        foreach (byte b in TypedFrames.Magic[..3])
         {
             typed.Send([b]);
             stage.Street.Run(5);
             Assert.Equal(0, stage[1].Face.ConnectionCount);
         }
-        typed.Send(TypedFrames.Word[3..]);
+        typed.Send(TypedFrames.Magic[3..]);
         stage.Street.Until(() => stage[1].Face.ConnectionCount == 1);
 
         var other = stage.Dial(stage[1]);
@@ -55,9 +55,9 @@ public class PortTests
         var half = stage.Dial(stage[1]);
         half.Send("quo"u8);
         var nameless = stage.Dial(stage[1]);
-        nameless.Send(TypedFrames.Word);
+        nameless.Send(TypedFrames.Magic);
         var nowhere = stage.Dial(stage[1]);
-        nowhere.Send([.. TypedFrames.PartitionWord, 7, 0, 0]); // a part of the partition's number
+        nowhere.Send([.. TypedFrames.PartitionMagic, 7, 0, 0]); // a part of the partition's number
         stage.Street.Run(11_000);
         Assert.Null(silent.Ended);
         stage.Street.Run(1_500);

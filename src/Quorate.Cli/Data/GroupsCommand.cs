@@ -98,14 +98,14 @@ internal static class GroupsCommand
         {
             string wanted = parsed.GetValue(name)!;
             if (parsed.GetValue(replicas) is < 1) throw new CommandException("--replicas: must be more than 0");
-            string mode = SettingValues.Word(parsed.GetValue(replication)!, s_modes);
+            string mode = SettingValues.MatchChoice(parsed.GetValue(replication)!, s_modes);
             if (!s_modes.Contains(mode)) throw new CommandException($"--replication: '{mode}' is neither {string.Join(" nor ", s_modes)}");
             bool isAsynchronous = mode == GroupJson.NameOf(QuorateReplication.Asynchronous);
             await CreateAsync(client, wanted, new()
             {
                 Partitions = parsed.GetValue(partitions), Replicas = parsed.GetValue(replicas) ?? 0,
-                Protocol = SettingValues.Word(parsed.GetValue(protocol)!, GroupCatalogue.Protocols),
-                Storage = SettingValues.Word(parsed.GetValue(storage)!, s_levels),
+                Protocol = SettingValues.MatchChoice(parsed.GetValue(protocol)!, GroupCatalogue.Protocols),
+                Storage = SettingValues.MatchChoice(parsed.GetValue(storage)!, s_levels),
                 Labels = LabelsOf(parsed.GetValue(label) ?? []),
                 Replication = isAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
             }, cancelled).ConfigureAwait(false);

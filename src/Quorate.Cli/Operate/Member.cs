@@ -166,7 +166,7 @@ internal static class Member
         {
             if (error.InnerException is AuthenticationException no)
             {
-                string refusal = (asking.Tls as TlsFileOptions)?.LastRefusal ?? TlsWords.Of(no);
+                string refusal = (asking.Tls as TlsFileOptions)?.LastRefusal ?? TlsErrors.Of(no);
                 throw new CommandException($"{place}: {refusal} (see --tls-authority)", 1);
             }
             string why = (error.InnerException as SocketException)?.Message ?? error.Message;

@@ -60,7 +60,7 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
         }
         catch (Exception broken) when (broken is IOException or AuthenticationException or InvalidOperationException)
         {
-            _failure = TlsWords.Of(broken);
+            _failure = TlsErrors.Of(broken);
             return Failed;
         }
     }
@@ -80,7 +80,7 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
         }
         catch (Exception broken) when (broken is IOException or AuthenticationException or InvalidOperationException)
         {
-            _failure = TlsWords.Of(broken);
+            _failure = TlsErrors.Of(broken);
             return false;
         }
     }

@@ -91,7 +91,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     {
         if (connection != _connection) return;
         var w = connection.Output;
-        w.Bytes(GossipWire.Word);
+        w.Bytes(GossipWire.Magic);
         int frame = TypedFrames.Begin(w, (byte)GossipFrame.Hello);
         w.Int64(0);
         w.Text(group);

@@ -8,9 +8,9 @@ internal sealed class HeardMessages
     /// <summary>The maximum number of member incarnations, one per start, that are tracked. The oldest is evicted.</summary>
     private const int MostLives = 1024;
 
-    private readonly List<MessageName> _last = [];
+    private readonly List<MessageId> _last = [];
 
-    public bool IsNew(in MessageName name)
+    public bool IsNew(in MessageId name)
     {
         if (name.Source == 0) return true;
         for (int i = 0; i < _last.Count; i++)

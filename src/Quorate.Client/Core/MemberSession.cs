@@ -150,7 +150,7 @@ internal sealed class MemberSession(
         channel.Phase = SessionPhase.Handshake;
         _helloSentAt = channel.Now;
         var w = channel.Connection!.Output;
-        w.Bytes(IsRoot ? TypedFrames.Word : TypedFrames.PartitionWord);
+        w.Bytes(IsRoot ? TypedFrames.Magic : TypedFrames.PartitionMagic);
         if (!IsRoot) w.Int32(settings.Partition);
         if (settings.User.Length > 0)
         {

@@ -18,7 +18,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         byte[] message = Arguments(topic, value, static _ => { });
         await new MessageCall(client, topic, MessageOperation.Publish, message)
-            .RunAsync(client.Messaging.Words, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
+            .RunAsync(client.Messaging.Messages, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
     }
 
     public override async Task SendAsync<T>(string topic, T value, string? to = null, CancellationToken cancellationToken = default)
@@ -26,7 +26,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         ulong whom = NumberOf(to);
         byte[] message = Arguments(topic, value, w => w.UInt64(whom));
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Send, message)
-            .RunAsync(client.Messaging.Words, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
+            .RunAsync(client.Messaging.Messages, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
         if (FailureOf(answer, topic, to, "subscriber", default) is { } failure) throw failure;
     }
 
@@ -43,7 +43,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
             w.Int32((int)Math.Ceiling(max.TotalMilliseconds));
         });
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Ask, query)
-            .RunAsync(client.Messaging.Questions, max + client.OperationTimeout, cancellationToken).ConfigureAwait(false);
+            .RunAsync(client.Messaging.Requests, max + client.OperationTimeout, cancellationToken).ConfigureAwait(false);
         if (FailureOf(answer, topic, to, "handler", max) is { } failure) throw failure;
         return client.Values.Read<TReply>(answer.AsSpan(1), RowsOf(topic)).Value;
     }
@@ -103,7 +103,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         {
             long missed = r.Int64(), time = r.Int64();
             r.UInt64();
-            bool isNew = heard.IsNew(MessageName.Read(ref r));
+            bool isNew = heard.IsNew(MessageId.Read(ref r));
             var value = r.Sized();
             if (!isNew) continue;
             position += missed + 1;
@@ -122,7 +122,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         r.Int64();
         r.Int64();
         ulong ticket = r.UInt64();
-        MessageName.Read(ref r);
+        MessageId.Read(ref r);
         return (ticket, r.Sized().ToArray());
     }
 
@@ -150,7 +150,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         try
         {
             await new MessageCall(client, topic, MessageOperation.Reply, w.Array)
-                .RunAsync(client.Messaging.Words, cancellationToken).ConfigureAwait(false);
+                .RunAsync(client.Messaging.Messages, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception lost) when (lost is QuorateOutcomeUnknownException or QuorateUnavailableException)
         {

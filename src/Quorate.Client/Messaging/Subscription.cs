@@ -92,10 +92,10 @@ internal sealed class Messaging
     private long _number;
 
     /// <summary>Gets the window for messages and replies, which the member acknowledges promptly.</summary>
-    public MessageWindow Words { get; } = new(MessageLimits.AheadBytes, int.MaxValue);
+    public MessageWindow Messages { get; } = new(MessageLimits.AheadBytes, int.MaxValue);
 
     /// <summary>Gets the window for requests, which stay open until their replies arrive.</summary>
-    public MessageWindow Questions { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQueries);
+    public MessageWindow Requests { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQueries);
 
     /// <summary>Allocates a subscription number.</summary>
     public ulong NextNumber() => (ulong)Interlocked.Increment(ref _number);

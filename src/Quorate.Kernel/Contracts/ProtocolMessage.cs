@@ -116,7 +116,7 @@ internal sealed class AcceptLoss(long proposal, long[] indexes) : HostMessage
 /// </summary>
 internal sealed class Told(Payload word) : HostMessage
 {
-    public Payload Word { get; } = word;
+    public Payload Decision { get; } = word;
 }
 
 /// <summary>Asks a leader to transfer leadership, because the member is about to stop.</summary>

@@ -12,7 +12,7 @@ internal abstract class AtomicCommitInvariants
     protected sealed class Known
     {
         public ReplicaId[] Participants { get; set; } = [];
-        public SortedDictionary<ReplicaId, ResourceSays> Votes { get; private init; } = [];
+        public SortedDictionary<ReplicaId, ResourceReply> Votes { get; private init; } = [];
 
         /// <summary>Whose Yes is durable, and whose commit.</summary>
         public SortedSet<ReplicaId> Prepared { get; private init; } = [];
@@ -42,7 +42,7 @@ internal abstract class AtomicCommitInvariants
     public void Asked(CommitRequest request) => Of(request.Id).Participants = request.Participants;
 
     /// <summary>A resource has said how it votes; its first word counts.</summary>
-    public void Voted(ReplicaId by, TransactionId id, ResourceSays vote) => Of(id).Votes.TryAdd(by, vote);
+    public void Voted(ReplicaId by, TransactionId id, ResourceReply vote) => Of(id).Votes.TryAdd(by, vote);
 
     /// <summary>A resource has done what was decided: AC1 (all the same), AC2 (never otherwise), AC3 (Commit needs all).</summary>
     public void Ended(ReplicaId by, TransactionId id, bool commits)
@@ -52,21 +52,21 @@ internal abstract class AtomicCommitInvariants
         Invariant.That(same, "Stability", $"{by} ended {id} twice, and differently");
         t.Outcomes[by] = commits;
         foreach (var (other, outcome) in t.Outcomes)
-            Invariant.That(outcome == commits, "Agreement", $"{id} {Word(commits)} at {by} and {Word(outcome)} at {other}");
+            Invariant.That(outcome == commits, "Agreement", $"{id} {Describe(commits)} at {by} and {Describe(outcome)} at {other}");
         if (commits) AllVoted(t, id);
         bool told = t.Answered ?? commits;
-        Invariant.That(told == commits, "AnswerMatchesOutcome", $"{id} {Word(commits)} at {by}; its client was told that it {Word(told)}");
+        Invariant.That(told == commits, "AnswerMatchesOutcome", $"{id} {Describe(commits)} at {by}; its client was told that it {Describe(told)}");
     }
 
     /// <summary>A client is told the outcome.</summary>
     public void Answered(TransactionId id, bool commits)
     {
         var t = Of(id);
-        bool durable = !commits || t.IsDecided || !t.Votes.ContainsValue(ResourceSays.Yes);
+        bool durable = !commits || t.IsDecided || !t.Votes.ContainsValue(ResourceReply.Yes);
         Invariant.That(durable, "AnswerDurable", $"a client hears that {id} commits, and a crash would take it back");
         foreach (var (by, outcome) in t.Outcomes)
             Invariant.That(outcome == commits, "AnswerMatchesOutcome",
-                $"{id} {Word(outcome)} at {by}; its client is told that it {Word(commits)}");
+                $"{id} {Describe(outcome)} at {by}; its client is told that it {Describe(commits)}");
         t.Answered = commits;
     }
 
@@ -90,7 +90,7 @@ internal abstract class AtomicCommitInvariants
     {
         foreach (var p in t.Participants)
         {
-            bool willing = t.Votes.TryGetValue(p, out var vote) && vote is ResourceSays.Yes or ResourceSays.ReadOnly;
+            bool willing = t.Votes.TryGetValue(p, out var vote) && vote is ResourceReply.Yes or ResourceReply.ReadOnly;
             Invariant.That(willing, "CommitNeedsAll", $"{id} commits, and {p} never said that it can"); // AC3
         }
     }
@@ -106,5 +106,5 @@ internal abstract class AtomicCommitInvariants
         foreach (var (id, t) in other._known) _known.Add(id, t.Copy());
     }
 
-    private static string Word(bool commits) => commits ? "committed" : "aborted";
+    private static string Describe(bool commits) => commits ? "committed" : "aborted";
 }

@@ -48,7 +48,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         Begin(now, outbox);
-        if (message is Told told && from.Id.IsNone) OnResource(ResourceWord.Decode(told.Word.Span));
+        if (message is Told told && from.Id.IsNone) OnResource(ResourceMessage.Decode(told.Decision.Span));
         else if (message is CommitMessage m && S.Configuration.Find(from.Id) is not null) Take(from.Id, m);
         HearOneself();
     }
@@ -91,7 +91,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     private protected abstract void BeginVote(long proposal, CommitRequest request);
 
-    private protected abstract void OnResource(ResourceWord word);
+    private protected abstract void OnResource(ResourceMessage word);
 
     private protected abstract void Take(ReplicaId from, CommitMessage message);
 
@@ -107,21 +107,21 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     private protected void Send(ReplicaId to, CommitMessage message, Ticket after = default)
     {
-        if (to == S.Self) S.Own.Add(new OwnWord(message, after));
+        if (to == S.Self) S.Loopback.Add(new LoopbackMessage(message, after));
         else _out.Send(to, message, after);
     }
 
     private void HearOneself()
     {
-        for (int i = 0; i < S.Own.Count;)
+        for (int i = 0; i < S.Loopback.Count;)
         {
-            var (message, after) = S.Own[i];
+            var (message, after) = S.Loopback[i];
             if (after > S.Durable)
             {
                 i++;
                 continue;
             }
-            S.Own.RemoveAt(i);
+            S.Loopback.RemoveAt(i);
             Take(S.Self, message);
             i = 0;
         }
@@ -150,7 +150,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
             due.Id.AddTo(ref print);
             print.Add(due.Coordinates);
         }
-        foreach (var (message, after) in S.Own)
+        foreach (var (message, after) in S.Loopback)
         {
             message.Id.AddTo(ref print);
             print.Add(message.GetType().Name.Length);

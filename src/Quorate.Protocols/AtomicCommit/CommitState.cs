@@ -12,7 +12,7 @@ internal readonly record struct Due(long Micros, bool Coordinates, TransactionId
 }
 
 /// <summary>A message that a member sent to itself, with the ticket that must be durable before delivery.</summary>
-internal readonly record struct OwnWord(CommitMessage Message, Ticket After);
+internal readonly record struct LoopbackMessage(CommitMessage Message, Ticket After);
 
 /// <summary>The state that both commit cores keep in addition to their transactions.</summary>
 internal abstract class CommitState
@@ -24,7 +24,7 @@ internal abstract class CommitState
     protected CommitState(CommitState other)
     {
         (Self, Run, Configuration, Durable) = (other.Self, other.Run, other.Configuration, other.Durable);
-        (Deciding, Timers, Own, Records) = (new(other.Deciding), new(other.Timers), [.. other.Own], other.Records.Copy());
+        (Deciding, Timers, Loopback, Records) = (new(other.Deciding), new(other.Timers), [.. other.Loopback], other.Records.Copy());
     }
 
     public ReplicaId Self { get; set; }
@@ -36,6 +36,6 @@ internal abstract class CommitState
     public Queue<TransactionId> Deciding { get; } = new();
 
     public SortedSet<Due> Timers { get; } = [];
-    public List<OwnWord> Own { get; } = [];
+    public List<LoopbackMessage> Loopback { get; } = [];
     public RecordShelf Records { get; } = new();
 }

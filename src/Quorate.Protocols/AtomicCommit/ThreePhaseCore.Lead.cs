@@ -17,7 +17,7 @@ internal sealed partial class ThreePhaseCore
             var members = request.Participants.Distinct().Order().ToArray();
             var t = new Site { Id = id, Participants = members, Proposal = proposal, Lead = new Lead { Attempt = 0, Missing = members } };
             S.Sites.Add(id, t);
-            SendToResource(ResourceAsk.Prepare, id);
+            SendToResource(ResourceCommand.Prepare, id);
             foreach (var p in members)
                 if (p != S.Self) Send(p, new Prepare(id, members));
             Arm(t, _now + _options.AnswerMicros);

@@ -7,50 +7,50 @@ internal sealed partial class ThreePhaseCore
     {
         if (t is not null) return;
         S.Sites.Add(m.Id, new Site { Id = m.Id, Participants = m.Participants });
-        SendToResource(ResourceAsk.Prepare, m.Id);
+        SendToResource(ResourceCommand.Prepare, m.Id);
     }
 
-    private void SendToResource(ResourceAsk ask, TransactionId id) => _out.Ask(ResourceWord.Of(ask, id));
+    private void SendToResource(ResourceCommand ask, TransactionId id) => _out.Ask(ResourceMessage.Of(ask, id));
 
-    private protected override void OnResource(ResourceWord word)
+    private protected override void OnResource(ResourceMessage word)
     {
         if (!S.Sites.TryGetValue(word.Id, out var t))
         {
-            if (word.Says == ResourceSays.Holds) SendToResource(ResourceAsk.Abort, word.Id); // its Yes was never said
+            if (word.Reply == ResourceReply.Holds) SendToResource(ResourceCommand.Abort, word.Id); // its Yes was never said
             return;
         }
         if (t.IsDecided)
         {
-            bool ends = word.Says is ResourceSays.Done or ResourceSays.Undone
-                || (word.Says == ResourceSays.NothingHere && t.Ticket <= S.Durable);
+            bool ends = word.Reply is ResourceReply.Done or ResourceReply.Undone
+                || (word.Reply == ResourceReply.NothingHere && t.Ticket <= S.Durable);
             if (!ends) return;
             t.Done = true;
             ForgetIfKnown(t);
         }
-        else if (t.State == SiteState.Asked) OnVote(t, word.Says);
+        else if (t.State == SiteState.Asked) OnVote(t, word.Reply);
     }
 
-    private void OnVote(Site t, ResourceSays says)
+    private void OnVote(Site t, ResourceReply says)
     {
         switch (says)
         {
-            case ResourceSays.Yes or ResourceSays.ReadOnly:
-                t.OnlyRead = says == ResourceSays.ReadOnly;
+            case ResourceReply.Yes or ResourceReply.ReadOnly:
+                t.OnlyRead = says == ResourceReply.ReadOnly;
                 t.State = SiteState.Waiting;
                 t.Ticket = Write(t);
                 ArmTakeover(t);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.Yes), t.Ticket);
                 break;
-            case ResourceSays.No:
+            case ResourceReply.No:
                 t.Done = true;
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 Decide(t, false, S.Self);
                 break;
-            case ResourceSays.NothingHere when t.Lead is not null:
+            case ResourceReply.NothingHere when t.Lead is not null:
                 t.Done = true;
                 Decide(t, false, S.Self);
                 break;
-            case ResourceSays.NothingHere: // no proof that it aborted: this may be a late copy of a question that was answered long ago
+            case ResourceReply.NothingHere: // no proof that it aborted: this may be a late copy of a question that was answered long ago
                 Arm(t, Instant.Never);
                 S.Sites.Remove(t.Id);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
@@ -88,7 +88,7 @@ internal sealed partial class ThreePhaseCore
         t = Unvoted(t);
         if (t is null)
         {
-            SendToResource(ResourceAsk.Abort, m.Id); // before any question that may still come
+            SendToResource(ResourceCommand.Abort, m.Id); // before any question that may still come
             Send(from, new StateReport(m.Id, m.Attempt, SiteState.Aborted));
             return;
         }
@@ -117,7 +117,7 @@ internal sealed partial class ThreePhaseCore
         t = Unvoted(t);
         if (t is null)
         {
-            if (!m.Commits) SendToResource(ResourceAsk.Abort, m.Id);
+            if (!m.Commits) SendToResource(ResourceCommand.Abort, m.Id);
             Send(from, new Acknowledged(m.Id));
             return;
         }
@@ -148,7 +148,7 @@ internal sealed partial class ThreePhaseCore
         if (t.Proposal is { } asked && commits) _out.Answer(asked, AnswerKind.Done);
         else if (t.Proposal is { } refused) _out.Answer(refused, AnswerKind.Refused, reason: "it was aborted");
         if (t.OnlyRead) t.Done = true;
-        else if (!t.Done) SendToResource(commits ? ResourceAsk.Commit : ResourceAsk.Abort, t.Id);
+        else if (!t.Done) SendToResource(commits ? ResourceCommand.Commit : ResourceCommand.Abort, t.Id);
         if (t.Lead is not null) SendDecision(t);
         else Arm(t, _now + _options.RepeatMicros);
         t.Lead = null;
@@ -191,7 +191,7 @@ internal sealed partial class ThreePhaseCore
         var id = m.Id;
         if (t is null)
         {
-            SendToResource(ResourceAsk.Abort, id);
+            SendToResource(ResourceCommand.Abort, id);
             Send(from, new Decision(id, false));
         }
         else if (t.IsDecided) Send(from, new Decision(id, t.State == SiteState.Committed), t.Ticket);

@@ -17,7 +17,7 @@ internal sealed partial class TwoPhaseCore
             return;
         }
         S.Joined.Add(m.Id, new Joined { Id = m.Id, Participants = m.Participants });
-        SendToResource(ResourceAsk.Prepare, m.Id);
+        SendToResource(ResourceCommand.Prepare, m.Id);
     }
 
     private void SendYes(Joined t)
@@ -29,45 +29,45 @@ internal sealed partial class TwoPhaseCore
 
     // ---- The resource
 
-    private void SendToResource(ResourceAsk ask, TransactionId id) => _out.Ask(ResourceWord.Of(ask, id));
+    private void SendToResource(ResourceCommand ask, TransactionId id) => _out.Ask(ResourceMessage.Of(ask, id));
 
-    private protected override void OnResource(ResourceWord word)
+    private protected override void OnResource(ResourceMessage word)
     {
         S.Joined.TryGetValue(word.Id, out var t);
-        switch (word.Says)
+        switch (word.Reply)
         {
-            case ResourceSays.Yes when t is { Phase: ParticipantPhase.Asked }:
+            case ResourceReply.Yes when t is { Phase: ParticipantPhase.Asked }:
                 Promise(t);
                 SendYes(t);
                 break;
-            case ResourceSays.ReadOnly when t is { Phase: ParticipantPhase.Asked }:
+            case ResourceReply.ReadOnly when t is { Phase: ParticipantPhase.Asked }:
                 End(t, Outcome.ReadOnly);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.ReadOnly));
                 break;
-            case ResourceSays.No when t is { Phase: ParticipantPhase.Asked }:
+            case ResourceReply.No when t is { Phase: ParticipantPhase.Asked }:
                 End(t, Outcome.Aborted);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 break;
-            case ResourceSays.NothingHere when t is { Phase: ParticipantPhase.Asked }: // rule 12: no proof that it aborted
+            case ResourceReply.NothingHere when t is { Phase: ParticipantPhase.Asked }: // rule 12: no proof that it aborted
                 End(t, Outcome.Unknown);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 break;
-            case ResourceSays.Done when t is { Phase: ParticipantPhase.Committed }:
+            case ResourceReply.Done when t is { Phase: ParticipantPhase.Committed }:
                 End(t, Outcome.Committed);
                 break;
-            case ResourceSays.Done when t is null:
+            case ResourceReply.Done when t is null:
                 Send(word.Id.Coordinator, new Acknowledged(word.Id));
                 break;
-            case ResourceSays.Undone when t is { Phase: ParticipantPhase.Undoing }:
+            case ResourceReply.Undone when t is { Phase: ParticipantPhase.Undoing }:
                 End(t, Outcome.Aborted);
                 break;
-            case ResourceSays.NothingHere when t is { Phase: ParticipantPhase.Undoing }:
+            case ResourceReply.NothingHere when t is { Phase: ParticipantPhase.Undoing }:
                 End(t, t.Record == 0 ? Outcome.Unknown : Outcome.Aborted); // undone before a crash, or never voted on
                 break;
-            case ResourceSays.Undone when t is null:
+            case ResourceReply.Undone when t is null:
                 Remember(word.Id, Outcome.Aborted);
                 break;
-            case ResourceSays.Holds when t is null: // rule 13: its vote was never heard, or this member's records are gone
+            case ResourceReply.Holds when t is null: // rule 13: its vote was never heard, or this member's records are gone
 #if MUTANTS
                 if (Mutants.On(Mutant.CommitOrphanIgnored)) break;
 #endif
@@ -102,7 +102,7 @@ internal sealed partial class TwoPhaseCore
             bool known = S.Outcomes.TryGetValue(id, out var outcome);
             Invariant.That(outcome != Outcome.Aborted, "Agreement", $"{id} is to commit, and was undone here"); // AC1
             if (known) Send(id.Coordinator, new Acknowledged(id), S.LastCommitted);
-            else SendToResource(ResourceAsk.Commit, id); // forgotten once it was done; the resource says so
+            else SendToResource(ResourceCommand.Commit, id); // forgotten once it was done; the resource says so
             return;
         }
         if (t.Phase == ParticipantPhase.Asked) return; // a late Prepare came before it: the coordinator repeats this if it must
@@ -114,7 +114,7 @@ internal sealed partial class TwoPhaseCore
             t.Phase = ParticipantPhase.Committed;
             t.Ticket = S.LastCommitted = Write(t);
             Arm(t, Instant.Never);
-            SendToResource(ResourceAsk.Commit, id);
+            SendToResource(ResourceCommand.Commit, id);
         }
         var after = t.Ticket;
         Mutants.Swap(Mutant.CommitAcknowledgedBeforeDisk, ref after, Ticket.None);
@@ -128,7 +128,7 @@ internal sealed partial class TwoPhaseCore
     {
         if (t is null)
         {
-            if (!S.Outcomes.ContainsKey(id)) SendToResource(ResourceAsk.Abort, id); // its work may be there, and no Prepare came
+            if (!S.Outcomes.ContainsKey(id)) SendToResource(ResourceCommand.Abort, id); // its work may be there, and no Prepare came
             return;
         }
         bool takes = t.Phase is ParticipantPhase.Asked or ParticipantPhase.Prepared;
@@ -140,7 +140,7 @@ internal sealed partial class TwoPhaseCore
     {
         t.Phase = ParticipantPhase.Undoing;
         Arm(t, Instant.Never);
-        SendToResource(ResourceAsk.Abort, t.Id);
+        SendToResource(ResourceCommand.Abort, t.Id);
     }
 
     private void End(Joined t, Outcome outcome)
@@ -203,7 +203,7 @@ internal sealed partial class TwoPhaseCore
 #if MUTANTS
             if (Mutants.On(Mutant.CommitUnknownIsAborted)) Send(from, new Decision(id, false));
 #endif
-            SendToResource(ResourceAsk.Abort, id);
+            SendToResource(ResourceCommand.Abort, id);
         }
         else if (outcome != Outcome.ReadOnly) Send(from, new Decision(id, outcome == Outcome.Committed));
     }

@@ -69,7 +69,7 @@ internal sealed partial class TwoPhaseCore
         foreach (var t in S.Coordinated.Values) SendCommit(t);
         foreach (var t in S.Joined.Values)
         {
-            if (t.Phase == ParticipantPhase.Committed) SendToResource(ResourceAsk.Commit, t.Id);
+            if (t.Phase == ParticipantPhase.Committed) SendToResource(ResourceCommand.Commit, t.Id);
 #if MUTANTS
             else if (Mutants.On(Mutant.CommitDoubtForgottenAtRestart)) Undo(t);
 #endif

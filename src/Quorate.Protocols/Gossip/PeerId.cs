@@ -19,9 +19,9 @@ internal readonly record struct PeerId(ulong Value) : IComparable<PeerId>
 
 /// <summary>
 /// Orders all updates about one peer. Only that peer increments it (rule 1): <paramref name="Start"/> at each process start, and
-/// <paramref name="Word"/> at each refutation or property change.
+/// <paramref name="Counter"/> at each refutation or property change.
 /// </summary>
-internal readonly record struct Incarnation(uint Start, uint Word) : IComparable<Incarnation>
+internal readonly record struct Incarnation(uint Start, uint Counter) : IComparable<Incarnation>
 {
     /// <summary>
     /// Nobody speaks so often between two messages. A larger step is a damaged or forged number, and at the top no refutation is possible
@@ -29,21 +29,21 @@ internal readonly record struct Incarnation(uint Start, uint Word) : IComparable
     /// </summary>
     public const uint MaxStep = 1 << 20;
 
-    public Incarnation Next => new(Start, Word + 1);
+    public Incarnation Next => new(Start, Counter + 1);
 
     /// <summary>Whether a peer that was at <paramref name="known"/> can have come here.</summary>
     public bool CanFollow(Incarnation known) =>
-        Start <= known.Start ? Start < known.Start || Word <= known.Word || Word - known.Word <= MaxStep
-            : Start - known.Start <= MaxStep && Word <= MaxStep;
+        Start <= known.Start ? Start < known.Start || Counter <= known.Counter || Counter - known.Counter <= MaxStep
+            : Start - known.Start <= MaxStep && Counter <= MaxStep;
 
-    public int CompareTo(Incarnation other) => Start != other.Start ? Start.CompareTo(other.Start) : Word.CompareTo(other.Word);
+    public int CompareTo(Incarnation other) => Start != other.Start ? Start.CompareTo(other.Start) : Counter.CompareTo(other.Counter);
 
     public static bool operator <(Incarnation a, Incarnation b) => a.CompareTo(b) < 0;
     public static bool operator >(Incarnation a, Incarnation b) => a.CompareTo(b) > 0;
     public static bool operator <=(Incarnation a, Incarnation b) => a.CompareTo(b) <= 0;
     public static bool operator >=(Incarnation a, Incarnation b) => a.CompareTo(b) >= 0;
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Start}.{Word}");
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Start}.{Counter}");
 }
 
 /// <summary>The presumed state of a peer. Within one incarnation, a higher value overrides a lower one (rule 2).</summary>

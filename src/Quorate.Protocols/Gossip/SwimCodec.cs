@@ -120,7 +120,7 @@ internal static class SwimCodec
     private static void Write(ByteWriter into, Incarnation incarnation)
     {
         into.UInt32(incarnation.Start);
-        into.UInt32(incarnation.Word);
+        into.UInt32(incarnation.Counter);
     }
 
     private static void WriteText(ByteWriter into, string text)

@@ -46,7 +46,7 @@ internal sealed partial class SwimCore
         var known = S.Find(rumour.Id);
         if (known is { IsConnected: true })
         {
-            if (rumour.Incarnation < known.Incarnation || rumour == WordOf(known)) return true;
+            if (rumour.Incarnation < known.Incarnation || rumour == RumorOf(known)) return true;
             bool isAccused = rumour.State != PeerState.Alive && rumour.Incarnation.Start == known.Incarnation.Start;
             Mutants.Swap(Mutant.SwimClientUndefended, ref isAccused, false);
             if (isAccused)

@@ -22,7 +22,7 @@ internal sealed partial class SwimCore
         if (S.GossipAt == Instant.Never) S.GossipAt = Math.Max(S.Now, S.LastGossip + _options.GossipMicros);
     }
 
-    private static Rumour WordOf(SwimPeer peer) =>
+    private static Rumour RumorOf(SwimPeer peer) =>
         new(peer.Id, peer.State, peer.Incarnation, peer.By, peer.State == PeerState.Alive ? peer.Properties : null);
 
     /// <summary>
@@ -34,8 +34,8 @@ internal sealed partial class SwimCore
         _riding.Clear();
         var accused = S.Find(to) is { State: not PeerState.Alive } peer ? peer : null;
         Mutants.Swap(Mutant.SwimAccusedUntold, ref accused, null);
-        if (accused is not null) _riding.Add(WordOf(accused));
-        if (introduces) _riding.Add(WordOf(S.Own));
+        if (accused is not null) _riding.Add(RumorOf(accused));
+        if (introduces) _riding.Add(RumorOf(S.Own));
         if (accused is null && S.Hot.Count > 0) AddFreshest(introduces ? S.Own : null);
         return _riding.Count == 0 ? [] : [.. _riding];
     }
@@ -48,7 +48,7 @@ internal sealed partial class SwimCore
         foreach (var peer in S.Hot)
         {
             if (peer == introduced) continue;
-            var word = WordOf(peer);
+            var word = RumorOf(peer);
             room -= SwimCodec.SizeOf(word);
             if (room < 0) break;
             _riding.Add(word);

@@ -35,7 +35,7 @@ internal sealed partial class SwimCore
     {
         var print = new Fingerprint();
         foreach (var peer in S.Peers)
-            if (peer.IsHere) print.Add((long)peer.Id.Value, peer.Told.Start, peer.Told.Word);
+            if (peer.IsHere) print.Add((long)peer.Id.Value, peer.Told.Start, peer.Told.Counter);
         return print.Value;
     }
 

@@ -42,7 +42,7 @@ internal sealed partial class SwimCore
             peer = new SwimPeer(rumour.Id);
             S.Peers.Insert(~S.IndexOf(rumour.Id), peer);
         }
-        else if (IsOldWord(peer, rumour)) return;
+        else if (IsStaleRumor(peer, rumour)) return;
         bool isNewLife = peer.TakesPart && rumour.Incarnation.Start > peer.Incarnation.Start;
         Believe(peer, rumour);
         if (isNewLife) LoseClientsOf(peer.Id);
@@ -70,7 +70,7 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>An accusation of that very word may have come before it: then its properties are news all the same.</summary>
-    private bool IsOldWord(SwimPeer peer, in Rumour rumour)
+    private bool IsStaleRumor(SwimPeer peer, in Rumour rumour)
     {
         bool old = rumour.Incarnation <= peer.Incarnation;
         if (old && peer.IsHere && rumour.Incarnation > peer.Told)

@@ -7,7 +7,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void SendRequest(ViewRequest request) => _out.Ask(request.Encode());
 
-    private ViewRequest Word(ViewRequestKind kind, ulong term, bool well) =>
+    private ViewRequest NewRequest(ViewRequestKind kind, ulong term, bool well) =>
         new(kind, S.Self) { Term = term, Version = S.View.Version, Well = well, LastTerm = S.Log.LastTerm, Last = S.Log.Last };
 
     /// <summary>
@@ -16,7 +16,7 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void AskToRegister()
     {
-        SendRequest(Word(ViewRequestKind.Register, S.Term, S.Well));
+        SendRequest(NewRequest(ViewRequestKind.Register, S.Term, S.Well));
         S.ReportDeadline = S.CountedNow + _options.AskAgainMicros;
     }
 
@@ -33,7 +33,7 @@ internal sealed partial class PrimaryBackupCore
         S.ReportDeadline = S.CountedNow + _options.ReportMicros;
         if (S.NeedsState) return; // it could not take over: nobody is to count on it
         bool hears = S.Leads ? !OwnDiskHangs : (!S.View.Primary.IsNone && S.CountedNow - S.HeardPrimary < _options.SilenceMicros);
-        SendRequest(Word(ViewRequestKind.Report, S.View.Term, hears));
+        SendRequest(NewRequest(ViewRequestKind.Report, S.View.Term, hears));
     }
 
     /// <summary>The same words again: the version in them lets them take effect once (§3.3).</summary>

@@ -188,7 +188,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     {
         switch (message)
         {
-            case Told m: OnRow(m.Word); break;
+            case Told m: OnRow(m.Decision); break;
             case LinkUp m: OnLinkUp(m); break;
             case LinkDown m: OnLinkDown(m.Peer); break;
             case Undelivered m: StopReplicating(m.To); break;

@@ -72,7 +72,7 @@ internal sealed partial class RaftCore
         }
         AdoptIfHigher(m.Term);
         Rules.Reached(Rule.LossQuestionAnswered);
-        var words = new LossWord[m.Entries.Length];
+        var words = new LossEvidence[m.Entries.Length];
         for (int i = 0; i < words.Length; i++) words[i] = WordOn(m.Entries[i]);
         var after = S.PromisePending ? S.PromiseTicket : Ticket.None;
         Mutants.Swap(Mutant.LossAnsweredUngated, ref after, Ticket.None);
@@ -81,18 +81,18 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>From headers (the map holds what is damaged, too), snapshots, and what is still on its way to the disk: its acknowledgement may leave after this answer.</summary>
-    private LossWord WordOn(in DamagedEntry entry)
+    private LossEvidence WordOn(in DamagedEntry entry)
     {
-        if (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) return LossWord.Had;
+        if (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) return LossEvidence.Had;
         bool had = S.Log.Matches(entry.Index, entry.Term) || S.Mark.Contains(entry);
 #if MUTANTS
         if (Mutants.On(Mutant.LossAnswerForgetsPending)) had &= entry.Index <= S.DurableIndex;
 #endif
-        if (had) return LossWord.Had;
+        if (had) return LossEvidence.Had;
         bool ofItsTerm = S.Log.BeginIndex > 0 && S.Log.BeginTerm >= entry.Term; // what is below the begin may have been
         foreach (var run in S.Log.Runs) ofItsTerm |= run.Term == entry.Term;
         foreach (var d in S.Mark) ofItsTerm |= d.Term == entry.Term;
-        return ofItsTerm ? LossWord.NotThisEntry : LossWord.NothingOfItsTerm;
+        return ofItsTerm ? LossEvidence.NotThisEntry : LossEvidence.NothingOfItsTerm;
     }
 
     // ---- Deciding
@@ -121,8 +121,8 @@ internal sealed partial class RaftCore
     /// </summary>
     private bool NeverAcknowledged(in DamagedEntry entry)
     {
-        var never = new NeverHadValues(S, entry, LossWord.NotThisEntry);
-        var nothing = new NeverHadValues(S, entry, LossWord.NothingOfItsTerm);
+        var never = new NeverHadValues(S, entry, LossEvidence.NotThisEntry);
+        var nothing = new NeverHadValues(S, entry, LossEvidence.NothingOfItsTerm);
         foreach (var at in ConfigurationsFrom(entry.Index))
         {
             if (Majorities.Reached(at.Configuration, never) >= 1 || Majorities.MeetEveryOne(at.Configuration, nothing)) continue;

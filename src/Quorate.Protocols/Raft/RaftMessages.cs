@@ -125,7 +125,7 @@ internal sealed class TimeoutNow(ulong term) : RaftMessage
 }
 
 /// <summary>What a voter knows about an entry that another replica lost (storage.md §2.4).</summary>
-internal enum LossWord : byte
+internal enum LossEvidence : byte
 {
     /// <summary>It has it, or stands on a snapshot at or above it, or lost it itself: whether it was acknowledged is not for this voter to deny.</summary>
     Had = 1,
@@ -153,14 +153,14 @@ internal sealed class LossQuestion(ulong term, ulong run, DamagedEntry[] entries
 }
 
 /// <summary>Answers a loss query once its term is durable. The answer considers entry headers, snapshots and pending writes.</summary>
-internal sealed class LossAnswer(ulong term, ulong asked, ulong run, DamagedEntry[] entries, LossWord[] words) : RaftMessage
+internal sealed class LossAnswer(ulong term, ulong asked, ulong run, DamagedEntry[] entries, LossEvidence[] words) : RaftMessage
 {
     /// <summary>The replier's own, not below <see cref="Asked"/>.</summary>
     public ulong Term { get; } = term;
     public ulong Asked { get; } = asked;
     public ulong Run { get; } = run;
     public DamagedEntry[] Entries { get; } = entries;
-    public LossWord[] Words { get; } = words;
+    public LossEvidence[] Words { get; } = words;
 }
 
 /// <summary>Requests a read index for linearizable reads at the sender (T §6.4). It carries no term (raft.md §8.5).</summary>

@@ -290,7 +290,7 @@ internal readonly struct BallotValues(RaftState state, bool granted) : IVoterVal
 }
 
 /// <summary>Supplies 1 for each voter that never had the entry. The requesting replica is not counted (storage.md §2.4).</summary>
-internal readonly struct NeverHadValues(RaftState state, DamagedEntry entry, LossWord min) : IVoterValues
+internal readonly struct NeverHadValues(RaftState state, DamagedEntry entry, LossEvidence min) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {

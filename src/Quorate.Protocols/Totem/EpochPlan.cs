@@ -13,7 +13,7 @@ namespace Quorate.Protocols.Totem;
 /// <param name="Newest">The newest configuration in it, decided or not.</param>
 /// <param name="Base">What it begins behind: decided for certain.</param>
 /// <param name="Ruled">Of a log that is not whole: every configuration by which something in it can have been decided; none when that is not known.</param>
-internal sealed record LogWord(ReplicaId Id, ulong Directory, LogClaim Claim, bool Whole, ConfigurationAt Newest, LogClaim Base, ClusterConfiguration[] Ruled)
+internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, bool Whole, ConfigurationAt Newest, LogClaim Base, ClusterConfiguration[] Ruled)
 {
     public byte[] Encode()
     {
@@ -33,7 +33,7 @@ internal sealed record LogWord(ReplicaId Id, ulong Directory, LogClaim Claim, bo
     }
 
     /// <summary>Null when the bytes are none.</summary>
-    public static LogWord? Decode(ReadOnlySpan<byte> bytes)
+    public static LogReport? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
         var id = new ReplicaId(r.Byte());
@@ -49,7 +49,7 @@ internal sealed record LogWord(ReplicaId Id, ulong Directory, LogClaim Claim, bo
             if (ClusterConfiguration.Decode(r.Sized()) is not { } c) return null;
             ruled[i] = c;
         }
-        return r.Failed || !r.AtEnd || newest is null || claim.Last < 0 || index < 0 ? null : new LogWord(id, directory, claim, whole, new ConfigurationAt(index, newest), begin, ruled);
+        return r.Failed || !r.AtEnd || newest is null || claim.Last < 0 || index < 0 ? null : new LogReport(id, directory, claim, whole, new ConfigurationAt(index, newest), begin, ruled);
     }
 }
 
@@ -63,9 +63,9 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     /// The same words give the same plan, and everybody hears them in the same order: the first words that are enough decide it, so that nobody waits for the slowest disk. Null: not yet.
     /// Enough are an election's and a decision's quorum of the configuration, of members whose logs do not claim more than the best one (P1; README, "Why it is safe").
     /// </summary>
-    public static EpochPlan? Of(IReadOnlyList<LogWord> words)
+    public static EpochPlan? Of(IReadOnlyList<LogReport> words)
     {
-        LogWord? best = null;
+        LogReport? best = null;
         foreach (var w in words)
         {
             bool better = best is null || w.Claim > best.Claim || (w.Claim == best.Claim && w.Id < best.Id);
@@ -77,7 +77,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         }
         if (best is null) return null;
         var configuration = best.Newest.Configuration;
-        var counted = new CountedWords(words, best);
+        var counted = new CountedReports(words, best);
 #if MUTANTS
         if (Mutants.On(Mutant.MinorityPlans) && words.Count > 0) return new EpochPlan(best.Id, best.Claim, configuration);
 #endif
@@ -90,14 +90,14 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     /// (totem.md §17 H3). It counts only if the intact logs, which lack that entry, intersect every quorum of every configuration in the
     /// damaged log (storage.md §2.4, docs/decisions/0009).
     /// </summary>
-    private static bool Counts(LogWord word, IReadOnlyList<LogWord> words, LogWord best)
+    private static bool Counts(LogReport word, IReadOnlyList<LogReport> words, LogReport best)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.MarkedMemberCounts)) return true;
 #endif
         if (word.Claim <= best.Claim) return true;
         bool denied = word.Ruled.Length > 0 && word.Base <= best.Claim;
-        var whole = new WholeWords(words);
+        var whole = new IntactReports(words);
         foreach (var c in word.Ruled)
         {
 #if MUTANTS
@@ -111,7 +111,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     }
 
     /// <summary>Counts the voters whose log reports qualify for the plan.</summary>
-    private readonly struct CountedWords(IReadOnlyList<LogWord> words, LogWord best) : IVoterValues
+    private readonly struct CountedReports(IReadOnlyList<LogReport> words, LogReport best) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)
         {
@@ -122,7 +122,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     }
 
     /// <summary>Counts the voters that reported an undamaged log.</summary>
-    private readonly struct WholeWords(IReadOnlyList<LogWord> words) : IVoterValues
+    private readonly struct IntactReports(IReadOnlyList<LogReport> words) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)
         {

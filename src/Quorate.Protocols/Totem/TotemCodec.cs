@@ -166,7 +166,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         w.Byte((byte)Kind.Token);
         Write(w, m.Ring);
         w.Int64(m.Number);
-        var t = m.Words;
+        var t = m.Fields;
         w.Int64(t.Seq);
         w.Int64(t.Aru);
         w.Byte(t.AruHolder.Value);
@@ -192,7 +192,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     {
         var ring = ReadRing(ref r);
         long number = r.Int64();
-        var t = new TokenWords
+        var t = new TokenFields
         {
             Seq = r.Int64(),
             Aru = r.Int64(),

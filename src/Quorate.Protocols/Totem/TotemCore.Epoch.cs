@@ -12,9 +12,9 @@ internal sealed partial class TotemCore
         PersistBatch(); // what still came of the old ring: the own word speaks of it
         S.Epoch = 0;
         S.Plan = null;
-        S.Words.Clear();
-        S.WordSaid = S.Closed = false;
-        S.WordGate = _out.LastTicket;
+        S.LogReports.Clear();
+        S.LogReportSent = S.Closed = false;
+        S.LogReportTicket = _out.LastTicket;
         S.TermStart = S.NextIndex = S.DecidedTold = 0;
         S.Owed = default;
         S.Ahead.Clear();
@@ -28,28 +28,28 @@ internal sealed partial class TotemCore
     /// </summary>
     private void SendLogReport()
     {
-        if (S.WordSaid || S.Epoch != 0 || Ring.State.Phase != RingPhase.Operational || Ring.State.Settled.Id.IsNone) return;
-        bool durable = S.Durable >= S.WordGate;
+        if (S.LogReportSent || S.Epoch != 0 || Ring.State.Phase != RingPhase.Operational || Ring.State.Settled.Id.IsNone) return;
+        bool durable = S.Durable >= S.LogReportTicket;
         Mutants.Swap(Mutant.WordUngated, ref durable, true);
         Rules.Reached(Rule.WordWaitedForTheDisk, !durable);
         if (!durable) return;
-        S.WordSaid = true;
-        Ring.Submit(RingContent.LogWord, safe: false, new Entry(EntryKind.Command, Payload.Of(Word.Encode())));
+        S.LogReportSent = true;
+        Ring.Submit(RingContent.LogWord, safe: false, new Entry(EntryKind.Command, Payload.Of(LogReport.Encode())));
     }
 
     /// <summary>What it would say of its log now.</summary>
-    public LogWord Word => new(S.Self, S.Directory, S.Claim, S.Whole, S.Latest, new LogClaim(S.Log.BeginTerm, S.Log.BeginIndex), S.Whole || S.Claim.Last > S.Log.Last ? [] : [.. S.Configurations.Select(c => c.Configuration)]);
+    public LogReport LogReport => new(S.Self, S.Directory, S.Claim, S.Whole, S.Latest, new LogClaim(S.Log.BeginTerm, S.Log.BeginIndex), S.Whole || S.Claim.Last > S.Log.Last ? [] : [.. S.Configurations.Select(c => c.Configuration)]);
 
     private void TakeWord(Regular message)
     {
-        if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id || LogWord.Decode(message.Entries[0].Payload.Span) is not { } word || word.Id != message.Origin) return;
-        S.Words.RemoveAll(w => w.Id == word.Id);
-        S.Words.Add(word);
+        if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id || LogReport.Decode(message.Entries[0].Payload.Span) is not { } word || word.Id != message.Origin) return;
+        S.LogReports.RemoveAll(w => w.Id == word.Id);
+        S.LogReports.Add(word);
         Ring.Knows(word.Newest.Configuration); // so that those who are missing are spoken to
 #if MUTANTS
         if (Mutants.On(Mutant.VotersOfAWordKept) && word.Claim > S.Claim) S.HeardVoters = word.Newest.Configuration;
 #endif
-        if (EpochPlan.Of(S.Words) is { } plan) OpenEpoch(plan);
+        if (EpochPlan.Of(S.LogReports) is { } plan) OpenEpoch(plan);
     }
 
     private void OpenEpoch(EpochPlan plan)
@@ -59,8 +59,8 @@ internal sealed partial class TotemCore
         S.Plan = plan;
         S.TermStart = plan.Claim.Last + 1;
         S.NextIndex = S.TermStart + 1;
-        foreach (var word in S.Words) S.Decided = Math.Max(S.Decided, word.Base.Last); // or who lost its base waits for a snapshot that nobody can make
-        S.Words.Clear();
+        foreach (var word in S.LogReports) S.Decided = Math.Max(S.Decided, word.Base.Last); // or who lost its base waits for a snapshot that nobody can make
+        S.LogReports.Clear();
         _out.Log("epoch planned: term, begins at, best member", (long)S.Epoch, S.TermStart, plan.Best.Value);
         bool has = S.Whole && S.Claim == plan.Claim;
         Mutants.Swap(Mutant.EpochBeforeItsLog, ref has, true);

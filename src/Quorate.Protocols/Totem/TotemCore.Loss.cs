@@ -24,8 +24,8 @@ internal sealed partial class TotemCore
             CutMap(lowest);
             S.AcceptedTicket = _out.PersistCut(lowest - 1);
         }
-        S.WordSaid = false; // the ring hears the new word
-        S.WordGate = S.AcceptedTicket;
+        S.LogReportSent = false; // the ring hears the new word
+        S.LogReportTicket = S.AcceptedTicket;
         if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
     }
 

@@ -298,14 +298,14 @@ internal sealed partial class TotemCore : IProtocolCore
         print.Add(S.Closed);
         print.Add(S.Commit);
         print.Add(S.Decided);
-        print.Add(S.WordSaid);
+        print.Add(S.LogReportSent);
         foreach (var w in S.Spans)
         {
             print.Add(w.First);
             print.Add(w.Last);
             print.Add(w.Ticket.Value - durable.Value);
         }
-        foreach (var w in S.Words)
+        foreach (var w in S.LogReports)
         {
             print.Add((ulong)w.Id.Value);
             print.Add(w.Claim.Term);

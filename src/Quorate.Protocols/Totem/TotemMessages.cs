@@ -50,7 +50,7 @@ internal sealed class Regular : TotemMessage
 }
 
 /// <summary>The token's fields (T95 §4), which the holder updates.</summary>
-internal struct TokenWords
+internal struct TokenFields
 {
     /// <summary>seq: the highest that was given out.</summary>
     public long Seq;
@@ -81,13 +81,13 @@ internal struct TokenWords
 }
 
 /// <summary>The token that circulates on the ring and permits its holder to order messages. A copy with an old number is ignored.</summary>
-internal sealed class Token(RingId ring, long number, TokenWords words, long[] requests, long[] marks) : TotemMessage
+internal sealed class Token(RingId ring, long number, TokenFields words, long[] requests, long[] marks) : TotemMessage
 {
     public RingId Ring { get; } = ring;
 
     /// <summary>token_seq: grows with each hop.</summary>
     public long Number { get; } = number;
-    public TokenWords Words { get; } = words;
+    public TokenFields Fields { get; } = words;
 
     /// <summary>rtr list: what somebody misses.</summary>
     public long[] Requests { get; } = requests;

@@ -60,9 +60,9 @@ internal sealed class TotemState
     public EpochPlan? Plan;
 
     /// <summary>What members said of their logs, one word each, in ring order; when this member may say its own, and that it did.</summary>
-    public List<LogWord> Words = [];
-    public Ticket WordGate;
-    public bool WordSaid;
+    public List<LogReport> LogReports = [];
+    public Ticket LogReportTicket;
+    public bool LogReportSent;
 
     /// <summary>Where the epoch's log begins: the index of its "term opened".</summary>
     public long TermStart;
@@ -164,7 +164,7 @@ internal sealed class TotemState
         copy.Configurations = [.. Configurations];
         copy.Spans = [.. Spans];
         copy.Mark = [.. Mark];
-        copy.Words = [.. Words];
+        copy.LogReports = [.. LogReports];
         copy.Ahead = [.. Ahead];
         copy.Reads = [.. Reads];
         copy.Staged = Staged?.Copy();

@@ -12,7 +12,7 @@ namespace Quorate.Runtime.Frontends;
 /// <param name="others">The other frontends, by prefix.</param>
 internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[] Word, IFace Face)[] others) : IFace
 {
-    internal const int WordBytes = 4;
+    internal const int PrefixBytes = 4;
 
     public IConnectionOwner? Accept(Connection connection)
     {
@@ -63,15 +63,15 @@ internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[]
     {
         mayBe = false;
         int length = begin.Length;
-        if (length > WordBytes) begin = begin[..WordBytes];
+        if (length > PrefixBytes) begin = begin[..PrefixBytes];
         foreach (var (word, face) in others)
         {
             if (!word.AsSpan().StartsWith(begin)) continue;
-            if (length >= WordBytes + face.HeadBytes) return face.Accept;
+            if (length >= PrefixBytes + face.HeadBytes) return face.Accept;
             mayBe = true;
         }
-        if (sessions.Direct is not { } direct || !ClientLink.Word.StartsWith(begin)) return null;
-        if (begin.Length == WordBytes) return direct;
+        if (sessions.Direct is not { } direct || !ClientLink.Magic.StartsWith(begin)) return null;
+        if (begin.Length == PrefixBytes) return direct;
         mayBe = true;
         return null;
     }
@@ -100,7 +100,7 @@ internal sealed class Newcomer(ClientPort port, IConnectionOwner owner) : IConne
             return bytes.Length;
         }
         connection.Owner = other;
-        return ClientPort.WordBytes + (bytes.Length > ClientPort.WordBytes ? other.OnBytes(connection, bytes[ClientPort.WordBytes..]) : 0);
+        return ClientPort.PrefixBytes + (bytes.Length > ClientPort.PrefixBytes ? other.OnBytes(connection, bytes[ClientPort.PrefixBytes..]) : 0);
     }
 
     public void OnClosed(Connection connection, string reason) => owner.OnClosed(connection, reason);

@@ -3,7 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// Accepts the clients of groups. Their protocol prefix (<see cref="TypedFrames.PartitionWord"/>) is followed by a partition number, and
+/// Accepts the clients of groups. Their protocol prefix (<see cref="TypedFrames.PartitionMagic"/>) is followed by a partition number, and
 /// the frontend of that partition takes over the connection.
 /// </summary>
 internal sealed class PartitionPort(Member member) : IFace

@@ -195,7 +195,7 @@ internal interface ISessions
     Instant Now { get; }
 
     /// <summary>
-    /// Gets the handler for a direct client's connection after its prefix (<see cref="Transport.ClientLink.Word"/>), or
+    /// Gets the handler for a direct client's connection after its prefix (<see cref="Transport.ClientLink.Magic"/>), or
     /// <see langword="null"/> if clients trust their member.
     /// </summary>
     Func<Connection, IConnectionOwner>? Direct => null;

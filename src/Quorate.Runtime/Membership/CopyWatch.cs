@@ -48,12 +48,12 @@ internal sealed class CopyWatch
     private ulong _announced;
     private bool _changed, _staleLogged, _adviceLogged, _beginsAnew, _votes;
 
-    private enum Word : byte { None, Known, Older }
+    private enum AckState : byte { None, Known, Older }
 
     private struct Peer
     {
         /// <summary>The peer's assessment of this member's directory.</summary>
-        public Word OfThis;
+        public AckState OfThis;
 
         /// <summary>Whether the peer's directory is known to be stale.</summary>
         public bool IsOlder;
@@ -106,12 +106,12 @@ internal sealed class CopyWatch
     public DirectoryFact Own => new(_store.Identity.Run, _born, _store.Written, MayBegin, _olderSince != Instant.Never);
 
     /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
-    public DirectoryWord WordOf(ReplicaId peer)
+    public DirectoryAck AckFor(ReplicaId peer)
     {
         ref var p = ref _peers[peer.Value];
         if (_facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && _store.Identity.Seen.Saved < p.Owed)) return default;
         p.Owed = 0;
-        return new DirectoryWord(theirs.Directory.Run, theirs.Life, IsOlder(peer));
+        return new DirectoryAck(theirs.Directory.Run, theirs.Life, IsOlder(peer));
     }
 
     /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
@@ -119,8 +119,8 @@ internal sealed class CopyWatch
     {
         if (_facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
         CheckPeer(from, fact.Directory, fact.Life, now);
-        if (fact.OfYou.Life != _life || fact.OfYou.Run != _store.Identity.Run) return; // absent, or meant for an earlier process
-        _peers[from.Id.Value].OfThis = fact.OfYou.IsOlder ? Word.Older : Word.Known;
+        if (fact.Ack.Life != _life || fact.Ack.Run != _store.Identity.Run) return; // absent, or meant for an earlier process
+        _peers[from.Id.Value].OfThis = fact.Ack.IsOlder ? AckState.Older : AckState.Known;
     }
 
     /// <summary>
@@ -246,7 +246,7 @@ internal sealed class CopyWatch
         var found = (Count: 0, First: ReplicaId.None);
         foreach (var m in configuration.Members)
         {
-            if (!m.Voter || m.Id == _self || _peers[m.Id.Value] is not { OfThis: Word.Older, IsOlder: false }) continue;
+            if (!m.Voter || m.Id == _self || _peers[m.Id.Value] is not { OfThis: AckState.Older, IsOlder: false }) continue;
             if (found.Count++ == 0) found.First = m.Id;
         }
         return found;
@@ -278,7 +278,7 @@ internal sealed class CopyWatch
     private readonly struct NotAsked(CopyWatch watch) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) => voter.Id == watch._self
-            || watch._peers[voter.Id.Value].OfThis == Word.None ? 1 : 0;
+            || watch._peers[voter.Id.Value].OfThis == AckState.None ? 1 : 0;
     }
 
     /// <summary>Selects the peers that are linked, participating and not stale.</summary>

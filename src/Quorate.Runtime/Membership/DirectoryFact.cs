@@ -9,4 +9,4 @@ namespace Quorate.Runtime.Membership;
 internal readonly record struct DirectoryFact(ulong Run, ulong Born, ulong Written, bool Begun, bool IsOlder);
 
 /// <summary>A member's reply to a peer's <see cref="DirectoryFact"/>: it has either persisted this start, or seen a newer one.</summary>
-internal readonly record struct DirectoryWord(ulong Run, ulong Life, bool IsOlder);
+internal readonly record struct DirectoryAck(ulong Run, ulong Life, bool IsOlder);

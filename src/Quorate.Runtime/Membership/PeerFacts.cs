@@ -13,9 +13,9 @@ namespace Quorate.Runtime.Membership;
 /// <param name="Features">One bit for each feature that all members must know before one may use it (<see cref="MemberFeatures"/>).</param>
 /// <param name="LowSpace">Whether its disk is full.</param>
 /// <param name="Directory">The state of its data directory.</param>
-/// <param name="OfYou">Its acknowledgment of the receiver's data directory.</param>
+/// <param name="Ack">Its acknowledgment of the receiver's data directory.</param>
 internal readonly record struct PeerFact(ulong Life, string Client, ulong Features, bool LowSpace = false,
-    DirectoryFact Directory = default, DirectoryWord OfYou = default)
+    DirectoryFact Directory = default, DirectoryAck Ack = default)
 {
     /// <summary>Where clients connect with TLS, as it was bound; empty when nowhere.</summary>
     public string Secure { get; init; } = "";
@@ -98,7 +98,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Features = 3,
         LowSpace = 4,
         Directory = 5,
-        OfYou = 6,
+        Ack = 6,
         Secure = 7,
 
         /// <summary>Repeated for each partition: its Int32 number, then the reason.</summary>
@@ -212,7 +212,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Write(w, Tag.Features, _own.Features);
         if (_own.LowSpace) Write(w, Tag.LowSpace, 1);
         if (_own.Memory != MemoryLevel.Normal) Write(w, Tag.Memory, (ulong)_own.Memory);
-        if (Copies is { } copies) Write(w, copies.Own, copies.WordOf(peer));
+        if (Copies is { } copies) Write(w, copies.Own, copies.AckFor(peer));
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0) Write(w, Tag.Secure, _own.Secure);
         if (_own.HttpLogin.Length > 0) Write(w, Tag.HttpLogin, _own.HttpLogin);
@@ -244,7 +244,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             else if (tag == Tag.Memory) fact = fact with { Memory = (MemoryLevel)Math.Min(number.UInt64(), (ulong)MemoryLevel.Exhausted) };
             else if (tag == Tag.Directory) fact = fact with { Directory =
                 new DirectoryFact(number.UInt64(), number.UInt64(), number.UInt64(), number.Bool(), number.Bool()) };
-            else if (tag == Tag.OfYou) fact = fact with { OfYou = new DirectoryWord(number.UInt64(), number.UInt64(), number.Bool()) };
+            else if (tag == Tag.Ack) fact = fact with { Ack = new DirectoryAck(number.UInt64(), number.UInt64(), number.Bool()) };
             else if (tag == Tag.Client && value.Length <= MaxTextBytes) fact = fact with { Client = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Secure && value.Length <= MaxTextBytes) fact = fact with { Secure = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.HttpLogin && value.Length <= MaxTextBytes) fact = fact with { HttpLogin = Encoding.UTF8.GetString(value) };
@@ -263,7 +263,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         return true;
     }
 
-    private static void Write(ByteWriter w, in DirectoryFact own, in DirectoryWord theirs)
+    private static void Write(ByteWriter w, in DirectoryFact own, in DirectoryAck theirs)
     {
         w.Byte((byte)Tag.Directory);
         w.Int32(3 * 8 + 2);
@@ -273,7 +273,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         w.Bool(own.Begun);
         w.Bool(own.IsOlder);
         if (theirs.Run == 0) return;
-        w.Byte((byte)Tag.OfYou);
+        w.Byte((byte)Tag.Ack);
         w.Int32(2 * 8 + 1);
         w.UInt64(theirs.Run);
         w.UInt64(theirs.Life);

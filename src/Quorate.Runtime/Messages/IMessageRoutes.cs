@@ -15,10 +15,10 @@ internal interface IMessageRoutes
     void End(ReplicaId to);
 
     /// <summary>Gets the member that a client is reported to be connected to, or none.</summary>
-    ReplicaId PlaceOf(ulong client);
+    ReplicaId MemberOf(ulong client);
 
     /// <summary>Gets a value indicating whether a live member has no link to this one, so that its listeners are unknown.</summary>
-    bool HasFar { get; }
+    bool HasUnlinkedMembers { get; }
 }
 
 /// <summary>Routes client messages over the mesh. They get only a share of each link, because the links also carry consensus.</summary>
@@ -33,7 +33,7 @@ internal sealed class MeshRoutes(Mesh mesh, PeerWatch peers) : IMessageRoutes
 
     public void End(ReplicaId to) => mesh.End(to);
 
-    public ReplicaId PlaceOf(ulong client) => peers.PlaceOf(client);
+    public ReplicaId MemberOf(ulong client) => peers.PlaceOf(client);
 
-    public bool HasFar => peers.HasFar;
+    public bool HasUnlinkedMembers => peers.HasFar;
 }

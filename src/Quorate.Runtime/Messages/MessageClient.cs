@@ -3,12 +3,12 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Messages;
 
 /// <summary>A client connection, as the message router uses it.</summary>
-internal interface IMessageLine
+internal interface IMessageConnection
 {
     /// <summary>Gets the client's peer id, or 0 if it has not registered one.</summary>
     ulong Peer { get; }
 
-    /// <summary>Determines whether the client can take more output. If not, <see cref="Messenger.GoOn"/> is called when it can.</summary>
+    /// <summary>Determines whether the client can take more output. If not, <see cref="Messenger.Resume"/> is called when it can.</summary>
     bool TryGetRoom();
 
     /// <summary>Begins the answer to one of its questions; append the rest to what is returned, and call <see cref="End"/>.</summary>
@@ -18,12 +18,12 @@ internal interface IMessageLine
 }
 
 /// <summary>A member's state for one client that publishes, subscribes or replies.</summary>
-internal sealed class MessageClient(IMessageLine line)
+internal sealed class MessageClient(IMessageConnection line)
 {
     /// <summary>Subscriptions of one client.</summary>
     public const int MaxListeners = 1024;
 
-    public IMessageLine Line => line;
+    public IMessageConnection Connection => line;
 
     /// <summary>By the numbers that it gave them.</summary>
     public SortedDictionary<ulong, Listener> Listeners { get; } = [];
@@ -59,7 +59,7 @@ internal sealed class MessageClient(IMessageLine line)
 /// <param name="Missed">Messages to this topic that were lost between members before it.</param>
 /// <param name="Name">The id by which a client that moves to another member skips duplicates.</param>
 internal readonly record struct QueuedMessage(
-    ReadOnlyMemory<byte> Value, long Time, ulong Ticket = 0, long Missed = 0, MessageName Name = default);
+    ReadOnlyMemory<byte> Value, long Time, ulong Ticket = 0, long Missed = 0, MessageId Name = default);
 
 /// <summary>
 /// A subscription and its bounded queue. On overflow, the oldest messages are dropped and counted, so that a slow reader delays no other
@@ -81,12 +81,12 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     public Topic Topic => topic;
 
     /// <summary>Gets the id of the client's pending query for messages, or 0 while it is processing the last batch.</summary>
-    public long Asked { get; private set; }
+    public long PendingQuery { get; private set; }
 
     private int MaxBatchSize { get; set; }
 
     /// <summary>It waits for a message.</summary>
-    public bool IsIdle => Asked != 0 && _queue.Count == 0;
+    public bool IsIdle => PendingQuery != 0 && _queue.Count == 0;
 
     /// <summary>Gets or sets a value indicating whether it is flushed at the end of the turn.</summary>
     public bool NeedsFlush { get; set; }
@@ -101,7 +101,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
 
     public bool IsGone { get; set; }
 
-    public void Ask(long query, int max) => (Asked, MaxBatchSize) = (query, Math.Max(1, max));
+    public void Ask(long query, int max) => (PendingQuery, MaxBatchSize) = (query, Math.Max(1, max));
 
     public void Add(in QueuedMessage message)
     {
@@ -134,9 +134,9 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     public void TryFlush(Messenger messenger)
     {
         while (_queue.TryPeek(out var late) && !messenger.IsWanted(late)) Take();
-        if (Asked == 0 || _queue.Count == 0 || !client.Line.TryGetRoom()) return;
-        var w = client.Line.Begin(Asked, AnswerCode.Done);
-        Asked = 0;
+        if (PendingQuery == 0 || _queue.Count == 0 || !client.Connection.TryGetRoom()) return;
+        var w = client.Connection.Begin(PendingQuery, AnswerCode.Done);
+        PendingQuery = 0;
         int at = w.Length, count = 0;
         w.Int32(0);
         while (count < MaxBatchSize && _queue.Count > 0 && w.Length - at < AnswerBytes)
@@ -153,13 +153,13 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
             count++;
         }
         w.PatchInt32(at, count);
-        client.Line.End();
+        client.Connection.End();
     }
 
     /// <summary>Confirms the subscription. From now on, the client receives every message.</summary>
     public void Begun(long query)
     {
-        client.Line.Begin(query, AnswerCode.Done).Int32(0);
-        client.Line.End();
+        client.Connection.Begin(query, AnswerCode.Done).Int32(0);
+        client.Connection.End();
     }
 }

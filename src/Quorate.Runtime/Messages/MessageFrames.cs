@@ -33,7 +33,7 @@ internal enum MessageFrame : byte
 /// A message to all listeners of a topic, as encoded between members: Text topic; Int64 wall-clock milliseconds; Int64 sequence number of
 /// its member for this topic; then the payload.
 /// </summary>
-internal readonly ref struct SpreadMessage
+internal readonly ref struct BroadcastMessage
 {
     public string Topic { get; private init; }
     public long Time { get; private init; }
@@ -56,10 +56,10 @@ internal readonly ref struct SpreadMessage
     public static void SetNumber(byte[] message, int start, long number) =>
         BinaryPrimitives.WriteInt64LittleEndian(message.AsSpan(start - sizeof(long)), number);
 
-    public static bool TryRead(ReadOnlySpan<byte> message, out SpreadMessage read)
+    public static bool TryRead(ReadOnlySpan<byte> message, out BroadcastMessage read)
     {
         var r = new ByteReader(message);
-        read = new SpreadMessage { Topic = r.Text(), Time = r.Int64(), Number = r.Int64(), Start = r.Position };
+        read = new BroadcastMessage { Topic = r.Text(), Time = r.Int64(), Number = r.Int64(), Start = r.Position };
         return r.Ok;
     }
 }

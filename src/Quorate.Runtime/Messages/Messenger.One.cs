@@ -14,14 +14,14 @@ internal sealed partial class Messenger
     /// <summary>The number of members to try, because a listener may just have left.</summary>
     private const int MaxTries = 8;
 
-    private readonly SortedDictionary<ulong, Errand> _errands = [];
-    private readonly SortedDictionary<ulong, Asked> _asked = [];
+    private readonly SortedDictionary<ulong, UnicastRequest> _unicasts = [];
+    private readonly SortedDictionary<ulong, PendingReply> _pendingReplies = [];
     private readonly SortedSet<(long Until, ulong Number)> _deadlines = [];
     private readonly Queue<Report> _reports = new();
     private ulong _number;
 
     /// <summary>Questions of clients here that wait for their replies.</summary>
-    public int OpenCount => _errands.Count;
+    public int OpenCount => _unicasts.Count;
 
     private long NextExpiry => _deadlines.Count > 0 ? _deadlines.Min.Until : Instant.Never;
 
@@ -40,12 +40,12 @@ internal sealed partial class Messenger
             client.Queries++;
             byte[] message = value.ToArray();
             long until = _now.Micros + Math.Max(1, key.Role == TopicRole.Answerer ? millis : SendMillis) * Instant.MicrosPerMilli;
-            _leaving.Enqueue(new Leaving(client, query, key.Name, message, 0, new Errand(client, query, key, to, message, until)));
+            _outgoing.Enqueue(new OutgoingMessage(client, query, key.Name, message, 0, new UnicastRequest(client, query, key, to, message, until)));
         }
     }
 
     /// <summary>Determines whether a message should still be delivered. A request is dropped once its sender has stopped waiting.</summary>
-    public bool IsWanted(in QueuedMessage message) => message.Ticket == 0 || _asked.ContainsKey(message.Ticket);
+    public bool IsWanted(in QueuedMessage message) => message.Ticket == 0 || _pendingReplies.ContainsKey(message.Ticket);
 
     /// <summary>Accepts a client's reply. It is ignored unless the request was delivered to that client.</summary>
     public void Reply(MessageClient client, long query, ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
@@ -55,9 +55,9 @@ internal sealed partial class Messenger
             client.Refuse(query, $"a reply can have at most {MessageLimits.MaxBytes} bytes, but this one has {value.Length}");
             return;
         }
-        bool isHis = _asked.TryGetValue(ticket, out var asked) && asked.By.Client == client;
+        bool isHis = _pendingReplies.TryGetValue(ticket, out var reply) && reply.By.Client == client;
         Mutants.Swap(Mutant.MessageReplyOfAnybody, ref isHis, true);
-        if (isHis) EndAsked(ticket, end, value);
+        if (isHis) CompleteReply(ticket, end, value);
         client.Answer(query);
     }
 
@@ -83,43 +83,43 @@ internal sealed partial class Messenger
         return ++_number;
     }
 
-    private void Send(Errand errand)
+    private void Send(UnicastRequest request)
     {
-        if (errand.Number == 0)
+        if (request.Number == 0)
         {
-            errand.Number = NextNumber();
-            _errands.Add(errand.Number, errand);
-            _deadlines.Add((errand.Until, errand.Number));
+            request.Number = NextNumber();
+            _unicasts.Add(request.Number, request);
+            _deadlines.Add((request.Until, request.Number));
         }
-        var before = errand.At;
-        errand.At = PlaceOf(errand);
-        bool isSame = errand.To > byte.MaxValue && errand.At == before; // this client was not there
-        if (errand.At.IsNone || isSame || errand.Tries++ == MaxTries) End(errand, MessageEnd.Nobody, default);
-        else if (errand.At == _self) TakeOne(_self, errand.Number, errand.To, errand.Key, errand.Until, _now.WallMillis, errand.Value);
-        else if (!TryWrite(errand)) End(errand, MessageEnd.Crowded, default);
+        var before = request.At;
+        request.At = MemberOf(request);
+        bool isSame = request.To > byte.MaxValue && request.At == before; // this client was not there
+        if (request.At.IsNone || isSame || request.Tries++ == MaxTries) End(request, MessageEnd.Nobody, default);
+        else if (request.At == _self) TakeOne(_self, request.Number, request.To, request.Key, request.Until, _now.WallMillis, request.Value);
+        else if (!TryWrite(request)) End(request, MessageEnd.Crowded, default);
     }
 
-    private ReplicaId PlaceOf(Errand errand)
+    private ReplicaId MemberOf(UnicastRequest request)
     {
-        var topic = _topics.Find(errand.Key);
-        if (errand.To == 0) return topic?.Next(_self) ?? ReplicaId.None;
-        var at = errand.To <= byte.MaxValue ? new ReplicaId((byte)errand.To)
-            : topic?.NextHere(errand.To) is not null ? _self : _routes.PlaceOf(errand.To);
+        var topic = _topics.Find(request.Key);
+        if (request.To == 0) return topic?.Next(_self) ?? ReplicaId.None;
+        var at = request.To <= byte.MaxValue ? new ReplicaId((byte)request.To)
+            : topic?.NextLocal(request.To) is not null ? _self : _routes.MemberOf(request.To);
         return at == _self || _others.Exists(o => o.Id == at) ? at : ReplicaId.None;
     }
 
-    private bool TryWrite(Errand errand)
+    private bool TryWrite(UnicastRequest request)
     {
-        if (_routes.Begin(errand.At) is not { } w) return false;
+        if (_routes.Begin(request.At) is not { } w) return false;
         w.Byte((byte)MessageFrame.One);
-        w.UInt64(errand.Number);
-        w.UInt64(errand.To);
-        w.Int32((int)Math.Clamp((errand.Until - _now.Micros) / Instant.MicrosPerMilli, 1, int.MaxValue));
-        w.Byte((byte)errand.Key.Role);
-        w.Text(errand.Key.Name);
+        w.UInt64(request.Number);
+        w.UInt64(request.To);
+        w.Int32((int)Math.Clamp((request.Until - _now.Micros) / Instant.MicrosPerMilli, 1, int.MaxValue));
+        w.Byte((byte)request.Key.Role);
+        w.Text(request.Key.Name);
         w.Int64(_now.WallMillis);
-        w.Bytes(errand.Value);
-        _routes.End(errand.At);
+        w.Bytes(request.Value);
+        _routes.End(request.At);
         return true;
     }
 
@@ -137,7 +137,7 @@ internal sealed partial class Messenger
     /// <summary>Delivers a message to a local listener.</summary>
     private void TakeOne(ReplicaId from, ulong number, ulong to, in TopicKey key, long until, long time, byte[] value)
     {
-        if (_topics.Find(key)?.NextHere(to) is not { } listener)
+        if (_topics.Find(key)?.NextLocal(to) is not { } listener)
         {
             SendResult(from, number, MessageEnd.Nobody, default);
             return;
@@ -146,7 +146,7 @@ internal sealed partial class Messenger
         if (key.Role == TopicRole.Answerer)
         {
             ticket = NextNumber();
-            _asked.Add(ticket, new Asked(from, number, listener, until));
+            _pendingReplies.Add(ticket, new PendingReply(from, number, listener, until));
             _deadlines.Add((until, ticket));
         }
         Add(listener, new QueuedMessage(value, time, ticket));
@@ -154,12 +154,12 @@ internal sealed partial class Messenger
     }
 
     /// <summary>A question that was taken here is over.</summary>
-    private void EndAsked(ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
+    private void CompleteReply(ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
     {
-        if (!_asked.Remove(ticket, out var asked)) return;
-        _deadlines.Remove((asked.Until, ticket));
-        asked.By.Tickets.Remove(ticket);
-        SendResult(asked.From, asked.Number, end, value);
+        if (!_pendingReplies.Remove(ticket, out var reply)) return;
+        _deadlines.Remove((reply.Until, ticket));
+        reply.By.Tickets.Remove(ticket);
+        SendResult(reply.From, reply.Number, end, value);
     }
 
     private void SendResult(ReplicaId to, ulong number, MessageEnd end, ReadOnlySpan<byte> value)
@@ -195,23 +195,23 @@ internal sealed partial class Messenger
 
     private void Hear(ulong number, MessageEnd end, ReadOnlySpan<byte> value)
     {
-        if (!_errands.TryGetValue(number, out var errand)) return; // it was too late
-        if (end == MessageEnd.Nobody) Send(errand);
-        else End(errand, end, value);
+        if (!_unicasts.TryGetValue(number, out var request)) return; // it was too late
+        if (end == MessageEnd.Nobody) Send(request);
+        else End(request, end, value);
     }
 
-    private void End(Errand errand, MessageEnd end, ReadOnlySpan<byte> value)
+    private void End(UnicastRequest request, MessageEnd end, ReadOnlySpan<byte> value)
     {
-        var client = errand.Client;
-        _errands.Remove(errand.Number);
-        _deadlines.Remove((errand.Until, errand.Number));
+        var client = request.Client;
+        _unicasts.Remove(request.Number);
+        _deadlines.Remove((request.Until, request.Number));
         client.Queries--;
-        Release(client, errand.Value.Length);
+        Release(client, request.Value.Length);
         if (client.IsGone) return;
-        var w = client.Line.Begin(errand.Query, AnswerCode.Done);
+        var w = client.Connection.Begin(request.Query, AnswerCode.Done);
         w.Byte((byte)end);
         w.Bytes(value);
-        client.Line.End();
+        client.Connection.End();
     }
 
     private void ExpireRequests()
@@ -219,25 +219,25 @@ internal sealed partial class Messenger
         while (_deadlines.Count > 0 && _deadlines.Min is var (until, number) && until <= _now.Micros)
         {
             _deadlines.Remove((until, number));
-            if (_errands.TryGetValue(number, out var errand)) End(errand, MessageEnd.Late, default);
-            else if (_asked.Remove(number, out var asked)) asked.By.Tickets.Remove(number); // the sender has its own timeout
+            if (_unicasts.TryGetValue(number, out var request)) End(request, MessageEnd.Late, default);
+            else if (_pendingReplies.Remove(number, out var reply)) reply.By.Tickets.Remove(number); // the sender has its own timeout
         }
     }
 
     /// <summary>Fails the requests to and from a peer whose link is down.</summary>
-    private void EndWith(ReplicaId peer)
+    private void FailRequestsOf(ReplicaId peer)
     {
-        foreach (var errand in _errands.Values.Where(e => e.At == peer).ToArray()) End(errand, MessageEnd.Gone, default);
-        foreach (var (ticket, asked) in _asked.Where(a => a.Value.From == peer).ToArray())
+        foreach (var request in _unicasts.Values.Where(e => e.At == peer).ToArray()) End(request, MessageEnd.Gone, default);
+        foreach (var (ticket, reply) in _pendingReplies.Where(a => a.Value.From == peer).ToArray())
         {
-            _asked.Remove(ticket);
-            _deadlines.Remove((asked.Until, ticket));
-            asked.By.Tickets.Remove(ticket);
+            _pendingReplies.Remove(ticket);
+            _deadlines.Remove((reply.Until, ticket));
+            reply.By.Tickets.Remove(ticket);
         }
     }
 
     /// <summary>A message to one, until it is known what became of it.</summary>
-    private sealed class Errand(MessageClient client, long query, TopicKey key, ulong to, byte[] value, long until)
+    private sealed class UnicastRequest(MessageClient client, long query, TopicKey key, ulong to, byte[] value, long until)
     {
         public MessageClient Client => client;
         public long Query => query;
@@ -253,7 +253,7 @@ internal sealed partial class Messenger
     }
 
     /// <summary>A question that was given to a listener here.</summary>
-    private readonly record struct Asked(ReplicaId From, ulong Number, Listener By, long Until);
+    private readonly record struct PendingReply(ReplicaId From, ulong Number, Listener By, long Until);
 
     /// <summary>The outcome of a message, to be sent to the member that it came from.</summary>
     private readonly record struct Report(ReplicaId To, ulong Number, MessageEnd End, byte[] Value);

@@ -7,32 +7,32 @@ namespace Quorate.Runtime.Messages;
 internal sealed partial class Messenger
 {
     private readonly TreeCore _tree = new(new TreeOptions());
-    private readonly TreeOutbox _spread = new();
+    private readonly TreeOutbox _treeOutbox = new();
     private readonly ByteWriter _encoded = new(1024);
 
-    private MessageName Spread(Topic? topic, byte[] message, int start)
+    private MessageId Broadcast(Topic? topic, byte[] message, int start)
     {
         // Without known listeners there is no sequence number. An unknown listener starts counting at the first message that it receives.
-        SpreadMessage.SetNumber(message, start, topic is null ? 0 : ++topic.Spread);
-        _tree.Publish(_now, message, _spread);
-        return new MessageName(_self.Value, _tree.Life, _tree.State.Own.Next - 1);
+        BroadcastMessage.SetNumber(message, start, topic is null ? 0 : ++topic.BroadcastCount);
+        _tree.Publish(_now, message, _treeOutbox);
+        return new MessageId(_self.Value, _tree.Life, _tree.State.Own.Next - 1);
     }
 
     private bool HearTree(ReplicaId from, ref ByteReader r)
     {
         if (TreeCodec.Decode(r.Bytes(r.Remaining)) is not { } message) return false;
-        _tree.Receive(_now, from, message, _spread);
+        _tree.Receive(_now, from, message, _treeOutbox);
         return true;
     }
 
     /// <summary>Sends what the core wants sent in this turn, and gives what it delivers to the listeners here.</summary>
-    private void GoOnSpreading()
+    private void PollTree()
     {
-        if (_tree.NextWake <= _now.Micros) _tree.Wake(_now, _spread);
+        if (_tree.NextWake <= _now.Micros) _tree.Wake(_now, _treeOutbox);
         TreeMessage? encoded = null;
-        for (int i = 0; i < _spread.Messages.Count; i++) // one that cannot be sent may lead to more
+        for (int i = 0; i < _treeOutbox.Messages.Count; i++) // one that cannot be sent may lead to more
         {
-            var (to, message) = _spread.Messages[i];
+            var (to, message) = _treeOutbox.Messages[i];
             if (message != encoded)
             {
                 encoded = message;
@@ -40,14 +40,14 @@ internal sealed partial class Messenger
                 _encoded.Byte((byte)MessageFrame.Tree);
                 TreeCodec.Encode(message, _encoded);
             }
-            if (!TrySpread(to)) _tree.Unsent(_now, to, message, _spread);
+            if (!TrySendTreeMessage(to)) _tree.Unsent(_now, to, message, _treeOutbox);
         }
-        foreach (var delivery in _spread.Deliveries) Deliver(delivery);
-        _spread.Clear();
+        foreach (var delivery in _treeOutbox.Deliveries) Deliver(delivery);
+        _treeOutbox.Clear();
         if (_encoded.Capacity > 64 * 1024) _encoded.Release();
     }
 
-    private bool TrySpread(ReplicaId to)
+    private bool TrySendTreeMessage(ReplicaId to)
     {
         if (!_routes.HasRoom(to) || _routes.Begin(to) is not { } w) return false;
         w.Bytes(_encoded.Written);
@@ -57,10 +57,10 @@ internal sealed partial class Messenger
 
     private void Deliver(in TreeDelivery delivery)
     {
-        if (!SpreadMessage.TryRead(delivery.Payload.Span, out var message)) return;
+        if (!BroadcastMessage.TryRead(delivery.Payload.Span, out var message)) return;
         if (_topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic)) is not { } topic) return;
         long missed = message.Number == 0 ? 0 : topic.MissedBefore(delivery.Source, delivery.Life, message.Number);
-        var name = new MessageName(delivery.Source.Value, delivery.Life, delivery.Number);
+        var name = new MessageId(delivery.Source.Value, delivery.Life, delivery.Number);
         Deliver(topic, new QueuedMessage(delivery.Payload[message.Start..], message.Time, Missed: missed, Name: name));
     }
 }

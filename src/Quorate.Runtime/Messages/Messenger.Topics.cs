@@ -18,23 +18,23 @@ internal sealed partial class Messenger
     private const long RetryMicros = 10_000;
 
     private readonly TopicTable _topics = new();
-    private readonly List<OtherMember> _others = []; // by their ids
+    private readonly List<MessagePeer> _others = []; // by their ids
     private readonly List<Topic> _changed = [];
-    private readonly Queue<Beginning> _beginning = new();
-    private readonly bool[] _isLinked = new bool[256], _isAble = new bool[256]; // it knows messages
+    private readonly Queue<PendingSubscription> _pendingSubscriptions = new();
+    private readonly bool[] _isLinked = new bool[256], _supportsMessages = new bool[256]; // it knows messages
     private long _change = 1;
 
     private long NextTopics
     {
         get
         {
-            long wake = _beginning.TryPeek(out var first) ? first.Until : Instant.Never;
+            long wake = _pendingSubscriptions.TryPeek(out var first) ? first.Until : Instant.Never;
             return _others.Exists(static o => o.NeedsAllTopics || o.Known > 0) ? Math.Min(wake, _now.Micros + RetryMicros) : wake;
         }
     }
 
     /// <summary>A client wants the next messages, or begins to listen.</summary>
-    public void Take(MessageClient client, long query, in TopicKey key, in Taking wanted)
+    public void Take(MessageClient client, long query, in TopicKey key, in ReceiveOptions wanted)
     {
         if (!client.Listeners.TryGetValue(wanted.Number, out var listener))
         {
@@ -45,12 +45,12 @@ internal sealed partial class Messenger
             }
             listener = new Listener(client, wanted.Number, _topics.Get(key));
             client.Listeners.Add(wanted.Number, listener);
-            listener.Topic.Here.Add(listener);
+            listener.Topic.LocalListeners.Add(listener);
             Changed(listener.Topic);
         }
         if (wanted.Begins)
         {
-            _beginning.Enqueue(new Beginning(listener, query, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros));
+            _pendingSubscriptions.Enqueue(new PendingSubscription(listener, query, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros));
             return;
         }
         listener.Ask(query, wanted.MaxMessages);
@@ -71,40 +71,40 @@ internal sealed partial class Messenger
     /// <summary>Records whether a peer supports messages. Its facts may arrive before the local half of the link is up.</summary>
     public void OnFacts(ReplicaId peer, bool knowsMessages)
     {
-        _isAble[peer.Value] = knowsMessages;
-        Meet(peer);
+        _supportsMessages[peer.Value] = knowsMessages;
+        AddPeer(peer);
     }
 
     public void OnLinkUp(ReplicaId peer)
     {
         _isLinked[peer.Value] = true;
-        Meet(peer);
+        AddPeer(peer);
     }
 
     public void OnLinkDown(ReplicaId peer)
     {
-        _isLinked[peer.Value] = _isAble[peer.Value] = false;
+        _isLinked[peer.Value] = _supportsMessages[peer.Value] = false;
         if (_others.RemoveAll(o => o.Id == peer) == 0) return;
         _topics.Forget(peer);
-        EndWith(peer);
-        _tree.Down(_now, peer, _spread);
+        FailRequestsOf(peer);
+        _tree.Down(_now, peer, _treeOutbox);
     }
 
     /// <summary>Adds a peer once it is linked and known to support messages.</summary>
-    private void Meet(ReplicaId peer)
+    private void AddPeer(ReplicaId peer)
     {
-        bool isAble = _isAble[peer.Value];
+        bool isAble = _supportsMessages[peer.Value];
         Mutants.Swap(Mutant.MessageToStranger, ref isAble, true);
         if (!_isLinked[peer.Value] || !isAble || _others.Exists(o => o.Id == peer)) return;
         int at = _others.FindIndex(o => o.Id > peer);
-        _others.Insert(at < 0 ? _others.Count : at, new OtherMember(peer));
-        _tree.Up(_now, peer, _spread);
+        _others.Insert(at < 0 ? _others.Count : at, new MessagePeer(peer));
+        _tree.Up(_now, peer, _treeOutbox);
     }
 
     /// <summary>Determines whether another member has, or may have, a listener.</summary>
     private bool IsWantedElsewhere(Topic? topic)
     {
-        bool isWanted = topic is { HasOthers: true } || _others.Exists(static o => !o.HasAnnounced) || _routes.HasFar;
+        bool isWanted = topic is { HasOthers: true } || _others.Exists(static o => !o.HasAnnounced) || _routes.HasUnlinkedMembers;
         Mutants.Swap(Mutant.MessageToNobody, ref isWanted, true);
         return isWanted;
     }
@@ -113,7 +113,7 @@ internal sealed partial class Messenger
     private void Detach(Listener listener)
     {
         listener.IsGone = true;
-        listener.Topic.Here.Remove(listener);
+        listener.Topic.LocalListeners.Remove(listener);
         Changed(listener.Topic);
     }
 
@@ -125,9 +125,9 @@ internal sealed partial class Messenger
             _queued -= unread.Value.Length;
             var end = MessageEnd.Nobody; // another listener may answer it
             Mutants.Swap(Mutant.MessageUnseenLost, ref end, MessageEnd.Gone);
-            if (unread.Ticket != 0) EndAsked(unread.Ticket, end, default);
+            if (unread.Ticket != 0) CompleteReply(unread.Ticket, end, default);
         }
-        foreach (ulong ticket in listener.Tickets.ToArray()) EndAsked(ticket, MessageEnd.Gone, default);
+        foreach (ulong ticket in listener.Tickets.ToArray()) CompleteReply(ticket, MessageEnd.Gone, default);
     }
 
     private void Changed(Topic topic)
@@ -146,8 +146,8 @@ internal sealed partial class Messenger
                 if (!other.NeedsAllTopics) other.NeedsAllTopics = !TrySendTopics(other.Id, _changed, isAll: false);
             foreach (var topic in _changed)
             {
-                (topic.AnnouncedCount, topic.IsChanged) = (topic.Here.Count, false);
-                _topics.Tidy(topic);
+                (topic.AnnouncedCount, topic.IsChanged) = (topic.LocalListeners.Count, false);
+                _topics.RemoveIfEmpty(topic);
             }
             _changed.Clear();
         }
@@ -156,15 +156,15 @@ internal sealed partial class Messenger
             if (other.NeedsAllTopics) other.NeedsAllTopics = !TrySendTopics(other.Id, _topics.All, isAll: true);
             if (other.Known > 0) Confirm(other);
         }
-        while (_beginning.TryPeek(out var first) && (first.Until <= _now.Micros || AllKnow(first.Change)))
+        while (_pendingSubscriptions.TryPeek(out var first) && (first.Until <= _now.Micros || AllKnow(first.Change)))
         {
-            _beginning.Dequeue();
+            _pendingSubscriptions.Dequeue();
             if (!first.Listener.IsGone) first.Listener.Begun(first.Query);
         }
     }
 
     /// <summary>Confirms a peer's topic changes, for which its new subscriptions are waiting.</summary>
-    private void Confirm(OtherMember other)
+    private void Confirm(MessagePeer other)
     {
         if (_routes.Begin(other.Id) is not { } w) return;
         w.Byte((byte)MessageFrame.Known);
@@ -195,10 +195,10 @@ internal sealed partial class Messenger
             for (; next < topics.Count && w.Length - change < TopicsBytes; next++)
             {
                 var topic = topics[next];
-                if (isAll && topic.Here.Count == 0) continue;
+                if (isAll && topic.LocalListeners.Count == 0) continue;
                 w.Byte((byte)topic.Key.Role);
                 w.Text(topic.Key.Name);
-                w.Int32(topic.Here.Count);
+                w.Int32(topic.LocalListeners.Count);
                 count++;
             }
             w.PatchInt32(counted, count);
@@ -220,7 +220,7 @@ internal sealed partial class Messenger
             if (r.Failed) return false;
             var topic = _topics.Get(key);
             topic.Set(from, count);
-            _topics.Tidy(topic);
+            _topics.RemoveIfEmpty(topic);
         }
         if (r.Failed || !r.AtEnd) return false;
         if (change == 0) return true; // more of it follows
@@ -236,11 +236,11 @@ internal sealed partial class Messenger
     }
 
     /// <summary>A new subscription that is confirmed once the other members know of it.</summary>
-    private readonly record struct Beginning(Listener Listener, long Query, long Change, long Until);
+    private readonly record struct PendingSubscription(Listener Listener, long Query, long Change, long Until);
 }
 
 /// <summary>The parameters of a client's query for messages.</summary>
 /// <param name="Number">The client's id for the subscription.</param>
 /// <param name="Begins">Whether the query only awaits the confirmation of the subscription.</param>
 /// <param name="MaxMessages">The maximum number of messages in one response.</param>
-internal readonly record struct Taking(ulong Number, bool Begins, int MaxMessages);
+internal readonly record struct ReceiveOptions(ulong Number, bool Begins, int MaxMessages);

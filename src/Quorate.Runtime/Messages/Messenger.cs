@@ -27,7 +27,7 @@ internal sealed partial class Messenger
     private readonly IMessageRoutes _routes;
     private readonly ReplicaId _self;
     private readonly bool _checks;
-    private readonly Queue<Leaving> _leaving = new();
+    private readonly Queue<OutgoingMessage> _outgoing = new();
     private readonly List<Listener> _toFlush = [];
     private Instant _now;
     private long _queued, _written;
@@ -44,7 +44,7 @@ internal sealed partial class Messenger
     public Messenger(Instant now, IMessageRoutes routes, ReplicaId self, ulong life, bool checks = false)
     {
         (_now, _routes, _self, _checks) = (now, routes, self, checks);
-        _tree.Start(now, self, life, _spread);
+        _tree.Start(now, self, life, _treeOutbox);
     }
 
     /// <summary>The share of the member's memory for messages that wait for listeners.</summary>
@@ -60,9 +60,9 @@ internal sealed partial class Messenger
     {
         get
         {
-            if (_spread.Messages.Count > 0 || (_leaving.Count > 0 && _written >= TurnBytes)) return 0;
+            if (_treeOutbox.Messages.Count > 0 || (_outgoing.Count > 0 && _written >= TurnBytes)) return 0;
             long wake = Math.Min(Math.Min(NextTopics, NextExpiry), _tree.NextWake);
-            if (_leaving.Count > 0)
+            if (_outgoing.Count > 0)
                 foreach (var other in _others)
                     if (other.FullSince != Instant.Never) wake = Math.Min(wake, other.FullSince + SlowPeerTimeoutMicros);
             return wake;
@@ -73,8 +73,8 @@ internal sealed partial class Messenger
     public void Publish(MessageClient client, long query, string topic, ReadOnlySpan<byte> value)
     {
         if (!Admits(client, query, value.Length)) return;
-        byte[] message = SpreadMessage.Write(topic, _now.WallMillis, value);
-        _leaving.Enqueue(new Leaving(client, query, topic, message, message.Length - value.Length, null));
+        byte[] message = BroadcastMessage.Write(topic, _now.WallMillis, value);
+        _outgoing.Enqueue(new OutgoingMessage(client, query, topic, message, message.Length - value.Length, null));
     }
 
     /// <summary>Before anything is read.</summary>
@@ -85,24 +85,24 @@ internal sealed partial class Messenger
     {
         _now = now;
         _written = 0;
-        while (_written < TurnBytes && _leaving.TryPeek(out var next) && MayLeave())
+        while (_written < TurnBytes && _outgoing.TryPeek(out var next) && MaySend())
         {
-            _leaving.Dequeue();
+            _outgoing.Dequeue();
             Passed++;
-            if (next.One is { } one) Send(one);
-            else PassOn(next);
+            if (next.Unicast is { } one) Send(one);
+            else Forward(next);
         }
         ExpireRequests();
         AnnounceTopics();
         SendReports();
-        GoOnSpreading();
+        PollTree();
         if (_checks) _tree.CheckInvariants();
         for (int i = 0; i < _toFlush.Count; i++) Flush(_toFlush[i]); // flushing one listener may add others
         _toFlush.Clear();
     }
 
     /// <summary>Resumes delivery to a client that can take output again.</summary>
-    public void GoOn(MessageClient client)
+    public void Resume(MessageClient client)
     {
         foreach (var listener in client.Listeners.Values) Flush(listener);
     }
@@ -139,7 +139,7 @@ internal sealed partial class Messenger
     }
 
     /// <summary>Determines whether every peer either has capacity or has exceeded its timeout.</summary>
-    private bool MayLeave()
+    private bool MaySend()
     {
         bool may = true;
         long timeout = SlowPeerTimeoutMicros;
@@ -153,18 +153,18 @@ internal sealed partial class Messenger
         return may;
     }
 
-    private void PassOn(in Leaving message)
+    private void Forward(in OutgoingMessage message)
     {
         Release(message.Client, message.Value.Length);
         var topic = _topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic));
-        var name = IsWantedElsewhere(topic) ? Spread(topic, message.Message, message.Start) : default;
+        var name = IsWantedElsewhere(topic) ? Broadcast(topic, message.Message, message.Start) : default;
         if (topic is not null) Deliver(topic, new QueuedMessage(message.Value, _now.WallMillis, Name: name));
         message.Client.Answer(message.Query);
     }
 
     private void Deliver(Topic topic, in QueuedMessage message)
     {
-        foreach (var listener in topic.Here) Add(listener, message);
+        foreach (var listener in topic.LocalListeners) Add(listener, message);
     }
 
     private void Add(Listener listener, in QueuedMessage message)
@@ -176,7 +176,7 @@ internal sealed partial class Messenger
         _queued += bytes;
         _written += bytes;
         // One message for each of thousands of listeners that take none would exceed any budget.
-        if (_queued > 2 * budget && listener.Asked == 0) DropOldest(listener);
+        if (_queued > 2 * budget && listener.PendingQuery == 0) DropOldest(listener);
         if (listener.NeedsFlush) return;
         listener.NeedsFlush = true;
         _toFlush.Add(listener);
@@ -187,7 +187,7 @@ internal sealed partial class Messenger
         var lost = listener.Drop();
         _queued -= lost.Value.Length;
         Lost++;
-        if (lost.Ticket != 0) EndAsked(lost.Ticket, MessageEnd.Crowded, default);
+        if (lost.Ticket != 0) CompleteReply(lost.Ticket, MessageEnd.Crowded, default);
     }
 
     private void Flush(Listener listener)
@@ -205,8 +205,8 @@ internal sealed partial class Messenger
     /// <param name="Topic">The topic.</param>
     /// <param name="Message">The encoded message.</param>
     /// <param name="Start">The offset of the payload.</param>
-    /// <param name="One">The request if it goes to a single listener, or <see langword="null"/>.</param>
-    private readonly record struct Leaving(MessageClient Client, long Query, string Topic, byte[] Message, int Start, Errand? One)
+    /// <param name="Unicast">The request if it goes to a single listener, or <see langword="null"/>.</param>
+    private readonly record struct OutgoingMessage(MessageClient Client, long Query, string Topic, byte[] Message, int Start, UnicastRequest? Unicast)
     {
         public ReadOnlyMemory<byte> Value => Message.AsMemory(Start);
     }

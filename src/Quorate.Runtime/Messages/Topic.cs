@@ -13,10 +13,10 @@ internal sealed class Topic(TopicKey key)
     private uint _turn, _turnHere;
 
     public TopicKey Key => key;
-    public List<Listener> Here { get; } = [];
+    public List<Listener> LocalListeners { get; } = [];
 
     /// <summary>Gets or sets its index in the topic table.</summary>
-    public int Place { get; set; }
+    public int TableIndex { get; set; }
 
     /// <summary>How many the other members know of.</summary>
     public int AnnouncedCount { get; set; }
@@ -24,13 +24,13 @@ internal sealed class Topic(TopicKey key)
     /// <summary>Gets or sets a value indicating whether a change has yet to be announced.</summary>
     public bool IsChanged { get; set; }
 
-    public bool IsEmpty => Here.Count == 0 && _others.Count == 0 && AnnouncedCount == 0 && !IsChanged;
+    public bool IsEmpty => LocalListeners.Count == 0 && _others.Count == 0 && AnnouncedCount == 0 && !IsChanged;
 
     /// <summary>At any other member.</summary>
     public bool HasOthers => _others.Count > 0;
 
     /// <summary>Messages that this member has sent to others.</summary>
-    public long Spread { get; set; }
+    public long BroadcastCount { get; set; }
 
     /// <summary>How many messages of that member are lost before this one.</summary>
     public long MissedBefore(ReplicaId source, ulong life, long number)
@@ -58,10 +58,10 @@ internal sealed class Topic(TopicKey key)
     /// <summary>Chooses the member of the next listener in round-robin order, or returns <see langword="null"/> if there is none.</summary>
     public ReplicaId? Next(ReplicaId self)
     {
-        long all = Here.Count;
+        long all = LocalListeners.Count;
         foreach (var (_, count) in _others) all += count;
         if (all == 0) return null;
-        long turn = _turn++ % all - Here.Count;
+        long turn = _turn++ % all - LocalListeners.Count;
         if (turn < 0) return self;
         foreach (var (member, count) in _others)
             if ((turn -= count) < 0) return member;
@@ -71,15 +71,15 @@ internal sealed class Topic(TopicKey key)
     /// <summary>
     /// Chooses the next local listener, preferring an idle one. Returns <see langword="null"/> if the requested client has none.
     /// </summary>
-    public Listener? NextHere(ulong client)
+    public Listener? NextLocal(ulong client)
     {
         Listener? next = null;
         uint first = _turnHere;
-        for (int i = 0; i < Here.Count; i++)
+        for (int i = 0; i < LocalListeners.Count; i++)
         {
-            var listener = Here[(int)((first + i) % Here.Count)];
-            if (client > byte.MaxValue && listener.Client.Line.Peer != client) continue;
-            if (next is null || listener.IsIdle) (next, _turnHere) = (listener, (uint)((first + i + 1) % Here.Count));
+            var listener = LocalListeners[(int)((first + i) % LocalListeners.Count)];
+            if (client > byte.MaxValue && listener.Client.Connection.Peer != client) continue;
+            if (next is null || listener.IsIdle) (next, _turnHere) = (listener, (uint)((first + i + 1) % LocalListeners.Count));
             if (next.IsIdle) break;
         }
         return next;
@@ -99,20 +99,20 @@ internal sealed class TopicTable
     public Topic Get(in TopicKey key)
     {
         if (_byKey.TryGetValue(key, out var known)) return known;
-        var topic = new Topic(key) { Place = _all.Count };
+        var topic = new Topic(key) { TableIndex = _all.Count };
         _all.Add(topic);
         _byKey.Add(key, topic);
         return topic;
     }
 
     /// <summary>Removes a topic that has no listeners.</summary>
-    public void Tidy(Topic topic)
+    public void RemoveIfEmpty(Topic topic)
     {
         if (!topic.IsEmpty) return;
         _byKey.Remove(topic.Key);
         var last = _all[^1];
-        _all[topic.Place] = last;
-        last.Place = topic.Place;
+        _all[topic.TableIndex] = last;
+        last.TableIndex = topic.TableIndex;
         _all.RemoveAt(_all.Count - 1);
     }
 
@@ -122,7 +122,7 @@ internal sealed class TopicTable
         for (int i = _all.Count - 1; i >= 0; i--)
         {
             _all[i].Set(member, 0);
-            Tidy(_all[i]);
+            RemoveIfEmpty(_all[i]);
         }
     }
 }

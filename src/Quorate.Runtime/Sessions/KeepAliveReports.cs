@@ -89,7 +89,7 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
     public int WritePart(ByteWriter w, int part, int at)
     {
         int count = Math.Min(_pending.Count - at, context.Options.ReportFrameTouches), end = at + count;
-        new Report
+        new KeepAliveReport
         {
             Frame = NextFrame(), Term = context.Status.Term, Run = context.Origin.Run, Number = Number, Applied = context.AppliedIndex,
             ServeMicros = context.Options.ServeWithoutLeaderMicros, LowSpace = context.LowSpace, Part = part, Last = end == _pending.Count,

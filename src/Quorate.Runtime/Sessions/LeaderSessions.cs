@@ -94,7 +94,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
 
     public void OnReport(in Sender from, ref ByteReader r)
     {
-        var report = Report.Read(ref r);
+        var report = KeepAliveReport.Read(ref r);
         int count = r.Count(KeepAlive.Bytes);
         if (r.Failed || !prepare.IsOpen || report.Term != prepare.Term) return;
         var stream = streams.ForSender(from, report.Run);
@@ -109,7 +109,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     }
 
     /// <summary>Returns false if the keep-alive cannot be checked yet. Its report is not echoed then (sessions.md §6.2).</summary>
-    private bool TryProcess(MemberStream stream, in KeepAlive keepAlive, in Report report)
+    private bool TryProcess(MemberStream stream, in KeepAlive keepAlive, in KeepAliveReport report)
     {
         long reporterApplied = report.Applied;
         if (context.TryRenew(keepAlive.Session, new Attachment(stream.Member.Value, report.Run, keepAlive.Connection))) return true;

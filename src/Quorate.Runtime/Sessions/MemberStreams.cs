@@ -23,7 +23,7 @@ internal sealed class MemberStream(ReplicaId member)
     private bool _processed;
 
     /// <summary>Records one part of a report. The report is echoed once all its parts have arrived in order and were processed.</summary>
-    public void OnReportPart(in Report part, bool processed)
+    public void OnReportPart(in KeepAliveReport part, bool processed)
     {
         (Applied, ServeMicros, LowSpace) = (part.Applied, part.ServeMicros, part.LowSpace);
         if (part.Part == 0) (_report, _nextPart, _processed) = (part.Number, 0, true);

@@ -55,7 +55,7 @@ internal sealed class PulseExchange(SessionContext context, KeepAliveReports rep
     {
         var pulse = Pulse.Read(ref r);
         if (r.Byte() != (byte)SessionFrame.Report) r.Fail();
-        var report = Report.Read(ref r);
+        var report = KeepAliveReport.Read(ref r);
         int count = r.Count(KeepAlive.Bytes);
         if (r.Failed || streams.ForSender(from, report.Run) is not { } stream) return;
         for (int i = 0; i < count; i++)

@@ -106,7 +106,7 @@ internal readonly record struct KeepAlive(long Session, long Connection, bool Is
 /// The header of one frame of a member's report, followed by <see cref="KeepAlive"/> items. A report of several frames is echoed only when
 /// all of them have arrived in order and were processed.
 /// </summary>
-internal struct Report
+internal struct KeepAliveReport
 {
     public long Frame;
     public ulong Term;
@@ -136,7 +136,7 @@ internal struct Report
         w.Bool(Last);
     }
 
-    public static Report Read(ref ByteReader r) => new()
+    public static KeepAliveReport Read(ref ByteReader r) => new()
     {
         Frame = r.Int64(),
         Term = r.UInt64(),

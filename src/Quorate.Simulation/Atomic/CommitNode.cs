@@ -139,7 +139,7 @@ internal sealed class CommitNode
                     break;
                 case VerbKind.Send when v.Ticket > _durable: _held.Add(new Held(v.Ticket, v.To, v.Message!)); break;
                 case VerbKind.Send: Send(v.To, v.Message!); break;
-                case VerbKind.Ask: Resource.Ask(ResourceWord.Decode(v.Result.Span)); break;
+                case VerbKind.Ask: Resource.Ask(ResourceMessage.Decode(v.Result.Span)); break;
                 case VerbKind.Answer: _world.Answer(this, v.Proposal, v.Answer, v.Text); break;
                 case VerbKind.Note: Log($"{v.Text}: {v.A}, {v.B}"); break;
                 default: throw new BreachException("OnlyWhatIsKnown", $"a core of atomic commit asked for {v.Kind}");

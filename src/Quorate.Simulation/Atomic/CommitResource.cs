@@ -16,18 +16,18 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     private long _busyUntil;
 
     /// <summary>The database's part of one transaction.</summary>
-    private readonly record struct Part(bool Prepared, ResourceSays Vote, long Since);
+    private readonly record struct Part(bool Prepared, ResourceReply Vote, long Since);
 
     /// <summary>A queued request and the member incarnation that sent it.</summary>
-    private sealed record Asked(int Life, ResourceWord? Word);
+    private sealed record Asked(int Life, ResourceMessage? Word);
 
     public int Held => _held.Count;
 
     /// <summary>A client has done its work here, and it will vote so.</summary>
-    public void Work(TransactionId id, ResourceSays vote) => _held.Add(id, new Part(false, vote, world.Schedule.NowMicros));
+    public void Work(TransactionId id, ResourceReply vote) => _held.Add(id, new Part(false, vote, world.Schedule.NowMicros));
 
     /// <summary>A word of the member; null: it wants to hear what is prepared.</summary>
-    public void Ask(ResourceWord? word)
+    public void Ask(ResourceMessage? word)
     {
         var asked = new Asked(node.Life, word);
         _asked.Add(asked);
@@ -40,7 +40,7 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     {
         int done = (int)_prng.Below(_asked.Count + 1);
         _asked.RemoveRange(done, _asked.Count - done);
-        Undo(p => !_asked.Exists(a => a.Word is { Ask: ResourceAsk.Prepare } w && w.Id == p.Key));
+        Undo(p => !_asked.Exists(a => a.Word is { Command: ResourceCommand.Prepare } w && w.Id == p.Key));
     }
 
     /// <summary>It waits for no vote for ever: until then it may abort alone (§2.3).</summary>
@@ -56,26 +56,26 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
         if (!_asked.Remove(asked)) return;
         if (asked.Word is not { } word)
         {
-            foreach (var (id, _) in _held.Where(p => p.Value.Prepared).ToArray()) Say(asked, ResourceSays.Holds, id);
+            foreach (var (id, _) in _held.Where(p => p.Value.Prepared).ToArray()) Say(asked, ResourceReply.Holds, id);
             return;
         }
         bool held = _held.TryGetValue(word.Id, out var part);
-        var says = word.Ask switch
+        var says = word.Command switch
         {
-            ResourceAsk.Prepare => Vote(word.Id, held, part),
-            ResourceAsk.Commit => !held || End(word.Id, true) ? ResourceSays.Done : default,
-            _ => held && End(word.Id, false) ? ResourceSays.Undone : ResourceSays.NothingHere,
+            ResourceCommand.Prepare => Vote(word.Id, held, part),
+            ResourceCommand.Commit => !held || End(word.Id, true) ? ResourceReply.Done : default,
+            _ => held && End(word.Id, false) ? ResourceReply.Undone : ResourceReply.NothingHere,
         };
         Say(asked, says, word.Id);
     }
 
-    private ResourceSays Vote(TransactionId id, bool held, in Part part)
+    private ResourceReply Vote(TransactionId id, bool held, in Part part)
     {
-        if (!held) return ResourceSays.NothingHere;
+        if (!held) return ResourceReply.NothingHere;
         world.Global.Voted(node.Self, id, part.Vote);
-        if (part.Vote == ResourceSays.Yes && !part.Prepared) _held[id] = part with { Prepared = true, Since = world.Schedule.NowMicros };
-        else if (part.Vote == ResourceSays.No) End(id, false);
-        else if (part.Vote == ResourceSays.ReadOnly) _held.Remove(id);
+        if (part.Vote == ResourceReply.Yes && !part.Prepared) _held[id] = part with { Prepared = true, Since = world.Schedule.NowMicros };
+        else if (part.Vote == ResourceReply.No) End(id, false);
+        else if (part.Vote == ResourceReply.ReadOnly) _held.Remove(id);
         return part.Vote;
     }
 
@@ -88,8 +88,8 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
         return true;
     }
 
-    private void Say(Asked asked, ResourceSays says, TransactionId id)
+    private void Say(Asked asked, ResourceReply says, TransactionId id)
     {
-        if (asked.Life == node.Life) node.Tell(ResourceWord.Of(says, id));
+        if (asked.Life == node.Life) node.Tell(ResourceMessage.Of(says, id));
     }
 }

@@ -119,9 +119,9 @@ internal sealed class CommitWorld : IThreePhaseWitness
         var id = new TransactionId(coordinator.Self, (ulong)coordinator.Life, ++_transactions);
         foreach (var p in participants)
         {
-            var vote = ResourceSays.Yes;
-            if (!willing && _chance.Chance(Plan.Refuses)) vote = ResourceSays.No;
-            else if (!willing && _chance.Chance(Plan.ReadOnly)) vote = ResourceSays.ReadOnly;
+            var vote = ResourceReply.Yes;
+            if (!willing && _chance.Chance(Plan.Refuses)) vote = ResourceReply.No;
+            else if (!willing && _chance.Chance(Plan.ReadOnly)) vote = ResourceReply.ReadOnly;
             p.Resource.Work(id, vote);
         }
         var request = new CommitRequest(id, [.. participants.Select(p => p.Self)]);

@@ -104,7 +104,7 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
                 case EventKind.Left: all.OnSend(by, step.Left[left++].Message); break;
                 case EventKind.Entered:
                     all.Asked(new CommitRequest(id, [.. _formed.Configuration.Members.Select(m => m.Id)]));
-                    all.Voted(by, id, (ResourceSays)e.Index);
+                    all.Voted(by, id, (ResourceReply)e.Index);
                     break;
                 case EventKind.Told when e.Index < 2: all.Ended(by, id, e.Index == 1); break;
                 case EventKind.Told: all.Answered(id, e.Index == 3); break;

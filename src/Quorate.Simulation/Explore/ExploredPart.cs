@@ -100,33 +100,33 @@ internal sealed class ExploredPart(bool twoPhase, int members) : IProtocolCore
         for (int i = 0; i < outbox.Verbs.Length; i++)
         {
             if (outbox.Verbs[i] is not { Kind: VerbKind.Ask } verb) continue;
-            var word = ResourceWord.Decode(verb.Result.Span);
-            _core.Receive(now, Sender.Host, ResourceWord.Of(Do(word, outbox), word.Id), outbox);
+            var word = ResourceMessage.Decode(verb.Result.Span);
+            _core.Receive(now, Sender.Host, ResourceMessage.Of(Do(word, outbox), word.Id), outbox);
         }
     }
 
-    private ResourceSays Do(ResourceWord word, Outbox outbox)
+    private ResourceReply Do(ResourceMessage word, Outbox outbox)
     {
         var id = word.Id;
         bool held = _prepared.Contains(id) || (_first && !_gone.Contains(id));
-        if (word.Ask == ResourceAsk.Prepare)
+        if (word.Command == ResourceCommand.Prepare)
         {
-            if (!held) return ResourceSays.NothingHere;
+            if (!held) return ResourceReply.NothingHere;
             bool last = _self.Value == members;
-            var vote = !last || id.Number % Ways == 0 ? ResourceSays.Yes : id.Number % Ways == 1 ? ResourceSays.ReadOnly : ResourceSays.No;
+            var vote = !last || id.Number % Ways == 0 ? ResourceReply.Yes : id.Number % Ways == 1 ? ResourceReply.ReadOnly : ResourceReply.No;
             outbox.Log(Votes, (long)vote, (long)id.Run, (long)id.Number);
-            if (vote == ResourceSays.Yes) _prepared.Add(id);
+            if (vote == ResourceReply.Yes) _prepared.Add(id);
             else _gone.Add(id);
-            if (vote == ResourceSays.No) outbox.Log(Ends, 0, (long)id.Run, (long)id.Number);
+            if (vote == ResourceReply.No) outbox.Log(Ends, 0, (long)id.Run, (long)id.Number);
             return vote;
         }
-        bool commits = word.Ask == ResourceAsk.Commit;
+        bool commits = word.Command == ResourceCommand.Commit;
         if (held)
         {
             _prepared.Remove(id);
             _gone.Add(id);
             outbox.Log(Ends, commits ? 1 : 0, (long)id.Run, (long)id.Number);
         }
-        return commits ? ResourceSays.Done : held ? ResourceSays.Undone : ResourceSays.NothingHere;
+        return commits ? ResourceReply.Done : held ? ResourceReply.Undone : ResourceReply.NothingHere;
     }
 }

@@ -17,7 +17,7 @@ internal sealed partial class ExploredTotem
         print.Add(s.Decided);
         print.Add(s.DecidedTold);
         print.Add(s.FetchNumber);
-        print.Add(Math.Max(0, s.WordGate.Value - node.Durable.Value));
+        print.Add(Math.Max(0, s.LogReportTicket.Value - node.Durable.Value));
         print.Add(s.ChangeProposal);
         print.Add(s.ChangeAt.Last);
         s.Owed.AddTo(ref print);

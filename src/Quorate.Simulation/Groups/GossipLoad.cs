@@ -89,7 +89,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
 
     public void OnConnected(Connection connection)
     {
-        connection.Output.Bytes(GossipWire.Word);
+        connection.Output.Bytes(GossipWire.Magic);
         Send(GossipFrame.Hello, static w =>
         {
             w.Text(Name);

@@ -40,7 +40,7 @@ internal sealed class PeerLies(IReadOnlyList<SimMember> members, ulong seed)
     {
         var about = known[(int)_prng.Below(known.Count)];
         var state = (PeerState)_prng.Between(1, 5);
-        var incarnation = new Incarnation(about.Incarnation.Start + (uint)_prng.Below(2), about.Incarnation.Word + (uint)_prng.Below(3));
+        var incarnation = new Incarnation(about.Incarnation.Start + (uint)_prng.Below(2), about.Incarnation.Counter + (uint)_prng.Below(3));
         var by = known[(int)_prng.Below(known.Count)].Id;
         return new Rumour(about.Id, state, incarnation, by,
             state == PeerState.Alive ? new PeerProperties(PeerKind.Client, "nowhere", Load: (byte)_prng.Below(256)) : null);

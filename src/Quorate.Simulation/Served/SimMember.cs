@@ -127,9 +127,9 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
         var typed = new TypedFace(both.Space, sessions, face.Shares, new ClusterView(member, this));
         both.Space.Watcher = new RowWitness(typed, _world, 0);
         _shares = face.Shares;
-        return new ClientPort(face, sessions, (TypedFrames.Word.ToArray(), typed),
-            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
-            (GossipWire.Word.ToArray(), new GossipPort(member, typed.Gate, face.Shares)));
+        return new ClientPort(face, sessions, (TypedFrames.Magic.ToArray(), typed),
+            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (GossipWire.Magic.ToArray(), new GossipPort(member, typed.Gate, face.Shares)));
     }
 
     /// <summary>At each index: the same entry and the same state as everywhere.</summary>

@@ -60,9 +60,9 @@ internal sealed class SecureConnection(SocketNetwork network, SecureSide side, H
         int count = _stream!.Read(into);
         if (count == WouldBlock) return count;
         // A peer that rejects the local certificate reports it only after the local handshake has completed, or simply disconnects.
-        if (!_heard && count == Failed) notes.Log(RemoteAddress, FailureText, TlsWords.IsRefusal(FailureText) ? 2 : 1);
+        if (!_heard && count == Failed) notes.Log(RemoteAddress, FailureText, TlsErrors.IsRefusal(FailureText) ? 2 : 1);
         // members that dial each other at once do that
-        else if (!_heard && count == 0) notes.Log(RemoteAddress, TlsWords.Gone, notes.AreMembers ? 0 : 1);
+        else if (!_heard && count == 0) notes.Log(RemoteAddress, TlsErrors.Gone, notes.AreMembers ? 0 : 1);
         _heard = true;
         return count;
     }

@@ -88,7 +88,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
         catch (TlsException refused)
         {
             // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
-            if (!side.End.IsCancellationRequested) notes.Log(from, refused.Message, refused.Message == TlsWords.Silent ? 0 : 2);
+            if (!side.End.IsCancellationRequested) notes.Log(from, refused.Message, refused.Message == TlsErrors.Silent ? 0 : 2);
         }
         catch (SocketException gone)
         {

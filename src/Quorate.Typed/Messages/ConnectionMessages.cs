@@ -9,7 +9,7 @@ namespace Quorate.Typed;
 /// Connects one client to the member's <see cref="Messenger"/>: decodes its publications, requests, replies and subscriptions, and writes
 /// the responses. Messages do not enter the log.
 /// </summary>
-internal sealed class ConnectionMessages(FramedConnection client, ConnectionPresence presence) : IMessageLine
+internal sealed class ConnectionMessages(FramedConnection client, ConnectionPresence presence) : IMessageConnection
 {
     private const string NotRelayed = "this member does not relay messages: use another member";
 
@@ -19,9 +19,9 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
     /// <summary>Gets a value indicating whether messages are held back until the client has read more of its output.</summary>
     public bool IsLate { get; private set; }
 
-    ulong IMessageLine.Peer => presence.PeerId;
+    ulong IMessageConnection.Peer => presence.PeerId;
 
-    bool IMessageLine.TryGetRoom()
+    bool IMessageConnection.TryGetRoom()
     {
         if (client.AcceptsFrames) return true;
         IsLate = true;
@@ -29,14 +29,14 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
         return false;
     }
 
-    ByteWriter IMessageLine.Begin(long query, AnswerCode code)
+    ByteWriter IMessageConnection.Begin(long query, AnswerCode code)
     {
         client.BeginOutput();
         _replyStart = client.BeginReply(query, code);
         return client.Out;
     }
 
-    void IMessageLine.End()
+    void IMessageConnection.End()
     {
         client.EndFrame(_replyStart);
         client.FlushOutput();
@@ -75,7 +75,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
         if (r.Failed || !r.AtEnd || !Enum.IsDefined(role)) return false;
         bool isNew = !_state!.Listeners.ContainsKey(number) && _state.Listeners.Count < MessageClient.MaxListeners;
         if (isNew && !client.Charges.TryCharge(ClientFrame.Ask, id, MessageLimits.Kind, ClientMemory.SubscriptionBytes)) return true;
-        messenger.Take(_state, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new Taking(number, begins, max));
+        messenger.Take(_state, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new ReceiveOptions(number, begins, max));
         return true;
     }
 
@@ -106,7 +106,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
     {
         if (!IsLate) return;
         IsLate = false;
-        client.Face.Cluster.Messages!.GoOn(_state!);
+        client.Face.Cluster.Messages!.Resume(_state!);
     }
 
     public void Close()

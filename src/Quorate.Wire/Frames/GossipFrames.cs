@@ -49,5 +49,5 @@ internal enum GossipFrame : byte
 internal static class GossipWire
 {
     /// <summary>Gets the first four bytes that a gossip client sends.</summary>
-    public static ReadOnlySpan<byte> Word => "quog"u8;
+    public static ReadOnlySpan<byte> Magic => "quog"u8;
 }

@@ -41,7 +41,7 @@ internal static class Labels
                 why = $"'{part}' is not a valid label: write KEY=VALUE, as in zone=a";
                 return null;
             }
-            if (!IsWord(label.Key) || !IsWord(label.Value))
+            if (!IsValidPart(label.Key) || !IsValidPart(label.Value))
             {
                 why = $"'{part}' is not a valid label: keys and values need 1 to {MaxChars} letters, digits, "
                     + "\"-\", \"_\", \".\" or \"/\", as in zone=a";
@@ -101,7 +101,7 @@ internal static class Labels
         for (int i = 0; i < labels.Length; i++)
         {
             labels[i] = new Label(r.Text(), r.Text());
-            isList &= IsWord(labels[i].Key) && IsWord(labels[i].Value) && (i == 0 || s_order.Compare(labels[i - 1], labels[i]) < 0);
+            isList &= IsValidPart(labels[i].Key) && IsValidPart(labels[i].Value) && (i == 0 || s_order.Compare(labels[i - 1], labels[i]) < 0);
         }
         return r.Ok && isList ? labels : null;
     }
@@ -114,6 +114,6 @@ internal static class Labels
         string.Join('=', text.Split('=').Select(static side => side.Trim()))
             .Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
-    private static bool IsWord([NotNullWhen(true)] string? text) => text is { Length: > 0 and <= MaxChars }
+    private static bool IsValidPart([NotNullWhen(true)] string? text) => text is { Length: > 0 and <= MaxChars }
         && text.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.' or '/');
 }

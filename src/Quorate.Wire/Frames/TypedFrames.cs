@@ -1,19 +1,19 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// The framing of the typed client protocol. A connection starts with <see cref="Word"/>. Each frame then consists of an Int32 length of
+/// The framing of the typed client protocol. A connection starts with <see cref="Magic"/>. Each frame then consists of an Int32 length of
 /// the remainder, a kind byte, and the fields documented for that kind. Numbers are little-endian.
 /// </summary>
 internal static class TypedFrames
 {
     /// <summary>Gets the first four bytes that a client sends. As a length, they exceed any ZooKeeper request.</summary>
-    public static ReadOnlySpan<byte> Word => "quor"u8;
+    public static ReadOnlySpan<byte> Magic => "quor"u8;
 
     /// <summary>
     /// Gets the first four bytes of a connection to a partition of a group. The Int32 partition number follows (<see cref="GroupRow"/>).
-    /// The rest is as after <see cref="Word"/>, with a separate session for that partition.
+    /// The rest is as after <see cref="Magic"/>, with a separate session for that partition.
     /// </summary>
-    public static ReadOnlySpan<byte> PartitionWord => "quop"u8;
+    public static ReadOnlySpan<byte> PartitionMagic => "quop"u8;
 
     /// <summary>
     /// The protocol version in <see cref="ClientFrame.Hello"/>. A member answers an unsupported one with

@@ -29,7 +29,7 @@ internal enum MessageOperation : byte
     /// Receives messages, and creates the subscription if the member does not know it. UInt64 subscription number chosen by the client;
     /// Byte <see cref="TopicRole"/>; Bool whether this is the first call, which returns no messages and completes once the other members
     /// know the subscription; Int32 maximum count. Later calls wait for a message. Answer: Done, Int32 count; for each message, Int64
-    /// number lost before it, Int64 time in milliseconds, UInt64 ticket of a request or 0, <see cref="MessageName"/> and Sized message.
+    /// number lost before it, Int64 time in milliseconds, UInt64 ticket of a request or 0, <see cref="MessageId"/> and Sized message.
     /// </summary>
     Take = 5,
 
@@ -44,7 +44,7 @@ internal enum MessageOperation : byte
 /// <param name="Source">The originating member, or 0 for a message with a single recipient, which needs no id.</param>
 /// <param name="Life">The incarnation of that member.</param>
 /// <param name="Number">A number that increases within the incarnation.</param>
-internal readonly record struct MessageName(byte Source, ulong Life, long Number)
+internal readonly record struct MessageId(byte Source, ulong Life, long Number)
 {
     public void Write(ByteWriter into)
     {
@@ -53,7 +53,7 @@ internal readonly record struct MessageName(byte Source, ulong Life, long Number
         into.Int64(Number);
     }
 
-    public static MessageName Read(ref ByteReader r) => new(r.Byte(), r.UInt64(), r.Int64());
+    public static MessageId Read(ref ByteReader r) => new(r.Byte(), r.UInt64(), r.Int64());
 }
 
 /// <summary>The role of a client on a topic.</summary>

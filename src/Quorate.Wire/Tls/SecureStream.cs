@@ -112,7 +112,7 @@ internal sealed class SecureStream
         }
         catch (Exception broken) when (IsOfTheWire(broken))
         {
-            _failure ??= TlsWords.Of(broken);
+            _failure ??= TlsErrors.Of(broken);
         }
         finally
         {
@@ -147,7 +147,7 @@ internal sealed class SecureStream
         }
         catch (Exception broken) when (IsOfTheWire(broken))
         {
-            _failure ??= TlsWords.Of(broken);
+            _failure ??= TlsErrors.Of(broken);
             _ready();
         }
         finally

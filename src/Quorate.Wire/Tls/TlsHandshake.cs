@@ -32,8 +32,8 @@ internal static class TlsHandshake
         {
             byte[] first = new byte[1];
             int count = await socket.ReceiveAsync(first, SocketFlags.Peek, timeout).ConfigureAwait(false);
-            if (count == 0) throw new TlsException(TlsWords.Silent);
-            if (first[0] != Greeting) throw new TlsException(TlsWords.Plain);
+            if (count == 0) throw new TlsException(TlsErrors.Silent);
+            if (first[0] != Greeting) throw new TlsException(TlsErrors.Plain);
         }
         catch (Exception failed)
         {
@@ -133,7 +133,7 @@ internal static class TlsHandshake
     {
         TlsException told => told,
         _ when refused is not null => new TlsException(refused, failed),
-        OperationCanceledException => new TlsException(TlsWords.Late, failed),
-        _ => new TlsException(TlsWords.Of(failed), failed),
+        OperationCanceledException => new TlsException(TlsErrors.Late, failed),
+        _ => new TlsException(TlsErrors.Of(failed), failed),
     };
 }

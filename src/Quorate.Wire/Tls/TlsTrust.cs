@@ -33,7 +33,7 @@ internal static class TlsTrust
         }
         if (shown is X509Certificate2 certificate && OmitsAddress(certificate, host))
             errors |= SslPolicyErrors.RemoteCertificateNameMismatch;
-        return TlsWords.DescribeRejection(errors, shown, faults, host);
+        return TlsErrors.DescribeRejection(errors, shown, faults, host);
     }
 
     /// <summary>Returns whether the chain passes through a listed authority, and is not broken below it.</summary>

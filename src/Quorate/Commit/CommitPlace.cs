@@ -12,13 +12,13 @@ internal sealed class CommitPlace : IDisposable
 
     private readonly TwoPhaseCore _core = new(new TwoPhaseOptions());
     private readonly Outbox _outbox = new();
-    private readonly List<HeldWord> _held = [];
+    private readonly List<PendingMessage> _pendingMessages = [];
     private readonly CommitTurn _turn;
     private readonly PartitionLog _log;
     private Ticket _durable;
     private long _nextScanAt;
 
-    private readonly record struct HeldWord(Ticket After, ReplicaId To, ProtocolMessage Message);
+    private readonly record struct PendingMessage(Ticket After, ReplicaId To, ProtocolMessage Message);
 
     /// <param name="number">The resource's number.</param>
     /// <param name="resource">The resource.</param>
@@ -67,9 +67,9 @@ internal sealed class CommitPlace : IDisposable
         if (HasNews)
         {
             _durable = _log.Durable;
-            foreach (var word in _held)
+            foreach (var word in _pendingMessages)
                 if (word.After <= _durable) _turn.Send(Number, word.To, word.Message);
-            _held.RemoveAll(w => w.After <= _durable);
+            _pendingMessages.RemoveAll(w => w.After <= _durable);
             _core.Durable(now, _durable, _outbox);
             Act();
         }
@@ -88,10 +88,10 @@ internal sealed class CommitPlace : IDisposable
     /// <summary>
     /// Passes a resource's response to the core. A transaction whose coordinator is unknown stays prepared until an operator resolves it.
     /// </summary>
-    private void Hear(ResourceWord word)
+    private void Hear(ResourceMessage word)
     {
-        if (_turn.IsClosing || (word.Says == ResourceSays.Holds && !_turn.Knows(Number, word.Id))) return;
-        Receive(_turn.Now, Sender.Host, ResourceWord.Of(word.Says, word.Id));
+        if (_turn.IsClosing || (word.Reply == ResourceReply.Holds && !_turn.Knows(Number, word.Id))) return;
+        Receive(_turn.Now, Sender.Host, ResourceMessage.Of(word.Reply, word.Id));
     }
 
     private void Act()
@@ -101,9 +101,9 @@ internal sealed class CommitPlace : IDisposable
             switch (verb.Kind)
             {
                 case VerbKind.Persist: _log.Gather(verb, _outbox.EntriesOf(verb)); break;
-                case VerbKind.Send when verb.Ticket > _durable: _held.Add(new HeldWord(verb.Ticket, verb.To, verb.Message!)); break;
+                case VerbKind.Send when verb.Ticket > _durable: _pendingMessages.Add(new PendingMessage(verb.Ticket, verb.To, verb.Message!)); break;
                 case VerbKind.Send: _turn.Send(Number, verb.To, verb.Message!); break;
-                case VerbKind.Ask: Resource.Enqueue(ResourceWord.Decode(verb.Result.Span)); break;
+                case VerbKind.Ask: Resource.Enqueue(ResourceMessage.Decode(verb.Result.Span)); break;
                 case VerbKind.Answer: _turn.Answer(verb.Proposal, verb.Answer, verb.Text); break;
             }
         }

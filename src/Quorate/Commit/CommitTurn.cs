@@ -17,7 +17,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     private readonly Dictionary<int, string> _elsewhere;
     private readonly Dictionary<ReplicaId, ReplicaId> _processes = []; // maps each resource to its process
     private readonly List<CommitPlace> _places = [];
-    private readonly Queue<Word> _words = new();
+    private readonly Queue<QueuedMessage> _messages = new();
     private readonly Dictionary<long, Action<AnswerKind, string?>> _pendingCommits = [];
     private readonly HashSet<TransactionId> _strangers = [];
     private readonly PayloadChunks _chunks = new();
@@ -27,7 +27,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     private readonly Mesh _mesh;
     private long _proposals;
 
-    private readonly record struct Word(ReplicaId From, ReplicaId To, ProtocolMessage Message);
+    private readonly record struct QueuedMessage(ReplicaId From, ReplicaId To, ProtocolMessage Message);
 
     public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, INetwork network, Action<Action> post, IEventLog eventLog)
     {
@@ -130,7 +130,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         var process = _processes[to];
         if (process == Self)
         {
-            _words.Enqueue(new Word(from, to, message));
+            _messages.Enqueue(new QueuedMessage(from, to, message));
             return;
         }
         if (_mesh.Begin(process, FrameKind.Protocol) is not { } frame) return; // the core retries
@@ -146,7 +146,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         if (body.Length < 2 || _codec.Decode(body[2..], _chunks, default) is not { } message) return false;
         var (to, sender) = (new ReplicaId(body[0]), new ReplicaId(body[1]));
         if (_processes.GetValueOrDefault(sender) != from.Id || PlaceOf(to) is null) return false;
-        _words.Enqueue(new Word(sender, to, message));
+        _messages.Enqueue(new QueuedMessage(sender, to, message));
         return true;
     }
 
@@ -194,10 +194,10 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     private void PollParticipants()
     {
         foreach (var place in _places) place.Poll(Now);
-        while (_words.TryDequeue(out var word))
+        while (_messages.TryDequeue(out var message))
         {
-            if (word.Message is Inquiry m && m.Id.Coordinator == word.To && !Knows(word.From, m.Id)) continue;
-            PlaceOf(word.To)!.Receive(Now, new Sender(word.From), word.Message);
+            if (message.Message is Inquiry m && m.Id.Coordinator == message.To && !Knows(message.From, m.Id)) continue;
+            PlaceOf(message.To)!.Receive(Now, new Sender(message.From), message.Message);
         }
     }
 }

@@ -7,7 +7,7 @@ namespace Quorate.Commit;
 /// Calls a resource on behalf of its core, off the event loop, and retries failed calls. Calls are sequential within a transaction and
 /// concurrent across transactions. Requests come from the event loop, and results are posted back to it.
 /// </summary>
-internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceWord> hear, IEventLog eventLog)
+internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceMessage> hear, IEventLog eventLog)
     : IDisposable
 {
     private const int FirstPauseMillis = 50, MaxRetryDelayMillis = 5_000;
@@ -18,12 +18,12 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     private Task _scan = Task.CompletedTask;
 
     /// <summary>The outstanding calls of one transaction.</summary>
-    private readonly record struct Line(Task Last, int Words);
+    private readonly record struct Line(Task Last, int Count);
 
-    public void Enqueue(ResourceWord word)
+    public void Enqueue(ResourceMessage word)
     {
         var line = _lines.GetValueOrDefault(word.Id, new Line(Task.CompletedTask, 0));
-        _lines[word.Id] = new Line(Task.Run(() => AnswerAsync(line.Last, word)), line.Words + 1);
+        _lines[word.Id] = new Line(Task.Run(() => AnswerAsync(line.Last, word)), line.Count + 1);
         _moved?.Add(word.Id);
     }
 
@@ -47,46 +47,46 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
 
     public void Dispose() => _stopped.Dispose();
 
-    private async Task AnswerAsync(Task before, ResourceWord word)
+    private async Task AnswerAsync(Task before, ResourceMessage word)
     {
         await before.ConfigureAwait(false);
         string name = TransactionName.Of(word.Id);
-        var says = word.Ask switch
+        var says = word.Command switch
         {
-            ResourceAsk.Prepare => await PrepareAsync(name).ConfigureAwait(false),
-            ResourceAsk.Commit => await TryAsync("commit " + name, async stopped =>
+            ResourceCommand.Prepare => await PrepareAsync(name).ConfigureAwait(false),
+            ResourceCommand.Commit => await TryAsync("commit " + name, async stopped =>
             {
                 await resource.CommitAsync(name, stopped).ConfigureAwait(false);
-                return ResourceSays.Done;
+                return ResourceReply.Done;
             }).ConfigureAwait(false),
-            _ => await AbortAsync(name).ConfigureAwait(false) ? ResourceSays.Undone : ResourceSays.NothingHere,
+            _ => await AbortAsync(name).ConfigureAwait(false) ? ResourceReply.Undone : ResourceReply.NothingHere,
         };
         post(() =>
         {
             var line = _lines[word.Id];
-            if (line.Words == 1) _lines.Remove(word.Id);
-            else _lines[word.Id] = line with { Words = line.Words - 1 };
-            hear(new ResourceWord(word.Id, (byte)says));
+            if (line.Count == 1) _lines.Remove(word.Id);
+            else _lines[word.Id] = line with { Count = line.Count - 1 };
+            hear(new ResourceMessage(word.Id, (byte)says));
         });
     }
 
     /// <summary>A failed prepare may have taken effect, so it is rolled back and counts as a No vote.</summary>
-    private async Task<ResourceSays> PrepareAsync(string name)
+    private async Task<ResourceReply> PrepareAsync(string name)
     {
         try
         {
             return await resource.PrepareAsync(name, _stopped.Token).ConfigureAwait(false) switch
             {
-                CommitVote.Yes => ResourceSays.Yes,
-                CommitVote.ReadOnly => ResourceSays.ReadOnly,
-                CommitVote.No => ResourceSays.No,
-                _ => ResourceSays.NothingHere,
+                CommitVote.Yes => ResourceReply.Yes,
+                CommitVote.ReadOnly => ResourceReply.ReadOnly,
+                CommitVote.No => ResourceReply.No,
+                _ => ResourceReply.NothingHere,
             };
         }
         catch (Exception failed) when (!_stopped.IsCancellationRequested)
         {
             eventLog.Log(LogEvent.Protocol, 2, $"resource {place} could not prepare {name}, so it aborts: {failed.Message}");
-            return await AbortAsync(name).ConfigureAwait(false) ? ResourceSays.No : ResourceSays.NothingHere;
+            return await AbortAsync(name).ConfigureAwait(false) ? ResourceReply.No : ResourceReply.NothingHere;
         }
     }
 
@@ -100,7 +100,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
             var moved = _moved!;
             _moved = null;
             foreach (string name in names)
-                if (TransactionName.Read(name) is { } id && !moved.Contains(id)) hear(new ResourceWord(id, (byte)ResourceSays.Holds));
+                if (TransactionName.Read(name) is { } id && !moved.Contains(id)) hear(new ResourceMessage(id, (byte)ResourceReply.Holds));
         });
     }
 

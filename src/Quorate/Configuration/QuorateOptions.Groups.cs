@@ -98,14 +98,14 @@ public sealed partial class QuorateOptions
     {
         int equals = word.IndexOf('=', StringComparison.Ordinal);
         string value = SettingValues.Plain(word[(equals + 1)..]);
-        string name = equals < 0 ? "" : SettingValues.Word(word[..equals], [.. s_ofGroups, "labels"]);
+        string name = equals < 0 ? "" : SettingValues.MatchChoice(word[..equals], [.. s_ofGroups, "labels"]);
         bool isNumber = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int number);
         return name switch
         {
             "" or "partitions" when isNumber => (group with { Partitions = number }, ""),
             "replicas" when isNumber => (group with { Replicas = number }, ""),
             "storage" => (group with { Storage = value.ToLowerInvariant() }, ""),
-            "" or "protocol" => (group with { Protocol = SettingValues.Word(value, GroupCatalogue.Protocols) }, ""),
+            "" or "protocol" => (group with { Protocol = SettingValues.MatchChoice(value, GroupCatalogue.Protocols) }, ""),
             "partitions" or "replicas" => (group, $"'{value}' is not a valid number of {name}"),
             "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true,
                 out string why) is { } labels ? (group with { Labels = labels }, "") : (group, why),
@@ -133,7 +133,7 @@ public sealed partial class QuorateOptions
             int dot = name.LastIndexOfAny(['.', ':']);
             string last = name[(dot + 1)..];
             if (LabelsOfGroup().Match(name) is { Success: true } labels)
-                (name, value) = (labels.Groups["group"].Value, LabelWords(labels.Groups["key"].Value, value));
+                (name, value) = (labels.Groups["group"].Value, LabelOptions(labels.Groups["key"].Value, value));
             else if (dot > 0 && IsMeantOfGroups(last)) (name, value) = (name[..dot], $"{last}={value}");
             int at = parts.FindIndex(p => p.Name == name);
             if (at < 0)
@@ -148,7 +148,7 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>Converts zone=a,b to label=zone=a:label=zone=b, because a comma would start the next group.</summary>
-    private static string LabelWords(string key, string value)
+    private static string LabelOptions(string key, string value)
     {
         var words = new List<string>();
         foreach (string part in SettingValues.Parts(value))
@@ -162,7 +162,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Also matches misspelled options. Otherwise <c>cache.partition</c> would silently become a separate group.</summary>
     private static bool IsMeantOfGroups(string word) =>
-        s_ofGroups.Contains(SettingValues.Word(word, s_ofGroups)) || Settings.Nearest(word, s_ofGroups) is not null;
+        s_ofGroups.Contains(SettingValues.MatchChoice(word, s_ofGroups)) || Settings.Nearest(word, s_ofGroups) is not null;
 
     private static bool IsPartOfGroups(string name) =>
         name.Length > 7 && name.StartsWith("groups", StringComparison.OrdinalIgnoreCase) && name[6] is ('.' or ':');

@@ -42,7 +42,7 @@ public sealed partial class QuorateOptions
     public string TlsClients
     {
         get => _tlsClients;
-        set => _tlsClients = value.Length == 0 ? "" : SettingValues.Word(value, s_tlsClients);
+        set => _tlsClients = value.Length == 0 ? "" : SettingValues.MatchChoice(value, s_tlsClients);
     }
 
     /// <summary>

@@ -53,7 +53,7 @@ public sealed partial class QuorateOptions
     public string HttpChanges
     {
         get => _httpChanges;
-        set => _httpChanges = SettingValues.Word(value, s_httpChanges);
+        set => _httpChanges = SettingValues.MatchChoice(value, s_httpChanges);
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ public sealed partial class QuorateOptions
     public string Protocol
     {
         get => _protocol;
-        set => _protocol = SettingValues.Word(value, Protocols);
+        set => _protocol = SettingValues.MatchChoice(value, Protocols);
     }
 
     /// <summary>
@@ -92,7 +92,7 @@ public sealed partial class QuorateOptions
     public string Election
     {
         get => _election;
-        set => _election = SettingValues.Word(value, s_elections);
+        set => _election = SettingValues.MatchChoice(value, s_elections);
     }
 
     /// <summary>
@@ -118,7 +118,7 @@ public sealed partial class QuorateOptions
     public string Totem
     {
         get => _totem;
-        set => _totem = SettingValues.Word(value, s_totems);
+        set => _totem = SettingValues.MatchChoice(value, s_totems);
     }
 
     /// <summary>
@@ -133,7 +133,7 @@ public sealed partial class QuorateOptions
     public string Storage
     {
         get => _storage;
-        set => _storage = SettingValues.Word(value, s_storages);
+        set => _storage = SettingValues.MatchChoice(value, s_storages);
     }
 
     /// <summary>
@@ -227,7 +227,7 @@ public sealed partial class QuorateOptions
     internal string LogFormat
     {
         get => _logFormat;
-        set => _logFormat = SettingValues.Word(value, s_logFormats);
+        set => _logFormat = SettingValues.MatchChoice(value, s_logFormats);
     }
 
     /// <summary>The file to which <c>quorate serve</c> writes its process ID; empty for none.</summary>

@@ -35,7 +35,7 @@ internal static partial class SettingValues
     /// <summary>
     /// Returns the allowed value that matches, ignoring case and punctuation. Otherwise returns the text, which validation rejects later.
     /// </summary>
-    public static string Word(string text, IEnumerable<string> allowed)
+    public static string MatchChoice(string text, IEnumerable<string> allowed)
     {
         string plain = Plain(text), letters = Letters(plain);
         return allowed.FirstOrDefault(a => Letters(a) == letters) ?? plain;
@@ -48,7 +48,7 @@ internal static partial class SettingValues
         "information" => "info",
         "warning" => "warn",
         "critical" or "fatal" => "error",
-        _ => Word(text, allowed),
+        _ => MatchChoice(text, allowed),
     };
 
     /// <summary>

@@ -52,7 +52,7 @@ internal sealed record MemberFigures : LoopFigures
     public long Batches { get; init; }
 
     /// <summary>The protocol-specific status values.</summary>
-    public IReadOnlyList<CoreWord> Words { get; init; } = [];
+    public IReadOnlyList<CoreWord> ProtocolValues { get; init; } = [];
 
     /// <summary>The partitions that have a replica at this member; updated once per second.</summary>
     public IReadOnlyList<PartitionFigures> Partitions { get; init; } = [];

@@ -97,7 +97,7 @@ public sealed class QuorateMetrics : IDisposable
         _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null, LevelMetric.About);
         AddLinks(member, tag);
         PartitionFigures.AddTo(_meter, member, tag);
-        _meter.CreateObservableGauge("quorate.protocol", () => member.Figures.Words.Where(w => w.Text is null)
+        _meter.CreateObservableGauge("quorate.protocol", () => member.Figures.ProtocolValues.Where(w => w.Text is null)
             .Select(w => new Measurement<double>(w.Value, tag, new("quorate.protocol.name", member.Options.Protocol),
                 new("quorate.protocol.figure", w.Name))), description: "protocol-specific metrics, identified by name");
     }
@@ -132,7 +132,7 @@ public sealed class QuorateMetrics : IDisposable
         figures.Links.AddTo(text, id);
         PartitionFigures.AddTo(text, id, figures.Partitions);
         string protocol = "quorate_" + member.Options.Protocol.Replace('-', '_') + "_";
-        foreach (var word in figures.Words.Where(static w => w.Text is null))
+        foreach (var word in figures.ProtocolValues.Where(static w => w.Text is null))
             PrometheusText.Add(text, protocol + word.Name.Replace('.', '_'), word.About, word.Counts, word.Value, id);
         OfProcess(text, "process_resident_memory_bytes", "resident memory", false, Environment.WorkingSet);
         OfProcess(text, "dotnet_gc_pause_seconds_total", "time that garbage collections stopped the process", true,

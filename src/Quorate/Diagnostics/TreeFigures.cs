@@ -11,7 +11,7 @@ internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tre
     private const long WordsMicros = 1_000_000;
     private MemberFigures _last = MemberFigures.Nothing;
     private Kernel.Role _role;
-    private long _elections, _mended, _nextWords, _nextGroups;
+    private long _elections, _mended, _nextProtocolValues, _nextGroups;
     private int _marked;
 
     public void Watch()
@@ -45,7 +45,7 @@ internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tre
             RecordedBytes = recording?.Written ?? 0, RecordGaps = recording?.Gaps ?? 0,
             RecordOpeningMicros = recording?.OpeningMicros ?? 0,
             Links = MemberLinks.Of(sessions.Configuration, member.Options.Self, member.Mesh, _last.Links),
-            Words = Told(now), EmptiedPartitions = member.Health.Emptied.Count,
+            ProtocolValues = Told(now), EmptiedPartitions = member.Health.Emptied.Count,
         });
     }
 
@@ -71,8 +71,8 @@ internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tre
     // Refreshed only once per second, because it allocates strings.
     private IReadOnlyList<CoreWord> Told(Instant now)
     {
-        if (now.Micros < _nextWords || member.Host is not { Begun: true } host) return _last.Words;
-        _nextWords = now.Micros + WordsMicros;
+        if (now.Micros < _nextProtocolValues || member.Host is not { Begun: true } host) return _last.ProtocolValues;
+        _nextProtocolValues = now.Micros + WordsMicros;
         var words = new CoreWords();
         host.Tell(words);
         return words.Words;

@@ -55,22 +55,22 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, IEv
     public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
     {
         var both = (TreeAndSpace)machine;
-        var words = new Words(member, sessions, options, clock, process);
-        Face = new ZooKeeperFace(both.Tree, sessions, options, eventLog, words, new EnsembleView(member)) { Audit = audit };
+        var values = new FourLetterValues(member, sessions, options, clock, process);
+        Face = new ZooKeeperFace(both.Tree, sessions, options, eventLog, values, new EnsembleView(member)) { Audit = audit };
         var typed = new TypedFace(both.Space, sessions, Face.Shares, new ClusterView(member, eventLog))
         {
             Gate = _gate, Tally = _typed,
         };
-        return new ClientPort(Face, sessions, (TypedFrames.Word.ToArray(), typed),
-            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
-            (GossipWire.Word.ToArray(), new GossipPort(member, _gate, Face.Shares)));
+        return new ClientPort(Face, sessions, (TypedFrames.Magic.ToArray(), typed),
+            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (GossipWire.Magic.ToArray(), new GossipPort(member, _gate, Face.Shares)));
     }
 
     /// <summary>
     /// Provides the member's values for four-letter words. ZooKeeper's tools expect one leader and its followers, so the member that the
     /// others treat as their leader reports itself as the leader in every protocol.
     /// </summary>
-    internal sealed class Words(Member member, ISessions sessions, FaceOptions face, TurnClock clock, ProcessFigures process)
+    internal sealed class FourLetterValues(Member member, ISessions sessions, FaceOptions face, TurnClock clock, ProcessFigures process)
         : IMemberFigures
     {
         private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;

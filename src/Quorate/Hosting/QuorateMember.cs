@@ -328,7 +328,7 @@ public sealed partial class QuorateMember : IServed
         var health = ClusterHealth.Of(member);
         return new MemberStatus
         {
-            Id = Options.Id, Protocol = Options.Protocol, Words = WordsOf(member), Role = MemberViews.RoleOf(member),
+            Id = Options.Id, Protocol = Options.Protocol, Words = ProtocolDetailsOf(member), Role = MemberViews.RoleOf(member),
             Serving = formed && sessions.Serving, Term = standing.Term, Leader = standing.Leader.Value, Commit = standing.Commit,
             Applied = sessions.AppliedIndex, Zxid = "0x" + sessions.LastZxid.ToString("x", CultureInfo.InvariantCulture),
             Sessions = sessions.SessionCount, Connections = _faces!.ConnectionCount, Watches = _faces.WatchCount,
@@ -346,7 +346,7 @@ public sealed partial class QuorateMember : IServed
         };
     }
 
-    private static ProtocolWord[] WordsOf(Member member)
+    private static ProtocolWord[] ProtocolDetailsOf(Member member)
     {
         if (member.Host is not { Begun: true } host) return [];
         var words = new CoreWords();

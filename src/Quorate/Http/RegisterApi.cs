@@ -13,7 +13,7 @@ namespace Quorate.Http;
 internal sealed class RegisterApi(RegisterGroup group)
 {
     private const string ClientHeader = "Quorate-Client", SequenceHeader = "Quorate-Sequence",
-        NobodyPromotes = "caspaxos does not use promotion: a member becomes a voter automatically when it has caught up",
+        NoPromotionMessage = "caspaxos does not use promotion: a member becomes a voter automatically when it has caught up",
         NothingToAccept = "a caspaxos member with damaged records rejoins automatically under a new directory ID: "
             + "there is nothing to accept";
 
@@ -23,8 +23,8 @@ internal sealed class RegisterApi(RegisterGroup group)
         Change("/api/members/add", context =>
             group.AddAsync(IdOf(context), context.Request.Query["address"].ToString(), context.RequestAborted)),
         Change("/api/members/remove", context => group.RemoveAsync(IdOf(context), context.RequestAborted)),
-        Refusal("/api/members/promote", NobodyPromotes),
-        Refusal("/api/members/voters", NobodyPromotes),
+        Refusal("/api/members/promote", NoPromotionMessage),
+        Refusal("/api/members/voters", NoPromotionMessage),
         Refusal("/api/members/accept-loss", NothingToAccept),
         Refusal("/api/transfer", "a caspaxos group has no leader"),
     ];

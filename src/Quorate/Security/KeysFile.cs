@@ -21,9 +21,9 @@ public static class KeysFile
         string.Create(CultureInfo.InvariantCulture, $"{member.Id.Value} {member.Address} {member.Directory:x16} {member.Key}");
 
     /// <summary>Returns whether a line sets a rule. The first field of a member's line never contains an equals sign.</summary>
-    private static bool IsRule(string line) => Words(line)[0].Contains('=', StringComparison.Ordinal);
+    private static bool IsRule(string line) => SplitFields(line)[0].Contains('=', StringComparison.Ordinal);
 
-    private static string[] Words(string line) => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+    private static string[] SplitFields(string line) => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>
     /// Formats the whole file. Later configurations, which a joining member needs, follow the initial one, each under a line
@@ -70,7 +70,7 @@ public static class KeysFile
 
     private static string ReadHeading(string line, List<(uint Number, long Above, List<ConfiguredMember> Members)> sections)
     {
-        string[] words = Words(line);
+        string[] words = SplitFields(line);
         if (words is not [Heading, var n, "behind", var p] || !uint.TryParse(n, NumberStyles.None, CultureInfo.InvariantCulture, out uint number) || !long.TryParse(p, NumberStyles.None, CultureInfo.InvariantCulture, out long above)) return $"must be `{Heading} N behind POSITION`";
         var last = sections[^1];
         if (sections.Count > 1 && (number != last.Number + 1 || above <= last.Above)) return "does not follow the configuration before it";
@@ -92,7 +92,7 @@ public static class KeysFile
     public static string? ReadLine(string line, out ConfiguredMember? member)
     {
         member = null;
-        string[] fields = Words(line);
+        string[] fields = SplitFields(line);
         if (fields.Length != 4) return "must be ID HOST:PORT DIRECTORY KEY, as `quorate keys new` prints it";
         if (!byte.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id) || id is 0 or 255)
             return $"'{fields[0]}' is not a valid id; it must be a number from 1 to 254";

@@ -53,12 +53,12 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
         && CryptographicOperations.FixedTimeEquals(Hash(password, salt, rounds, hash.Length), hash);
 
     /// <returns>The user that a line is about, or <see langword="null"/> if the line is empty or a comment.</returns>
-    public static string? NameIn(string line) => WordsOf(line).FirstOrDefault();
+    public static string? NameIn(string line) => SplitFields(line).FirstOrDefault();
 
     /// <returns>The user, or <see langword="null"/> with the reason in <paramref name="wrong"/>.</returns>
     public static UserLine? Read(string line, out string wrong)
     {
-        string[] words = WordsOf(line);
+        string[] words = SplitFields(line);
         wrong = words.Length < 2 ? "a line must have the form NAME SECRET [PERMISSIONS]"
             : words[1] is not (ByCertificate or Nobody) && Parse(words[1]) is null
                 ? "the secret is invalid: create it with `quorate user add`"
@@ -86,7 +86,7 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
 
     private static string NameOf(Right right) => right.ToString().ToLowerInvariant();
 
-    private static string[] WordsOf(string line) =>
+    private static string[] SplitFields(string line) =>
         [.. line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).TakeWhile(static word => word[0] != '#')];
 
     private static string Format(byte[] salt, byte[] hash) =>

@@ -45,7 +45,7 @@ internal sealed class FullDisks : IAsyncDisposable
                 var member = new TcpClient();
                 await member.ConnectAsync(_member);
                 var (near, far) = (client.GetStream(), member.GetStream());
-                _ = Task.WhenAny(PassAsync(near, far, TypedFrames.Word.Length, near), PassAsync(far, near, 0, null))
+                _ = Task.WhenAny(PassAsync(near, far, TypedFrames.Magic.Length, near), PassAsync(far, near, 0, null))
                     .ContinueWith(_ =>
                     {
                         client.Dispose();

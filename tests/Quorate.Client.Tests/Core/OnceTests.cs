@@ -28,7 +28,7 @@ public class OnceTests
     public void Who_goes_to_a_member_that_is_behind_hears_nothing_twice()
     {
         var heard = new HeardMessages();
-        MessageName Of(byte source, ulong life, long number) => new(source, life, number);
+        MessageId Of(byte source, ulong life, long number) => new(source, life, number);
         Assert.True(heard.IsNew(Of(1, 7, 1)) && heard.IsNew(Of(1, 7, 3)) && heard.IsNew(Of(2, 5, 1)));
         Assert.False(heard.IsNew(Of(1, 7, 2)) || heard.IsNew(Of(1, 7, 3)));
         Assert.True(heard.IsNew(Of(1, 7, 4)) && heard.IsNew(Of(1, 6, 1))); // it started again, with its clock set back

@@ -122,7 +122,7 @@ internal sealed class FakeGroups : IAsyncDisposable
         try
         {
             byte[] word = await ReadAsync(client, 4);
-            int partition = word.AsSpan().SequenceEqual(TypedFrames.PartitionWord) ? BitConverter.ToInt32(await ReadAsync(client, 4)) : 0;
+            int partition = word.AsSpan().SequenceEqual(TypedFrames.PartitionMagic) ? BitConverter.ToInt32(await ReadAsync(client, 4)) : 0;
             _open[client] = partition;
             if (partition > 0) Asked.Enqueue(partition);
             if (_refused.TryGetValue(partition, out var verdict))
@@ -136,7 +136,7 @@ internal sealed class FakeGroups : IAsyncDisposable
                 return;
             }
             await member.ConnectAsync(_member);
-            await member.SendAsync(TypedFrames.Word.ToArray());
+            await member.SendAsync(TypedFrames.Magic.ToArray());
             var turn = new SemaphoreSlim(1);
             await Task.WhenAny(AskAsync(client, member, turn), AnswerAsync(client, member, turn, partition));
         }

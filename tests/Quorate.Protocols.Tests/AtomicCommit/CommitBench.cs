@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Tests.AtomicCommit;
 /// <summary>Cores of atomic commit on a table, each with a resource that answers when a test lets things settle.</summary>
 internal sealed class CommitBench
 {
-    private readonly Queue<(byte Node, ResourceWord Word)> _asked = new();
+    private readonly Queue<(byte Node, ResourceMessage Word)> _asked = new();
     private readonly SortedSet<(byte, TransactionId)> _work = [], _prepared = [];
 
     public CommitBench(int members, Func<IProtocolCore> make)
@@ -15,7 +15,7 @@ internal sealed class CommitBench
         {
             Asked = (node, verb) =>
             {
-                if (verb.Kind == VerbKind.Ask) _asked.Enqueue((node, ResourceWord.Decode(verb.Result.Span)));
+                if (verb.Kind == VerbKind.Ask) _asked.Enqueue((node, ResourceMessage.Decode(verb.Result.Span)));
             },
         };
         Bench.StartAll();
@@ -24,7 +24,7 @@ internal sealed class CommitBench
     public CoreBench Bench { get; }
 
     /// <summary>How a member's resource votes; Yes where nothing is said.</summary>
-    public Dictionary<int, ResourceSays> Votes { get; } = [];
+    public Dictionary<int, ResourceReply> Votes { get; } = [];
 
     /// <summary>What became of the transaction at each member: "committed", "undone", or nothing yet.</summary>
     public SortedDictionary<int, string> Ended { get; } = [];
@@ -64,7 +64,7 @@ internal sealed class CommitBench
     {
         Bench.Start(node);
         foreach (var (at, id) in _prepared.ToArray())
-            if (at == node) Bench.Tell(node, ResourceWord.Of(ResourceSays.Holds, id));
+            if (at == node) Bench.Tell(node, ResourceMessage.Of(ResourceReply.Holds, id));
     }
 
     public void Crash(int node)
@@ -80,20 +80,20 @@ internal sealed class CommitBench
         if (!_asked.TryDequeue(out var asked)) return false;
         var (node, word) = asked;
         bool held = _work.Contains((node, word.Id));
-        var says = word.Ask switch
+        var says = word.Command switch
         {
-            ResourceAsk.Prepare => held ? Votes.GetValueOrDefault(node, ResourceSays.Yes) : ResourceSays.NothingHere,
-            ResourceAsk.Commit => ResourceSays.Done,
-            _ => held ? ResourceSays.Undone : ResourceSays.NothingHere,
+            ResourceCommand.Prepare => held ? Votes.GetValueOrDefault(node, ResourceReply.Yes) : ResourceReply.NothingHere,
+            ResourceCommand.Commit => ResourceReply.Done,
+            _ => held ? ResourceReply.Undone : ResourceReply.NothingHere,
         };
-        if (says == ResourceSays.Yes) _prepared.Add((node, word.Id));
+        if (says == ResourceReply.Yes) _prepared.Add((node, word.Id));
         else if (held)
         {
             _work.Remove((node, word.Id));
             _prepared.Remove((node, word.Id));
-            if (says != ResourceSays.ReadOnly) Ended[node] = says == ResourceSays.Done ? "committed" : "undone";
+            if (says != ResourceReply.ReadOnly) Ended[node] = says == ResourceReply.Done ? "committed" : "undone";
         }
-        Bench.Tell(node, ResourceWord.Of(says, word.Id));
+        Bench.Tell(node, ResourceMessage.Of(says, word.Id));
         return true;
     }
 }

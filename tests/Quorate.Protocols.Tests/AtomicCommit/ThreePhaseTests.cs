@@ -41,7 +41,7 @@ public class ThreePhaseTests
     public void One_that_cannot_undoes_it_for_all()
     {
         var bench = Bench(3);
-        bench.Votes[2] = ResourceSays.No;
+        bench.Votes[2] = ResourceReply.No;
         bench.Ask(1, 2, 3);
         bench.Settle();
         Assert.Equal("undone undone undone", string.Join(" ", bench.Ended.Values));

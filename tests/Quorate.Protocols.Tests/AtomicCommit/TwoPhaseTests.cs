@@ -27,7 +27,7 @@ public class TwoPhaseTests
     public void One_that_cannot_undoes_it_for_all()
     {
         var bench = Bench(3);
-        bench.Votes[3] = ResourceSays.No;
+        bench.Votes[3] = ResourceReply.No;
         bench.Ask(1, 2, 3);
         bench.Settle();
         Assert.Equal("undone undone undone", string.Join(" ", bench.Ended.Values));
@@ -38,7 +38,7 @@ public class TwoPhaseTests
     public void Where_all_only_read_nothing_is_written()
     {
         var bench = Bench(3);
-        for (int i = 1; i <= 3; i++) bench.Votes[i] = ResourceSays.ReadOnly;
+        for (int i = 1; i <= 3; i++) bench.Votes[i] = ResourceReply.ReadOnly;
         bench.Ask(1, 2, 3);
         bench.Settle();
         Assert.Equal(AnswerKind.Done, Assert.Single(bench.Bench.Answers).Kind);
@@ -138,7 +138,7 @@ public class TwoPhaseTests
     public void Who_only_read_and_forgot_says_nothing_of_the_outcome()
     {
         var bench = Bench(3);
-        bench.Votes[3] = ResourceSays.ReadOnly;
+        bench.Votes[3] = ResourceReply.ReadOnly;
         var id = bench.Ask(1, 2, 3);
         var copy = bench.Bench.Flying.First(f => f.To == 3);
         bench.Bench.Arrive(copy, keep: true);

@@ -173,11 +173,11 @@ public class SwimRulesTests
     {
         var stage = new SwimStage(others: [A, B]);
         stage.Does((core, now, step) => core.Change(now, Properties(Me) with { Load = 9 }, step));
-        Assert.Equal(0u, stage.Core.Incarnation.Word);
+        Assert.Equal(0u, stage.Core.Incarnation.Counter);
         stage.Waits(Second, Well);
-        Assert.Equal(1u, stage.Core.Incarnation.Word);
+        Assert.Equal(1u, stage.Core.Incarnation.Counter);
         stage.Does((core, now, step) => core.Change(now, Properties(Me) with { Address = "elsewhere", Load = 9 }, step));
-        Assert.Equal(2u, stage.Core.Incarnation.Word);
+        Assert.Equal(2u, stage.Core.Incarnation.Counter);
     }
 
     [Fact]

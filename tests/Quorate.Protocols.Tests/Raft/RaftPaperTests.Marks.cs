@@ -64,7 +64,7 @@ public partial class RaftPaperTests
         Assert.Equal(4, core.State.DurableIndex);
     }
 
-    private static LossAnswer Denied(RaftCore core, LossWord word) => new(core.State.LossTerm, core.State.LossTerm, 1, [.. core.State.Mark], [.. core.State.Mark.Select(_ => word)]);
+    private static LossAnswer Denied(RaftCore core, LossEvidence word) => new(core.State.LossTerm, core.State.LossTerm, 1, [.. core.State.Mark], [.. core.State.Mark.Select(_ => word)]);
 
     private void LetTime(RaftCore core, int wakes)
     {
@@ -96,7 +96,7 @@ public partial class RaftPaperTests
     {
         var core = Start(mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);
         LetTime(core, 4);
-        var word = Denied(core, LossWord.NothingOfItsTerm);
+        var word = Denied(core, LossEvidence.NothingOfItsTerm);
         Receive(core, 2, new LossAnswer(word.Term, word.Asked, 7, word.Entries, word.Words));
         Receive(core, 3, new LossAnswer(word.Term, word.Asked - 1, 1, word.Entries, word.Words));
         core.Receive(Now, new Sender(N(3), 77, 1), word, _outbox);
@@ -115,11 +115,11 @@ public partial class RaftPaperTests
     {
         var core = Start(mark: [new DamagedEntry(1, 2), new DamagedEntry(2, 3)], terms: [1, 1, 2]);
         LetTime(core, 4);
-        LossAnswer Words(LossWord low, LossWord high) => new(3, 3, 1, [.. core.State.Mark], [low, high]);
-        Receive(core, 2, Words(LossWord.NotThisEntry, LossWord.Had));
-        Receive(core, 3, Words(LossWord.NotThisEntry, LossWord.NotThisEntry));
+        LossAnswer Words(LossEvidence low, LossEvidence high) => new(3, 3, 1, [.. core.State.Mark], [low, high]);
+        Receive(core, 2, Words(LossEvidence.NotThisEntry, LossEvidence.Had));
+        Receive(core, 3, Words(LossEvidence.NotThisEntry, LossEvidence.NotThisEntry));
         Assert.Equal(2, core.State.Mark.Count);
-        Receive(core, 2, Words(LossWord.Had, LossWord.NotThisEntry));
+        Receive(core, 2, Words(LossEvidence.Had, LossEvidence.NotThisEntry));
         Assert.Equal(2, Assert.Single(core.State.Mark).Index);
     }
 
@@ -132,7 +132,7 @@ public partial class RaftPaperTests
         core.Start(Now, new Recovered { Self = N(1), Directory = D, Run = 1, Seed = 3, Promise = new Promise(1, 0, 0), Log = log, Configurations = [new ConfigurationAt(0, Voters(3)), new ConfigurationAt(3, Voters(4))], Mark = [new DamagedEntry(1, 2), new DamagedEntry(1, 3)] }, _outbox);
         LetTime(core, 4);
         Assert.Contains(Sent<LossQuestion>(), q => q.To == N(4));
-        var word = Denied(core, LossWord.NotThisEntry);
+        var word = Denied(core, LossEvidence.NotThisEntry);
         Receive(core, 2, word);
         Receive(core, 3, word);
         Assert.Equal(2, core.State.Mark.Count); // a majority of three, not of four
@@ -147,9 +147,9 @@ public partial class RaftPaperTests
     {
         var core = Start(voters: 2, mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);
         LetTime(core, 4);
-        Receive(core, 2, Denied(core, LossWord.NotThisEntry));
+        Receive(core, 2, Denied(core, LossEvidence.NotThisEntry));
         Assert.Single(core.State.Mark);
-        Receive(core, 2, Denied(core, LossWord.NothingOfItsTerm));
+        Receive(core, 2, Denied(core, LossEvidence.NothingOfItsTerm));
         Assert.Empty(core.State.Mark);
     }
 
@@ -167,7 +167,7 @@ public partial class RaftPaperTests
         var (to, answer, after) = Assert.Single(Sent<LossAnswer>());
         Assert.Equal((N(2), 5UL, 5UL, 9UL), (to, answer.Term, answer.Asked, answer.Run));
         Assert.Equal(core.State.PromiseTicket, after);
-        Assert.Equal([LossWord.Had, LossWord.NotThisEntry, LossWord.Had, LossWord.NotThisEntry, LossWord.NothingOfItsTerm], answer.Words);
+        Assert.Equal([LossEvidence.Had, LossEvidence.NotThisEntry, LossEvidence.Had, LossEvidence.NotThisEntry, LossEvidence.NothingOfItsTerm], answer.Words);
     }
 
     private RaftCore StartWithoutBase()
@@ -236,8 +236,8 @@ public partial class RaftPaperTests
         var core = StartWithoutBase();
         LetTime(core, 8);
         Assert.Empty(Sent<LossQuestion>());
-        Receive(core, 2, Denied(core, LossWord.NothingOfItsTerm));
-        Receive(core, 3, Denied(core, LossWord.NothingOfItsTerm));
+        Receive(core, 2, Denied(core, LossEvidence.NothingOfItsTerm));
+        Receive(core, 3, Denied(core, LossEvidence.NothingOfItsTerm));
         core.Receive(Now, Sender.Host, new AcceptLoss(4, [25]), _outbox);
         Assert.Single(core.State.Mark);
         Assert.Equal(AnswerKind.Refused, Answer(4));

@@ -40,10 +40,10 @@ public class TotemCodecTests
         yield return new Regular
         {
             Ring = s_ring, Seq = 1, Origin = new ReplicaId(1), Content = RingContent.LogWord,
-            Entries = [new Entry(EntryKind.Command, Payload.Of(new LogWord(new ReplicaId(1), 8, new LogClaim(3, 4), true, new ConfigurationAt(2, s_members), new LogClaim(1, 2), [s_members]).Encode()))],
+            Entries = [new Entry(EntryKind.Command, Payload.Of(new LogReport(new ReplicaId(1), 8, new LogClaim(3, 4), true, new ConfigurationAt(2, s_members), new LogClaim(1, 2), [s_members]).Encode()))],
         };
-        yield return new Token(s_ring, 12, new TokenWords { Seq = 9, Aru = 7, AruHolder = new ReplicaId(2), Sent = 3, Waiting = 2, RestsAt = new ReplicaId(1), RestMicros = 20_000, Hurry = 2, InstallSeq = -1 }, [8, 9], [4, 5, 6]);
-        yield return new Token(s_ring, 13, new TokenWords { Seq = 9, Aru = 9, Done = s_some, InstallSeq = 9, Complete = s_some }, [], [0]);
+        yield return new Token(s_ring, 12, new TokenFields { Seq = 9, Aru = 7, AruHolder = new ReplicaId(2), Sent = 3, Waiting = 2, RestsAt = new ReplicaId(1), RestMicros = 20_000, Hurry = 2, InstallSeq = -1 }, [8, 9], [4, 5, 6]);
+        yield return new Token(s_ring, 13, new TokenFields { Seq = 9, Aru = 9, Done = s_some, InstallSeq = 9, Complete = s_some }, [], [0]);
         yield return new Join
         {
             Run = 1, Number = 2, Heard = s_some, Mutual = s_some, Claim = new LogClaim(3, 4), RingNumber = 5, Proposed = s_some, Failed = MemberSet.Of(new ReplicaId(2)), Down = default, Voters = s_some, Quorate = true, Aside = true,
@@ -86,10 +86,10 @@ public class TotemCodecTests
     [Fact]
     public void A_word_about_a_log_comes_back_whole_or_not_at_all()
     {
-        var word = new LogWord(new ReplicaId(1), 8, new LogClaim(3, 4), false, new ConfigurationAt(2, s_members), new LogClaim(1, 2), [s_members]);
+        var word = new LogReport(new ReplicaId(1), 8, new LogClaim(3, 4), false, new ConfigurationAt(2, s_members), new LogClaim(1, 2), [s_members]);
         byte[] bytes = word.Encode();
-        Assert.Equal(bytes, LogWord.Decode(bytes)!.Encode());
-        for (int cut = 0; cut < bytes.Length; cut++) Assert.Null(LogWord.Decode(bytes.AsSpan(0, cut)));
+        Assert.Equal(bytes, LogReport.Decode(bytes)!.Encode());
+        for (int cut = 0; cut < bytes.Length; cut++) Assert.Null(LogReport.Decode(bytes.AsSpan(0, cut)));
     }
 
     [Fact]

@@ -95,7 +95,7 @@ public class ElectionTests
         var voters = new ClusterConfiguration(Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "")));
         var outbox = new Outbox();
         election.Look(0, new Vote(new ReplicaId(1), default), new Electorate(new ReplicaId(1), 1, voters), outbox);
-        var forged = new Word(ElectionState.Looking, new Vote(new ReplicaId(2), new LogEnd(8, 8)), 1, 0);
+        var forged = new VoterState(ElectionState.Looking, new Vote(new ReplicaId(2), new LogEnd(8, 8)), 1, 0);
         Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(2), 2), new ChallengedVote(5, 12345, forged), outbox));
         Assert.Equal(new ReplicaId(1), election.Leaning.Leader);
     }
@@ -115,7 +115,7 @@ public class ElectionTests
     {
         var (election, outbox) = Looker(3);
         outbox.Clear();
-        var word = new Word(ElectionState.Looking, new Vote(new ReplicaId(3), new LogEnd(9, 9)), 1, 0);
+        var word = new VoterState(ElectionState.Looking, new Vote(new ReplicaId(3), new LogEnd(9, 9)), 1, 0);
         election.Receive(0, new Sender(new ReplicaId(2), 99), new Notification(word with { Round = 2 }), outbox);
         Assert.Equal(0, outbox.Verbs.Length); // found by a core world: one was told of its old round, answered as a stranger is, and was told again, without an end
         election.Receive(0, new Sender(new ReplicaId(2), 99), new Notification(word with { Round = 0 }), outbox);
@@ -129,7 +129,7 @@ public class ElectionTests
     public void A_leader_that_does_not_say_so_itself_is_none()
     {
         var (election, outbox) = Looker(5);
-        var follows = new Word(ElectionState.Following, new Vote(new ReplicaId(5), default), 7, 3);
+        var follows = new VoterState(ElectionState.Following, new Vote(new ReplicaId(5), default), 7, 3);
         for (byte i = 2; i <= 4; i++) Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(i), i), new Notification(follows), outbox));
         Assert.Equal(new ReplicaId(5), election.Receive(0, new Sender(new ReplicaId(5), 5), new Notification(follows with { State = ElectionState.Leading }), outbox).Leader);
     }
@@ -140,9 +140,9 @@ public class ElectionTests
     {
         var (election, outbox) = Looker(5);
         var leader = new ReplicaId(5);
-        Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(2), 2), new Notification(new Word(ElectionState.Following, new Vote(leader, new LogEnd(2, 5)), 3, 4)), outbox));
-        Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(3), 3), new Notification(new Word(ElectionState.Following, new Vote(leader, default), 6, 4)), outbox));
-        Assert.Equal(leader, election.Receive(0, new Sender(leader, 5), new Notification(new Word(ElectionState.Leading, new Vote(leader, new LogEnd(3, 9)), 8, 4)), outbox).Leader);
+        Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(2), 2), new Notification(new VoterState(ElectionState.Following, new Vote(leader, new LogEnd(2, 5)), 3, 4)), outbox));
+        Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(3), 3), new Notification(new VoterState(ElectionState.Following, new Vote(leader, default), 6, 4)), outbox));
+        Assert.Equal(leader, election.Receive(0, new Sender(leader, 5), new Notification(new VoterState(ElectionState.Leading, new Vote(leader, new LogEnd(3, 9)), 8, 4)), outbox).Leader);
     }
 
     /// <summary>ZOOKEEPER-569: the best candidate dies at any moment of the election.</summary>

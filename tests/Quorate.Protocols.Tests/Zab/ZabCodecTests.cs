@@ -8,7 +8,7 @@ public class ZabCodecTests
     private readonly ZabCodec _codec = new();
     private readonly PayloadChunks _chunks = new();
 
-    private static readonly Word s_word = new(ElectionState.Following, new Vote(new ReplicaId(2), new LogEnd(3, 4)), 5, 6);
+    private static readonly VoterState s_word = new(ElectionState.Following, new Vote(new ReplicaId(2), new LogEnd(3, 4)), 5, 6);
 
     private static JournalImage Journal(params ulong[] epochs)
     {

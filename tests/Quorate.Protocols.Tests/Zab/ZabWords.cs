@@ -32,6 +32,6 @@ internal static class ZabWords
 
     private static string Tell(LogEnd end) => $"({end.Index}, {end.Epoch})";
 
-    private static string Tell(Word word) =>
+    private static string Tell(VoterState word) =>
         $"{(word.State == ElectionState.Looking ? $"looks, round {word.Round}, for" : word.State == ElectionState.Leading ? "leads," : "follows")} {(word.Vote.Leader.IsNone ? "nobody" : word.Vote.Leader)}{(word.Vote.Leader.IsNone ? "" : " " + Tell(word.Vote.End))}{(word.Epoch > 0 ? $" in epoch {word.Epoch}" : "")}";
 }

@@ -226,7 +226,7 @@ internal sealed class Line : Connection
         (To, _key) = (to, key);
         Owner = to.Member.Sessions.Direct!(this);
         _link.Greet(_out, key, BitConverter.GetBytes(key.Number), 1);
-        _out.Consume(ClientLink.Word.Length); // the face's: by it the connection came here
+        _out.Consume(ClientLink.Magic.Length); // the face's: by it the connection came here
         Send();
     }
 

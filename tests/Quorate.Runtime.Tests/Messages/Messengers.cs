@@ -99,14 +99,14 @@ internal sealed class Messengers
             all._sent.Enqueue((self, to.Value, _frame.Written.ToArray()));
         }
 
-        public ReplicaId PlaceOf(ulong client) => new((byte)all.Places.GetValueOrDefault(client));
+        public ReplicaId MemberOf(ulong client) => new((byte)all.Places.GetValueOrDefault(client));
 
-        public bool HasFar => false;
+        public bool HasUnlinkedMembers => false;
     }
 }
 
 /// <summary>A client at one of them.</summary>
-internal sealed class Talker : IMessageLine
+internal sealed class Talker : IMessageConnection
 {
     private readonly Messengers _all;
     private readonly Messenger _at;
@@ -128,7 +128,7 @@ internal sealed class Talker : IMessageLine
     /// <summary>What it heard: the text of each message, with "+N" before it when N were lost.</summary>
     public List<string> Heard { get; } = [];
 
-    public List<MessageName> Names { get; } = [];
+    public List<MessageId> Names { get; } = [];
 
     /// <summary>Tickets of the questions that it heard.</summary>
     public List<ulong> Tickets { get; } = [];
@@ -174,7 +174,7 @@ internal sealed class Talker : IMessageLine
     public bool Listen(string topic, TopicRole role = TopicRole.Subscriber)
     {
         _began = ++_question;
-        _at.Take(Client, _began, new TopicKey(role, topic), new Taking(1, true, 0));
+        _at.Take(Client, _began, new TopicKey(role, topic), new ReceiveOptions(1, true, 0));
         _all.Run();
         return HasBegun;
     }
@@ -185,7 +185,7 @@ internal sealed class Talker : IMessageLine
     public void Take(string topic, TopicRole role = TopicRole.Subscriber, int most = 10_000)
     {
         _takes.Add(++_question);
-        _at.Take(Client, _question, new TopicKey(role, topic), new Taking(1, false, most));
+        _at.Take(Client, _question, new TopicKey(role, topic), new ReceiveOptions(1, false, most));
         _all.Run();
     }
 
@@ -206,7 +206,7 @@ internal sealed class Talker : IMessageLine
             long missed = r.Int64();
             r.Int64();
             ulong ticket = r.UInt64();
-            Names.Add(MessageName.Read(ref r));
+            Names.Add(MessageId.Read(ref r));
             Heard.Add((missed > 0 ? $"+{missed} " : "") + Encoding.UTF8.GetString(r.Sized()));
             if (ticket != 0) Tickets.Add(ticket);
         }

@@ -24,7 +24,7 @@ public class FrozenCodecTests
         new Append { Term = 5, PrevIndex = 7, PrevTerm = 3, Last = 10, Commit = 7, Round = 12, ProvenMicros = 345, ProvenRun = 6 },
         new AppendReply { Term = 5, Ok = false, Match = 6, RejectedPrev = 7, HintIndex = 5, HintTerm = 3, Round = 12, Run = 6, SentMicros = 99 },
         new InstallReply(5, 8, 6, 99, true), new TimeoutNow(5), new ReadIndex(6, 17), new ReadIndexReply(6, 17, 9, true),
-        new LossQuestion(5, 6, [new DamagedEntry(3, 4), new DamagedEntry(4, 9)]), new LossAnswer(5, 5, 6, [new DamagedEntry(3, 4)], [LossWord.Had]));
+        new LossQuestion(5, 6, [new DamagedEntry(3, 4), new DamagedEntry(4, 9)]), new LossAnswer(5, 5, 6, [new DamagedEntry(3, 4)], [LossEvidence.Had]));
 
     [Theory, MemberData(nameof(Messages))]
     public void Todays_bytes_are_those_of_v010_and_each_reads_the_others(object message)

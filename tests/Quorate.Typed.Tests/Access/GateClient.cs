@@ -119,7 +119,7 @@ internal sealed class GateClient : IConnectionOwner
 
     public void SendLogin(string user, string password)
     {
-        Send(TypedFrames.Word);
+        Send(TypedFrames.Magic);
         if (user.Length == 0) return;
         Send((byte)ClientFrame.Login, w =>
         {
@@ -150,7 +150,7 @@ internal sealed class GateClient : IConnectionOwner
 
     public GateClient GossipHello(string user, string password)
     {
-        Send(GossipWire.Word);
+        Send(GossipWire.Magic);
         Send((byte)GossipFrame.Hello, w =>
         {
             w.Int64(1);

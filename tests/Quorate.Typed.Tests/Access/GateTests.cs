@@ -199,8 +199,8 @@ public class GateTests
     {
         var stage = new GateStage();
         var (silent, large, greeted) = (stage.Dial(), stage.Dial(), stage.Gossip(GateStage.Admin));
-        silent.Send(GossipWire.Word);
-        large.Send([.. GossipWire.Word, .. BitConverter.GetBytes(ClientAccess.MaxLoginBytes + 1)]);
+        silent.Send(GossipWire.Magic);
+        large.Send([.. GossipWire.Magic, .. BitConverter.GetBytes(ClientAccess.MaxLoginBytes + 1)]);
         stage.Stage.Street.Run(10);
         Assert.Equal((false, true), (silent.IsClosed, large.IsClosed));
         stage.Stage.Street.Run(stage.Stage[1].Limits.HandshakeMillis);

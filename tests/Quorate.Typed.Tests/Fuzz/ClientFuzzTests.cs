@@ -96,7 +96,7 @@ public class ClientFuzzTests
     {
         var (stage, fields) = (new FuzzStage(1), new Fields(1));
         stage.AwaitGroups();
-        byte[][] words = [[.. TypedFrames.Word], [.. GossipWire.Word], [.. TypedFrames.PartitionWord]];
+        byte[][] words = [[.. TypedFrames.Magic], [.. GossipWire.Magic], [.. TypedFrames.PartitionMagic]];
         for (int number = 0; number < 1_500; number++)
         {
             var client = stage.Dial(1, words[number % 3]);

@@ -49,7 +49,7 @@ internal sealed class FuzzStage
         Assert.True(allocated < MostAllocatedBytes && worked < MostProcessorMicros, $"{input}: {allocated} bytes, {worked} microseconds");
     }
 
-    public FuzzClient ConnectTyped(int member = 1) => Connect(member, TypedFrames.Word, (byte)ClientFrame.Hello, static w =>
+    public FuzzClient ConnectTyped(int member = 1) => Connect(member, TypedFrames.Magic, (byte)ClientFrame.Hello, static w =>
     {
         w.UInt16(TypedFrames.Version);
         w.Bytes(new byte[8 + 16]); // no session yet, and no password
@@ -58,7 +58,7 @@ internal sealed class FuzzStage
         w.Text("fuzz");
     });
 
-    public FuzzClient ConnectGossip(int member = 1) => Connect(member, GossipWire.Word, (byte)GossipFrame.Hello, static w =>
+    public FuzzClient ConnectGossip(int member = 1) => Connect(member, GossipWire.Magic, (byte)GossipFrame.Hello, static w =>
     {
         w.Int64(0);
         w.Text(GossipGroup);
@@ -185,9 +185,9 @@ internal sealed class FuzzedMember : INetwork, IEventLog, ISeed, IFaceFactory
         var both = (TreeAndSpace)machine;
         var face = new ZooKeeperFace(both.Tree, sessions, new FaceOptions(), this);
         var typed = new TypedFace(both.Space, sessions, _shares = face.Shares, new ClusterView(member, this));
-        return new ClientPort(face, sessions, (TypedFrames.Word.ToArray(), typed),
-            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
-            (GossipWire.Word.ToArray(), new GossipPort(member, typed.Gate, face.Shares)));
+        return new ClientPort(face, sessions, (TypedFrames.Magic.ToArray(), typed),
+            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (GossipWire.Magic.ToArray(), new GossipPort(member, typed.Gate, face.Shares)));
     }
 
     private sealed class Beginning(FuzzedMember member) : IResident

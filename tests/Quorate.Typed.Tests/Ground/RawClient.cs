@@ -85,7 +85,7 @@ internal sealed class RawClient : IConnectionOwner
     public void Hello(RawClient? was = null, int timeoutMillis = 10_000, ushort version = TypedFrames.Version, long confirmed = 0)
     {
         IsTyped = true;
-        Send(TypedFrames.Word);
+        Send(TypedFrames.Magic);
         Send(ClientFrame.Hello, w =>
         {
             w.UInt16(version);

@@ -129,9 +129,9 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFace
         {
             Recent = Recent, Gate = _gate,
         };
-        return new ClientPort(ZooKeeper, sessions, (TypedFrames.Word.ToArray(), Face),
-            (TypedFrames.PartitionWord.ToArray(), new PartitionPort(member)),
-            (GossipWire.Word.ToArray(), new GossipPort(member, _gate, ZooKeeper.Shares)));
+        return new ClientPort(ZooKeeper, sessions, (TypedFrames.Magic.ToArray(), Face),
+            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (GossipWire.Magic.ToArray(), new GossipPort(member, _gate, ZooKeeper.Shares)));
     }
 
     private sealed class Beginning(TypedMember member) : IResident

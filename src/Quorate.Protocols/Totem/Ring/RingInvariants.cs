@@ -41,7 +41,7 @@ internal static class RingInvariants
         Invariant.That(ring.Delivered <= ring.Aru && ring.Aru <= ring.High, "DeliveredContiguous", $"{s.Self} on {ring.Id}: delivered {ring.Delivered}, has all up to {ring.Aru}, highest {ring.High}"); // T11
         Invariant.That(ring.Discarded <= ring.Stable && ring.Discarded <= ring.Delivered, "DiscardOnlyBelowTwoVisitAru", $"{s.Self} on {ring.Id}: discarded {ring.Discarded}, stable {ring.Stable}"); // T13
         if (ring.Passed is not { } token) return;
-        var t = token.Words;
+        var t = token.Fields;
         Invariant.That(!ring.Holding, "OneTokenHeld", $"{s.Self} has the token of {ring.Id} and sent it on");
         Invariant.That(t.Aru <= t.Seq && (!t.AruHolder.IsNone || t.Aru == t.Seq), "AruSane", $"{s.Self} sent aru {t.Aru} of {t.Seq}, held down by {t.AruHolder}"); // T6
         Invariant.That(t.AruHolder != s.Self || t.Aru < t.Seq, "AruSane", $"{s.Self} holds aru down at {t.Aru} of {t.Seq}");

@@ -46,7 +46,7 @@ internal sealed class RingOrder
     public long TokenNumber;
     public long Visits;
     public bool Holding;
-    public TokenWords Token;
+    public TokenFields Token;
     public List<long> Requests = [];
     public long[] Marks;
 

@@ -54,7 +54,7 @@ internal sealed partial class TotemRing
         ring.TokenNumber = token.Number;
         ring.Visits++;
         ring.Asked = ReplicaId.None;
-        ring.Token = token.Words;
+        ring.Token = token.Fields;
         ring.Token.Hurry = Math.Max(0, ring.Token.Hurry - 1);
         ring.Requests.Clear();
         ring.Requests.AddRange(token.Requests);
@@ -64,8 +64,8 @@ internal sealed partial class TotemRing
         ring.Ordered = ring.OrderedBytes = 0;
 
         // T12: what was all received when this member sent the token on and still is now that it comes back; in between every member could have lowered it.
-        long stable = Math.Min(ring.AruSent, token.Words.Aru);
-        Mutants.Swap(Mutant.SafeOnOneVisit, ref stable, token.Words.Aru);
+        long stable = Math.Min(ring.AruSent, token.Fields.Aru);
+        Mutants.Swap(Mutant.SafeOnOneVisit, ref stable, token.Fields.Aru);
         ring.Stable = Math.Max(ring.Stable, stable);
         if (ring.Passed is not null && S.Phase == RingPhase.Operational) S.ProvenMicros = Math.Max(S.ProvenMicros, ring.PassedAt);
         Mutants.Swap(Mutant.ProvenByReceipt, ref S.ProvenMicros, S.LastNow);
@@ -197,7 +197,7 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>T6: who lacks something lowers aru; only who lowered it may raise it again.</summary>
-    private void SettleAru(RingOrder ring, ref TokenWords token)
+    private void SettleAru(RingOrder ring, ref TokenFields token)
     {
         bool mine = token.AruHolder == S.Self || token.AruHolder.IsNone;
         Mutants.Swap(Mutant.AruRaisedByAnybody, ref mine, true);
@@ -251,7 +251,7 @@ internal sealed partial class TotemRing
             // would not receive them (README, "Differences from the paper").
             if (!S.Settled.Store(message, _options.BufferMessages)) return;
             if (S.Phase != RingPhase.Operational) return;
-            if (S.Settled.Passed is { } passed && message.Seq > passed.Words.Seq) S.RetransmitDeadline = Instant.Never;
+            if (S.Settled.Passed is { } passed && message.Seq > passed.Fields.Seq) S.RetransmitDeadline = Instant.Never;
             if (!S.Settled.Asked.IsNone && message.Seq == S.Settled.High && message.Origin != S.Settled.Asked) AskForToken(S.Settled); // it went to somebody else meanwhile, and may rest there
             DeliverAgreed(S.Settled);
         }

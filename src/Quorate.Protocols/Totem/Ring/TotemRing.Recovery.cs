@@ -234,7 +234,7 @@ internal sealed partial class TotemRing
             return;
         }
         S.Committed = null;
-        var words = new TokenWords { RestsAt = S.Self, RestMicros = _options.RestMicros, InstallSeq = -1 };
+        var words = new TokenFields { RestsAt = S.Self, RestMicros = _options.RestMicros, InstallSeq = -1 };
         if (ring.Alone)
         {
             ring.Token = words;

@@ -8,7 +8,7 @@ namespace Quorate.Protocols.Zab;
 internal sealed class AuthFastLeaderElection : IElection
 {
     /// <summary>An unacknowledged vote. The challenge is 0 until the receiver has issued one.</summary>
-    private readonly record struct Letter(ReplicaId To, long Tag, Word Word, ulong Challenge, int Tries, long Deadline);
+    private readonly record struct Letter(ReplicaId To, long Tag, VoterState Word, ulong Challenge, int Tries, long Deadline);
 
     /// <summary>The challenge that a peer must present with its vote of this tag.</summary>
     private readonly record struct Given(ReplicaId To, long Tag, ulong Number);
@@ -20,7 +20,7 @@ internal sealed class AuthFastLeaderElection : IElection
     private List<Given> _given = [];
     private Electorate? _electorate;
     private long _lastTag;
-    private Word _own;
+    private VoterState _own;
     private Prng _chance;
 
     public AuthFastLeaderElection(ElectionOptions options, ulong seed)
@@ -64,7 +64,7 @@ internal sealed class AuthFastLeaderElection : IElection
     public void Found(ReplicaId leader, ulong epoch, in LogEnd end)
     {
         _votes.Found(leader, epoch, end);
-        _own = leader.IsNone ? default : new Word(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _own.Round, epoch);
+        _own = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _own.Round, epoch);
     }
 
     public void Linked(ReplicaId peer, Outbox outbox)
@@ -149,12 +149,12 @@ internal sealed class AuthFastLeaderElection : IElection
     {
         foreach (ref readonly var v in _said.Verbs)
         {
-            if (v.Kind != VerbKind.Send || v.Message is not Notification { Word: var word }) continue;
-            _own = word;
+            if (v.Kind != VerbKind.Send || v.Message is not Notification { Word: var voterState }) continue;
+            _own = voterState;
             var to = v.To;
-            if (word.State != ElectionState.Looking || _letters.Exists(l => l.To == to && l.Word == _own)) continue; // who leads is said in the acknowledgement
+            if (voterState.State != ElectionState.Looking || _letters.Exists(l => l.To == to && l.Word == _own)) continue; // who leads is said in the acknowledgement
             _letters.RemoveAll(l => l.To == to);
-            _letters.Add(new Letter(to, ++_lastTag, word, 0, 0, now + _options.AnswerMicros));
+            _letters.Add(new Letter(to, ++_lastTag, voterState, 0, 0, now + _options.AnswerMicros));
             Send(_letters[^1], outbox);
         }
         _said.Clear();

@@ -12,12 +12,12 @@ internal abstract class ElectionMessage : ZabMessage
 /// <param name="Vote">The leader that the sender proposes or, if it is not looking, has found.</param>
 /// <param name="Round">The sender's logical clock. Votes of different rounds are not compared.</param>
 /// <param name="Epoch">The leader's epoch, or 0 if the sender is looking or does not know it yet.</param>
-internal readonly record struct Word(ElectionState State, Vote Vote, long Round, ulong Epoch);
+internal readonly record struct VoterState(ElectionState State, Vote Vote, long Round, ulong Epoch);
 
 /// <summary>The only message of FastLeaderElection (zab.md §3.1).</summary>
-internal sealed class Notification(Word word) : ElectionMessage
+internal sealed class Notification(VoterState voterState) : ElectionMessage
 {
-    public Word Word { get; } = word;
+    public VoterState Word { get; } = voterState;
     public override bool FromLooker => Word.State == ElectionState.Looking;
 }
 
@@ -29,10 +29,10 @@ internal sealed class VoteQuery(long election) : ElectionMessage
     public override bool FromLooker => true;
 }
 
-internal sealed class VoteReply(long election, Word word) : ElectionMessage
+internal sealed class VoteReply(long election, VoterState voterState) : ElectionMessage
 {
     public long Election { get; } = election;
-    public Word Word { get; } = word;
+    public VoterState Word { get; } = voterState;
 }
 
 /// <summary>Requests the challenge for a vote in AuthFastLeaderElection (zab.md §3.4, CREQUEST).</summary>
@@ -50,17 +50,17 @@ internal sealed class Challenge(long tag, ulong number) : ElectionMessage
 }
 
 /// <summary>Carries a vote together with the receiver's challenge.</summary>
-internal sealed class ChallengedVote(long tag, ulong challenge, Word word) : ElectionMessage
+internal sealed class ChallengedVote(long tag, ulong challenge, VoterState voterState) : ElectionMessage
 {
     public long Tag { get; } = tag;
     public ulong Challenge { get; } = challenge;
-    public Word Word { get; } = word;
+    public VoterState Word { get; } = voterState;
     public override bool FromLooker => Word.State == ElectionState.Looking;
 }
 
 /// <summary>Acknowledges a vote and returns the receiver's own state, from which a looking voter can learn of a leader.</summary>
-internal sealed class VoteAck(long tag, Word word) : ElectionMessage
+internal sealed class VoteAck(long tag, VoterState voterState) : ElectionMessage
 {
     public long Tag { get; } = tag;
-    public Word Word { get; } = word;
+    public VoterState Word { get; } = voterState;
 }

@@ -14,7 +14,7 @@ internal sealed class FastLeaderElection : IElection
     private bool _looking;
     private long _round;
     private Vote _own, _proposal;
-    private Word _leader;                 // whom it found: the answer to lookers
+    private VoterState _leader;                 // whom it found: the answer to lookers
     private long _decideAt = Instant.Never, _repeatAt = Instant.Never, _pause;
 
     public FastLeaderElection(ElectionOptions options) => _options = options;
@@ -23,7 +23,7 @@ internal sealed class FastLeaderElection : IElection
 
     public Vote Leaning => _looking ? _proposal : Vote.None;
 
-    private Word Own => _looking ? new Word(ElectionState.Looking, _proposal, _round, 0) : _leader;
+    private VoterState Own => _looking ? new VoterState(ElectionState.Looking, _proposal, _round, 0) : _leader;
 
     public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox)
     {
@@ -45,7 +45,7 @@ internal sealed class FastLeaderElection : IElection
     {
         _looking = false;
         _decideAt = _repeatAt = Instant.Never;
-        _leader = leader.IsNone ? default : new Word(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _round, epoch);
+        _leader = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _round, epoch);
     }
 
     public void Linked(ReplicaId peer, Outbox outbox)
@@ -64,10 +64,10 @@ internal sealed class FastLeaderElection : IElection
 
     public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox)
     {
-        if (message is not Notification { Word: var word }) return Vote.None;
+        if (message is not Notification { Word: var voterState }) return Vote.None;
         if (!_looking)
         {
-            if (word.State == ElectionState.Looking && !_leader.Vote.Leader.IsNone) outbox.Send(from.Id, new Notification(Own));
+            if (voterState.State == ElectionState.Looking && !_leader.Vote.Leader.IsNone) outbox.Send(from.Id, new Notification(Own));
             return Vote.None;
         }
         bool counts = _electorate!.Counts(from.Id, from.Directory);
@@ -75,36 +75,36 @@ internal sealed class FastLeaderElection : IElection
         if (!counts)
         {
             // A stranger, or a member whose configuration is older, counts for nothing. It is told of a newer round and of no other: two that both have the last word would never end.
-            if (word.State == ElectionState.Looking && word.Round < _round) outbox.Send(from.Id, new Notification(Own));
+            if (voterState.State == ElectionState.Looking && voterState.Round < _round) outbox.Send(from.Id, new Notification(Own));
             return Vote.None;
         }
-        return word.State == ElectionState.Looking ? HearLooker(now, from, word, outbox) : HearMember(from, word);
+        return voterState.State == ElectionState.Looking ? HearLooker(now, from, voterState, outbox) : HearMember(from, voterState);
     }
 
-    private Vote HearLooker(long now, in Sender from, in Word word, Outbox outbox)
+    private Vote HearLooker(long now, in Sender from, in VoterState voterState, Outbox outbox)
     {
-        if (word.Round < _round)
+        if (voterState.Round < _round)
         {
             Rules.Reached(Rule.ZabOldRoundTold);
             outbox.Send(from.Id, new Notification(Own));
             return Vote.None;
         }
-        bool changed = word.Round > _round;
+        bool changed = voterState.Round > _round;
         if (changed)
         {
             // What was proposed in the old round is forgotten with it, the own adopted vote included: its candidate may be gone.
             Rules.Reached(Rule.ZabNewerRoundJoined);
-            _round = word.Round;
+            _round = voterState.Round;
             _proposed.Clear();
             _proposal = _own;
         }
-        if (word.Vote.Beats(_proposal) && _electorate!.MayLead(word.Vote.Leader) && (word.Vote.Leader != _electorate.Self || !_own.Leader.IsNone))
+        if (voterState.Vote.Beats(_proposal) && _electorate!.MayLead(voterState.Vote.Leader) && (voterState.Vote.Leader != _electorate.Self || !_own.Leader.IsNone))
         {
             Rules.Reached(Rule.ZabBetterVoteAdopted);
-            _proposal = word.Vote;
+            _proposal = voterState.Vote;
             changed = true;
         }
-        _proposed.Take(from.Id, from.Directory, word);
+        _proposed.Take(from.Id, from.Directory, voterState);
         if (changed)
         {
             _decideAt = Instant.Never;
@@ -114,24 +114,24 @@ internal sealed class FastLeaderElection : IElection
     }
 
     /// <summary>Rule J: an ensemble stands. First among the votes of this round, then of any; and only when the leader itself says that it leads, or two lookers persuade each other that a dead one does (ZOOKEEPER-975).</summary>
-    private Vote HearMember(in Sender from, in Word word)
+    private Vote HearMember(in Sender from, in VoterState voterState)
     {
-        if (word.Round == _round)
+        if (voterState.Round == _round)
         {
-            _proposed.Take(from.Id, from.Directory, word);
-            if (Leads(_proposed, word, anyEpoch: true)) return Decide(word.Vote);
+            _proposed.Take(from.Id, from.Directory, voterState);
+            if (Leads(_proposed, voterState, anyEpoch: true)) return Decide(voterState.Vote);
         }
-        _found.Take(from.Id, from.Directory, word);
-        if (!Leads(_found, word, anyEpoch: false)) return Vote.None;
-        _round = word.Round;
-        return Decide(word.Vote);
+        _found.Take(from.Id, from.Directory, voterState);
+        if (!Leads(_found, voterState, anyEpoch: false)) return Vote.None;
+        _round = voterState.Round;
+        return Decide(voterState.Vote);
     }
 
-    private bool Leads(WordsHeard heard, in Word word, bool anyEpoch)
+    private bool Leads(WordsHeard heard, in VoterState voterState, bool anyEpoch)
     {
-        bool says = word.Vote.Leader == _electorate!.Self ? word.Round == _round : heard.Of(word.Vote.Leader) is { State: ElectionState.Leading };
+        bool says = voterState.Vote.Leader == _electorate!.Self ? voterState.Round == _round : heard.Of(voterState.Vote.Leader) is { State: ElectionState.Leading };
         Mutants.Swap(Mutant.ElectionLeaderUnasked, ref says, true);
-        bool joins = says && _electorate.IsQuorum(new FollowersOf(heard, word, anyEpoch));
+        bool joins = says && _electorate.IsQuorum(new FollowersOf(heard, voterState, anyEpoch));
         Rules.Reached(Rule.ZabEnsembleJoined, joins);
         return joins;
     }

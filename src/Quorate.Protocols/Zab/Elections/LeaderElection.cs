@@ -13,7 +13,7 @@ internal sealed class LeaderElection : IElection
     private Electorate? _electorate;
     private bool _looking;
     private Vote _own, _vote;
-    private Word _leader;
+    private VoterState _leader;
     private long _election; // answers to earlier ones are nobody's
     private int _asked;     // which voter is waited for; past the last one: a pause
     private long _deadline = Instant.Never;
@@ -24,7 +24,7 @@ internal sealed class LeaderElection : IElection
 
     public Vote Leaning => _looking ? _vote : Vote.None;
 
-    private Word Own => _looking ? new Word(ElectionState.Looking, _vote, _election, 0) : _leader;
+    private VoterState Own => _looking ? new VoterState(ElectionState.Looking, _vote, _election, 0) : _leader;
 
     public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox)
     {
@@ -41,7 +41,7 @@ internal sealed class LeaderElection : IElection
     {
         _looking = false;
         _deadline = Instant.Never;
-        _leader = leader.IsNone ? default : new Word(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _election, epoch);
+        _leader = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _election, epoch);
     }
 
     public void Linked(ReplicaId peer, Outbox outbox)

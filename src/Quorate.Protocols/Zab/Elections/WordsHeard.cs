@@ -5,7 +5,7 @@ namespace Quorate.Protocols.Zab;
 /// <summary>The latest state received from each voter, so that voters are counted instead of messages.</summary>
 internal sealed class WordsHeard
 {
-    public readonly record struct Heard(ReplicaId Id, ulong Directory, Word Word);
+    public readonly record struct Heard(ReplicaId Id, ulong Directory, VoterState Word);
 
     private readonly List<Heard> _heard = [];
 
@@ -13,22 +13,22 @@ internal sealed class WordsHeard
 
     public void Clear() => _heard.Clear();
 
-    public void Take(ReplicaId id, ulong directory, in Word word)
+    public void Take(ReplicaId id, ulong directory, in VoterState voterState)
     {
         int at = 0;
         while (at < _heard.Count && _heard[at].Id < id) at++;
-        if (at < _heard.Count && _heard[at].Id == id) _heard[at] = new Heard(id, directory, word);
-        else _heard.Insert(at, new Heard(id, directory, word));
+        if (at < _heard.Count && _heard[at].Id == id) _heard[at] = new Heard(id, directory, voterState);
+        else _heard.Insert(at, new Heard(id, directory, voterState));
     }
 
-    public Word? Of(ReplicaId id)
+    public VoterState? Of(ReplicaId id)
     {
         foreach (var h in _heard)
             if (h.Id == id) return h.Word;
         return null;
     }
 
-    public Word? Of(ReplicaId id, ulong directory)
+    public VoterState? Of(ReplicaId id, ulong directory)
     {
         foreach (var h in _heard)
             if (h.Id == id && h.Directory == directory) return h.Word;
@@ -73,14 +73,14 @@ internal readonly struct ProposersOf(WordsHeard heard, Vote vote) : IVoterValues
 /// Supplies 1 for each voter that names this leader in this epoch. <paramref name="anyEpoch"/> also includes looking voters that propose
 /// it. Other fields of a vote are ignored, because each member rewrites them when it joins (ZOOKEEPER-1732, 1805).
 /// </summary>
-internal readonly struct FollowersOf(WordsHeard heard, Word word, bool anyEpoch) : IVoterValues
+internal readonly struct FollowersOf(WordsHeard heard, VoterState voterState, bool anyEpoch) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (heard.Of(voter.Id, voter.Directory) is not { } w || w.Vote.Leader != word.Vote.Leader) return 0;
+        if (heard.Of(voter.Id, voter.Directory) is not { } w || w.Vote.Leader != voterState.Vote.Leader) return 0;
 #if MUTANTS
-        if (Mutants.On(Mutant.ElectionWholeVotesCompared)) return w.Vote == word.Vote && w.Round == word.Round && w.Epoch == word.Epoch ? 1 : 0;
+        if (Mutants.On(Mutant.ElectionWholeVotesCompared)) return w.Vote == voterState.Vote && w.Round == voterState.Round && w.Epoch == voterState.Epoch ? 1 : 0;
 #endif
-        return anyEpoch || w.Epoch == word.Epoch ? 1 : 0;
+        return anyEpoch || w.Epoch == voterState.Epoch ? 1 : 0;
     }
 }

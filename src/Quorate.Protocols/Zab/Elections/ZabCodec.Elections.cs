@@ -56,19 +56,19 @@ internal sealed partial class ZabCodec
         _ => null,
     };
 
-    private static void Write(ByteWriter w, in Word word)
+    private static void Write(ByteWriter w, in VoterState voterState)
     {
-        w.Byte((byte)word.State);
-        w.Byte(word.Vote.Leader.Value);
-        Write(w, word.Vote.End);
-        w.Int64(word.Round);
-        w.UInt64(word.Epoch);
+        w.Byte((byte)voterState.State);
+        w.Byte(voterState.Vote.Leader.Value);
+        Write(w, voterState.Vote.End);
+        w.Int64(voterState.Round);
+        w.UInt64(voterState.Epoch);
     }
 
-    private static Word ReadWord(ref ByteReader r)
+    private static VoterState ReadWord(ref ByteReader r)
     {
         var state = (ElectionState)r.Byte();
         if (state > ElectionState.Leading) r.Fail();
-        return new Word(state, new Vote(new ReplicaId(r.Byte()), ReadEnd(ref r)), r.Int64(), r.UInt64());
+        return new VoterState(state, new Vote(new ReplicaId(r.Byte()), ReadEnd(ref r)), r.Int64(), r.UInt64());
     }
 }

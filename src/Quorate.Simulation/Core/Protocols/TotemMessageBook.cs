@@ -21,7 +21,7 @@ internal sealed class TotemMessageBook : MessageBook
     public override int Of(ProtocolMessage message) => (int)(message switch
     {
         Regular m => m.Content switch { RingContent.Entries => Sight.Entries, RingContent.LogWord => Sight.LogWord, _ => Sight.OldMessage },
-        Token m => m.Words.Exchanging ? Sight.TokenOfARecovery : m.Requests.Length > 0 ? Sight.TokenWithRequests : Sight.Token,
+        Token m => m.Fields.Exchanging ? Sight.TokenOfARecovery : m.Requests.Length > 0 ? Sight.TokenWithRequests : Sight.Token,
         Held => Sight.Held,
         Wanted => Sight.Wanted,
         Join m => m.Aside ? Sight.JoinAside : m.Failed.IsEmpty ? Sight.Join : Sight.JoinWithFailed,

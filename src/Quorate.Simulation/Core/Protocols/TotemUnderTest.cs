@@ -121,7 +121,7 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     }
 
     /// <summary>What all that live say of their logs is not enough to begin an epoch with.</summary>
-    public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) => EpochPlan.Of([.. nodes.Where(n => n.Alive).Select(n => Of(n).Word)]) is null;
+    public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) => EpochPlan.Of([.. nodes.Where(n => n.Alive).Select(n => Of(n).LogReport)]) is null;
 
     LogMap? ITotemWitness.DurableLog(ReplicaId id, ulong directory) => World.NodeAt(id.Value) is { } node && node.ShadowOf == directory ? node.Shadow.Log : null;
 
@@ -135,7 +135,7 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     {
         Regular { Content: RingContent.Old } m => $"Regular {m.Ring} {m.Seq}: old {m.Old!.Ring} {m.Old.Seq}",
         Regular m => $"Regular {m.Ring} {m.Seq}: {(m.Content == RingContent.LogWord ? "of its log" : $"{m.Entries.Length} entries")}",
-        Token m => $"Token {m.Ring} seq {m.Words.Seq}, aru {m.Words.Aru}, held {string.Join(",", m.Marks)}",
+        Token m => $"Token {m.Ring} seq {m.Fields.Seq}, aru {m.Fields.Aru}, held {string.Join(",", m.Marks)}",
         Join m => $"Join [{m.Proposed}] without [{m.Failed}], hears [{m.Heard}]",
         Probe m => $"Probe {m.Ring} [{m.On}]{(m.Feeds ? ", feeds" : "")}",
         CommitToken m => $"CommitToken {m.Ring} hop {m.Hop}",

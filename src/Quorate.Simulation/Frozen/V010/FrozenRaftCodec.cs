@@ -259,11 +259,11 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     {
         ulong term = r.UInt64(), asked = r.UInt64(), run = r.UInt64();
         if (ReadLost(ref r) is not { } entries || asked > term) return null;
-        var words = new LossWord[entries.Length];
+        var words = new LossEvidence[entries.Length];
         for (int i = 0; i < words.Length; i++)
         {
-            words[i] = (LossWord)r.Byte();
-            if (words[i] is not (LossWord.Had or LossWord.NotThisEntry or LossWord.NothingOfItsTerm)) return null;
+            words[i] = (LossEvidence)r.Byte();
+            if (words[i] is not (LossEvidence.Had or LossEvidence.NotThisEntry or LossEvidence.NothingOfItsTerm)) return null;
         }
         return new LossAnswer(term, asked, run, entries, words);
     }

@@ -62,7 +62,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         r.Int64(); // missed: it was slow, or others were
         r.Int64();
         ulong ticket = r.UInt64();
-        bool isNew = _heard.IsNew(MessageName.Read(ref r));
+        bool isNew = _heard.IsNew(MessageId.Read(ref r));
         var value = new ByteReader(r.Sized());
         if (ticket != 0)
         {

@@ -14,7 +14,7 @@ internal readonly record struct DataPath(string Name, string? Key)
     {
         RefuseDotSegments(context);
         string routed = context.Request.RouteValues["key"] as string ?? "";
-        string[] words = WordsOf(routed, context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "");
+        string[] words = SplitPath(routed, context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "");
         if (words[0].Length == 0) throw new FormatException("the name is missing");
         if (words.Length > 1 && words[1].Length == 0)
             throw new FormatException("the key is missing: add a key, or remove the trailing slash");
@@ -36,7 +36,7 @@ internal readonly record struct DataPath(string Name, string? Key)
     /// Splits a path into name and key. Servers decode everything except %2F, which makes a%2Fb and a%252Fb identical, so the raw target is
     /// used. If middleware has rewritten the path, the routed path is used instead.
     /// </summary>
-    internal static string[] WordsOf(string routed, string target)
+    internal static string[] SplitPath(string routed, string target)
     {
         string[] decoded = routed.Split('/', 2);
         int query = target.IndexOf('?', StringComparison.Ordinal);

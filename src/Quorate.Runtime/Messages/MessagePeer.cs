@@ -1,7 +1,7 @@
 namespace Quorate.Runtime.Messages;
 
 /// <summary>The state of the topic exchange with a linked peer that supports messages.</summary>
-internal sealed class OtherMember(ReplicaId id)
+internal sealed class MessagePeer(ReplicaId id)
 {
     public ReplicaId Id => id;
 

@@ -1,7 +1,7 @@
 namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>A command from a core to the local resource, which holds this member's part of a transaction.</summary>
-internal enum ResourceAsk : byte
+internal enum ResourceCommand : byte
 {
     /// <summary>Can you do either, whatever happens to you? Answered by Yes, ReadOnly, No or NothingHere.</summary>
     Prepare = 1,
@@ -14,7 +14,7 @@ internal enum ResourceAsk : byte
 }
 
 /// <summary>A reply or notification from a resource.</summary>
-internal enum ResourceSays : byte
+internal enum ResourceReply : byte
 {
     /// <summary>It is prepared and survives a crash: only Commit or Abort ends it.</summary>
     Yes = 1,
@@ -35,20 +35,20 @@ internal enum ResourceSays : byte
 }
 
 /// <summary>A message between a core and its resource. Commands use <see cref="Outbox.Ask"/> and replies use <see cref="Told"/>.</summary>
-internal readonly record struct ResourceWord(TransactionId Id, byte Word)
+internal readonly record struct ResourceMessage(TransactionId Id, byte Code)
 {
-    public ResourceAsk Ask => (ResourceAsk)Word;
-    public ResourceSays Says => (ResourceSays)Word;
+    public ResourceCommand Command => (ResourceCommand)Code;
+    public ResourceReply Reply => (ResourceReply)Code;
 
-    public static Payload Of(ResourceAsk ask, TransactionId id) => Encode((byte)ask, id);
+    public static Payload Of(ResourceCommand ask, TransactionId id) => Encode((byte)ask, id);
 
-    public static Told Of(ResourceSays says, TransactionId id) => new(Encode((byte)says, id));
+    public static Told Of(ResourceReply says, TransactionId id) => new(Encode((byte)says, id));
 
     /// <summary>Throws <see cref="InvariantException"/> when the bytes are none: both ends are this member's own.</summary>
-    public static ResourceWord Decode(ReadOnlySpan<byte> bytes)
+    public static ResourceMessage Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        var word = new ResourceWord(TransactionId.Read(ref r), r.Byte());
+        var word = new ResourceMessage(TransactionId.Read(ref r), r.Byte());
         Invariant.That(r.Ok && r.AtEnd, "ResourceWordReadable", "the host handed over a word that no resource says");
         return word;
     }

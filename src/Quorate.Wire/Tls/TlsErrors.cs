@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Wire.Tls;
 
 /// <summary>Describes TLS failures for operators. In these messages, "it" is the remote end.</summary>
-internal static class TlsWords
+internal static class TlsErrors
 {
     public const string Plain = "it connected without TLS, but this port requires TLS", Silent = "it disconnected before the handshake",
         Gone = "it disconnected right after the handshake: it may not trust the local certificate",
